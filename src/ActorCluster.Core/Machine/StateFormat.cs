@@ -13,7 +13,8 @@ namespace ActorCluster.Core.Machine;
 /// addition := kind-octet content
 /// 1 Traces  records as <see cref="TraceRecords"/> has them
 /// </code>
-/// The blocks of a kind stand together, and the kinds in this order. A reader refuses a version or a kind of block that it does not know: what it left out would be lost. It passes over
+/// The blocks of a kind stand together, and the kinds in the order of their numbers, but for End.
+/// A reader refuses a version or a kind of block that it does not know: what it left out would be lost. It passes over
 /// additions that it does not know, and the first releases over all of them: they hold what a member can do without, so that members of two releases can send each other their states.
 /// </summary>
 internal static class StateFormat

@@ -82,7 +82,7 @@ public sealed class StateLoader
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes[1..]);
         if (kind == Block.None || !Enum.IsDefined(kind))
             throw new FormatException($"the state has a block of kind {bytes[0]}, which this program does not know");
-        var isInOrder = last == Block.None ? kind == Block.Head : kind >= last && kind != Block.Head;
+        var isInOrder = last == Block.None ? kind == Block.Head : (kind >= last || kind == Block.End) && kind != Block.Head;
         if (!isInOrder || length < 0)
             throw new FormatException($"the state has a block {kind} of length {length} after a block {last}");
         return (kind, length);
