@@ -10,6 +10,9 @@ internal sealed class RecordWriter
     /// <summary>The bytes of the block so far.</summary>
     public int Length { get; private set; }
 
+    /// <summary>The block so far. Later writes do not change these bytes.</summary>
+    public ReadOnlyMemory<byte> Written => bytes.AsMemory(0, Length);
+
     /// <summary>Begins a block.</summary>
     /// <param name="capacity">Bytes that it will probably have.</param>
     /// <param name="reserve">Bytes at its start that are left as they are, for a header.</param>
@@ -28,6 +31,9 @@ internal sealed class RecordWriter
     }
 
     public void Octet(byte value) => Room(1)[0] = value;
+
+    /// <summary>Bytes without their length.</summary>
+    public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Room(value.Length));
 
     public void Number(long value)
     {

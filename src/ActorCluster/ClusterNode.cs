@@ -59,6 +59,7 @@ public sealed class ClusterNode : IReplica
         _namedClusterId = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _view = new NodeView(settings.Name);
         _fault = new NodeFault(system);
+        Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
         _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
@@ -97,6 +98,12 @@ public sealed class ClusterNode : IReplica
 
     /// <summary>How many commands of this node's clients have gone to another leader, because theirs was lost.</summary>
     internal int CommandsTakenBack => _requests.TakenBack;
+
+    /// <summary>What its actors show of themselves.</summary>
+    internal NodeView View => _view;
+
+    /// <summary>Leases of keys.</summary>
+    internal KeyLeases Leases { get; }
 
     /// <summary>What an operator watches.</summary>
     internal NodeMetrics Metrics { get; }
@@ -231,12 +238,24 @@ public sealed class ClusterNode : IReplica
     public ulong MemberId(NodeId member) => Members.Find(member)?.Id ?? MemberInfo.FounderId(member);
 
     /// <inheritdoc />
-    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) => _requests.ExecuteAsync(command, cancellationToken);
+    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
+        _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } full && CommandCodec.TryDecode(command, out var decoded, out _)
+        && decoded.Operations.Any(KeySpace.IsNeededBy)
+            ? Task.FromResult(Failures.Of(Machine.Wire.Failure.Types.Code.NoSpace, full))
+            : _requests.ExecuteAsync(command, cancellationToken);
 
     /// <inheritdoc />
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
         ? Task.FromException<ReadAnswer>(new ArgumentException(error, nameof(level)))
         : _requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
+
+    /// <summary>Completes when <see cref="View"/> shows all that a read of this level would see.</summary>
+    internal Task<ReadAnswer> CatchUpAsync(Consistency level, CancellationToken cancellationToken) =>
+        _requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
+
+    /// <summary>Catches up with the cluster; a node that has lost its leader, with its own state.</summary>
+    internal Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) =>
+        CatchUpAsync(_view.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
 
     /// <summary>Where this node stands now; never waits for anybody.</summary>
     public Task<NodeStatus> StatusAsync(CancellationToken cancellationToken) =>
@@ -246,7 +265,8 @@ public sealed class ClusterNode : IReplica
     {
         var status = _view.Status(System.Scheduler.HighResMonotonicClock);
         var still = ReadModels.Status().Where(model => model.Problem is not null).Select(model => $"read model {model.Name} stands still: {model.Problem}");
-        return status with { Warnings = [.. status.Warnings, .. still, .. Breakers.Warnings()] };
+        string[] full = _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } problem ? [problem] : [];
+        return status with { Warnings = [.. status.Warnings, .. full, .. still, .. Breakers.Warnings()] };
     }
 
     /// <summary>

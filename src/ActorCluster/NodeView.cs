@@ -1,7 +1,9 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
+using ActorCluster.Kv;
 using ActorCluster.Replication;
 using ActorCluster.Telemetry;
 
@@ -53,6 +55,15 @@ internal sealed class NodeView(NodeId name)
 
     /// <summary>What can be counted in the state that entries are applied to; null before there is one. Written by the state machine's actor.</summary>
     public StateCounts? Counts { get => _counts; set => _counts = value; }
+
+    /// <summary>The changes of keys, for watches. Written by the state machine's actor.</summary>
+    public KeyFeed KeyFeed { get; } = new();
+
+    /// <summary>When leases run out; used under its own lock. Written by the state machine's actor.</summary>
+    public LeaseDeadlines LeaseDeadlines { get; } = new();
+
+    /// <summary>How much room the keys take. Written by the state machine's actor.</summary>
+    public KeySpace KeySpace { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new(0, []);
 
     /// <summary>How long the journal takes to have a batch on disk.</summary>
     public DurationHistogram Writes { get; } = new();

@@ -14,6 +14,7 @@ internal static class ForeignProgram
     /// <summary>Why a program cannot be used here; null where it can.</summary>
     public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
     {
+        "etcd" => WhyMissing(name, "etcd-server"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
         "git" => WhyMissing(name, "git"),
         "postgres" => WhyMissing(name, "postgresql"),

@@ -40,11 +40,23 @@ internal sealed class KeyHistory(ReadOnlyMemory<byte> key)
     /// <summary>A version by its place, from 0, the oldest.</summary>
     public KeyValue this[int place] => place < olderCount ? older[place] : latest!;
 
+    /// <summary>The size of all kept versions.</summary>
+    public long CountBytes()
+    {
+        var bytes = 0L;
+        for (var place = 0; place < Count; place++)
+        {
+            bytes += this[place].Bytes;
+        }
+
+        return bytes;
+    }
+
     /// <summary>The place of the first version after a revision.</summary>
     public int FirstAfter(Revision revision) =>
         latest is not null && latest.ModRevision <= revision ? Count : LastAtOrBefore(revision) + 1;
 
-    /// <summary>Forgets what no read at <paramref name="revision"/> or later can see. False: nothing is left.</summary>
+    /// <summary>Forgets what no read or watch at <paramref name="revision"/> or later can see. False: nothing is left.</summary>
     public bool Compact(Revision revision)
     {
         if (latest is null || latest.ModRevision <= revision)
@@ -52,12 +64,12 @@ internal sealed class KeyHistory(ReadOnlyMemory<byte> key)
             older = [];
             olderCount = 0;
             latest = latest?.OfItsOwn();
-            return Live is not null;
+            return Live is not null || latest?.ModRevision == revision;
         }
 
-        // What stood at the revision stays, unless it is a deletion.
+        // What stood at the revision stays, unless it is an earlier deletion.
         var first = Math.Max(0, LastAtOrBefore(revision));
-        while (first < olderCount && older[first].IsDeletion && older[first].ModRevision <= revision)
+        while (first < olderCount && older[first].IsDeletion && older[first].ModRevision < revision)
             first++;
         older = older[first..olderCount];
         olderCount = older.Length;

@@ -21,6 +21,9 @@ public sealed record KeyValue(
 
     internal bool IsDeletion => Version == 0;
 
+    /// <summary>About what this version takes in memory.</summary>
+    internal long Bytes => Key.Length + Value.Length + 128;
+
     /// <summary>The same with a value that shares no memory with other keys' values: one that stays for long would keep all of them.</summary>
     internal KeyValue OfItsOwn() =>
         MemoryMarshal.TryGetArray(Value, out var shared) && shared.Array!.Length > 2 * Value.Length ? this with { Value = Value.ToArray() } : this;

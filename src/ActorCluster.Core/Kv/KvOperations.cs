@@ -11,7 +11,7 @@ public abstract record KvOperation : Operation
 /// <summary>Writes one key.</summary>
 /// <param name="Key">Not empty.</param>
 /// <param name="Value">The new value; empty with <paramref name="IgnoreValue"/>.</param>
-/// <param name="Lease">0: leases are not served yet.</param>
+/// <param name="Lease">The key is deleted when this lease ends; 0 for none.</param>
 /// <param name="WithPrevious">The result shall hold the version before.</param>
 /// <param name="IgnoreValue">Keeps the key's value; the key must exist.</param>
 /// <param name="IgnoreLease">Keeps the key's lease; the key must exist.</param>

@@ -9,9 +9,13 @@ public static class KvRules
     /// <summary>The most comparisons, and the most operations in one branch, of a transaction with all that is nested in it.</summary>
     public const int MaxTxnOperations = 128;
 
-    /// <summary>What the refusal of a put with a lease begins with.</summary>
-    public const string LeasesAreNotServed = "leases are not served yet";
+    /// <summary>The refusal of a lease of more than 9 billion seconds.</summary>
+    public const string TtlTooLarge = "etcdserver: too large lease TTL";
 
+    private const long MaxTtlSeconds = 9_000_000_000;
+
+    internal static readonly Rejection LeaseNotFound = new(RejectionReason.NotFound, "etcdserver: requested lease not found");
+    internal static readonly Rejection LeaseExists = new(RejectionReason.Conflict, "etcdserver: lease already exists");
     internal static readonly Rejection EmptyKey = Invalid("etcdserver: key is not provided");
     internal static readonly Rejection KeyNotFound = Invalid("etcdserver: key not found");
     internal static readonly Rejection DuplicateKey = Invalid("etcdserver: duplicate key given in txn request");
@@ -33,7 +37,18 @@ public static class KvRules
     /// What is wrong with operations of one command together, or null: they make one revision, so no key may be written twice.
     /// </summary>
     public static Rejection? CheckTogether(IReadOnlyList<KvOperation> operations) =>
-        operations.Count > 1 && Writes.Of(operations) is null ? DuplicateKey : null;
+        operations.Count <= 1 ? null
+        : operations.OfType<LeaseOperation>().Any() ? Invalid("an operation on leases needs a command of its own")
+        : Writes.Of(operations) is null ? DuplicateKey
+        : null;
+
+    /// <summary>The puts of an operation, in all branches.</summary>
+    public static IEnumerable<Put> PutsOf(KvOperation operation) => operation switch
+    {
+        Put put => [put],
+        Txn txn => txn.Success.Concat(txn.Failure).SelectMany(PutsOf),
+        _ => [],
+    };
 
     private static Rejection? Check(KvOperation operation, int maxOperations) => operation switch
     {
@@ -41,7 +56,9 @@ public static class KvRules
         DeleteRange delete => delete.Keys.Key.IsEmpty ? EmptyKey : null,
         ReadRange read => CheckRead(read),
         Txn txn => CheckTxn(txn, maxOperations),
-        Compact => null,
+        GrantLease { Id: 0 } => Invalid("a lease needs an ID other than 0"),
+        GrantLease { TtlSeconds: > MaxTtlSeconds } => Invalid(TtlTooLarge),
+        Compact or LeaseOperation or SetAlarm => null,
         _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on keys"),
     };
 
@@ -51,9 +68,7 @@ public static class KvRules
             return EmptyKey;
         if (put.IgnoreValue && !put.Value.IsEmpty)
             return ValueProvided;
-        if (put.IgnoreLease && put.Lease != 0)
-            return LeaseProvided;
-        return put.Lease == 0 ? null : Invalid($"{LeasesAreNotServed}: put without lease {put.Lease}");
+        return put.IgnoreLease && put.Lease != 0 ? LeaseProvided : null;
     }
 
     private static Rejection? CheckRead(ReadRange read)

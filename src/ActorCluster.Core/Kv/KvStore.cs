@@ -7,20 +7,28 @@ namespace ActorCluster.Core.Kv;
 public sealed class KvStore
 {
     private readonly KvWriter writer;
+    private readonly ChangeLog changes;
+    private readonly PageCounts pages = new();
     private KeyTree keys;
     private int cursors;
     private bool forgettingIsDue;
 
     public KvStore()
-        : this(Revision.First, new Revision(0), new KeyTree())
+        : this(Revision.First, new Revision(0), new KeyTree(), new LeaseTable(), [], new ChangeOrder(default))
     {
     }
 
     /// <summary>A store as a snapshot had it.</summary>
-    internal KvStore(Revision revision, Revision compacted, KeyTree keys)
+    internal KvStore(Revision revision, Revision compacted, KeyTree keys, LeaseTable leases, IReadOnlyList<KeyAlarm> alarms, ChangeOrder order)
     {
-        (Revision, CompactedRevision, this.keys) = (revision, compacted, keys);
+        (Revision, CompactedRevision, this.keys, Leases, Alarms) = (revision, compacted, keys, leases, alarms);
         writer = new KvWriter(this);
+        changes = ChangeLog.Of(keys, compacted, revision, order);
+        foreach (var history in keys.Walk(KeyRange.Prefix(default)))
+        {
+            leases.Move(history, 0, history.Live?.Lease ?? 0);
+            Bytes += history.CountBytes();
+        }
     }
 
     /// <summary>The newest revision.</summary>
@@ -29,7 +37,20 @@ public sealed class KvStore
     /// <summary>The oldest revision that can still be read is this one; 0: all can.</summary>
     public Revision CompactedRevision { get; private set; }
 
+    /// <summary>About what all kept versions take in memory.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The alarms that clients have raised. The list never changes.</summary>
+    public IReadOnlyList<KeyAlarm> Alarms { get; private set; }
+
+    /// <summary>The changes up to now, for watches.</summary>
+    public ChangeView Changes => changes.View(CompactedRevision, Revision);
+
     internal KeyTree Keys => keys;
+
+    internal LeaseTable Leases { get; }
+
+    internal ReadOnlyMemory<byte> ChangeOrder => changes.Order.Records;
 
     /// <summary>Checks an operation against the present state, and decides it.</summary>
     /// <param name="operation">Any operation on keys.</param>
@@ -40,6 +61,10 @@ public sealed class KvStore
         prepared = operation;
         if (KvRules.Check(operation) is { } malformed)
             return malformed;
+
+        // Releases without leases refused this whichever branch was taken, and their logs must give the same state here.
+        if (Leases.LastStamp == 0 && operation is Txn && KvRules.PutsOf(operation).Any(put => put.Lease != 0))
+            return KvRules.LeaseNotFound;
         return Decide(operation, out prepared);
     }
 
@@ -49,7 +74,7 @@ public sealed class KvStore
     /// <summary>Ends a command: where it changed keys, its writes become the newest revision.</summary>
     public void Seal()
     {
-        if (writer.TakeChanged())
+        if (changes.Seal())
             Revision = Revision.Next;
     }
 
@@ -58,8 +83,21 @@ public sealed class KvStore
     public (RangeResult? Result, Rejection? Rejection) Read(ReadRange read)
     {
         var rejection = KvRules.Check(read) ?? CheckRevision(read.Revision);
-        return rejection is null ? (RangeReader.Read(keys, read), null) : (null, rejection);
+        var pinned = read.Limit > 0 && read.Revision <= Revision.Newest ? read with { Revision = Revision } : read;
+        return rejection is null ? (RangeReader.Read(keys, pinned, pages), null) : (null, rejection);
     }
+
+    /// <summary>Answers a question about leases or versions.</summary>
+    /// <returns>The answer, or why there is none.</returns>
+    public (QueryResult? Result, Rejection? Rejection) Ask(KvQuery query) => query switch
+    {
+        LeaseQuery(var id, var withKeys) =>
+            (new LeaseQueryResult(Leases.Find(id), withKeys ? Array.ConvertAll(Leases.KeysOf(id), key => key.Key) : []), null),
+        LeasesQuery => (new LeasesQueryResult(Leases.All()), null),
+        VersionsQuery(var through) when CheckRevision(through) is { } rejection => (null, rejection),
+        VersionsQuery(var through) => (Versions(through > Revision.Newest ? through : Revision), null),
+        _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about keys"),
+    };
 
     /// <summary>Answers a transaction that only reads.</summary>
     /// <returns>The answer, or why there is none.</returns>
@@ -83,9 +121,27 @@ public sealed class KvStore
         if (CheckCompaction(revision) is { } rejection)
             return rejection;
         CompactedRevision = revision;
+        changes.Compact(revision);
         forgettingIsDue = true;
         ForgetCompacted();
         return null;
+    }
+
+    /// <summary>Gives a key its next version.</summary>
+    internal void Add(KeyHistory history, KeyValue version)
+    {
+        var previous = history.Live;
+        history.Add(version);
+        changes.Add(new KeyChange(version, previous));
+        Leases.Move(history, previous?.Lease ?? 0, version.Lease);
+        Bytes += version.Bytes;
+    }
+
+    internal AlarmResult Set(SetAlarm set)
+    {
+        var result = new AlarmResult(Alarms.Contains(set.Alarm));
+        Alarms = [.. set.IsRaised ? Alarms.Union([set.Alarm]) : Alarms.Except([set.Alarm])];
+        return result;
     }
 
     /// <summary>Begins to write the store out as it is now.</summary>
@@ -101,16 +157,35 @@ public sealed class KvStore
         ForgetCompacted();
     }
 
+    private VersionsQueryResult Versions(Revision through)
+    {
+        List<KeyValue> versions = [];
+        foreach (var history in keys.Walk(KeyRange.Prefix(default)))
+        {
+            var (first, end) = (history.FirstAfter(CompactedRevision), history.FirstAfter(through));
+            for (var i = first > 0 && !history[first - 1].IsDeletion ? first - 1 : first; i < end; i++)
+            {
+                versions.Add(history[i]);
+            }
+        }
+
+        return new VersionsQueryResult(versions, through, CompactedRevision);
+    }
+
     private void ForgetCompacted()
     {
         if (!forgettingIsDue || cursors > 0)
             return;
         forgettingIsDue = false;
+        Bytes = 0;
         var left = new KeyTree.Builder();
         foreach (var history in keys.Walk(KeyRange.Prefix(default)))
         {
             if (history.Compact(CompactedRevision))
+            {
                 left.Add(history);
+                Bytes += history.CountBytes();
+            }
         }
 
         keys = left.Build();
@@ -138,11 +213,16 @@ public sealed class KvStore
         decided = operation;
         switch (operation)
         {
-            case Put { IgnoreValue: false, IgnoreLease: false }:
-            case DeleteRange:
-                return null;
+            case Put put when (put.IgnoreValue || put.IgnoreLease) && keys.Find(put.Key.Span)?.Live is null:
+                return KvRules.KeyNotFound;
             case Put put:
-                return keys.Find(put.Key.Span)?.Live is null ? KvRules.KeyNotFound : null;
+                return put.Lease != 0 && Leases.Find(put.Lease) is null ? KvRules.LeaseNotFound : null;
+            case DeleteRange or RenewLeases or ExpireLeases or SetAlarm:
+                return null;
+            case GrantLease grant:
+                return Leases.Find(grant.Id) is null ? null : KvRules.LeaseExists;
+            case RevokeLease revoke:
+                return Leases.Find(revoke.Id) is null ? KvRules.LeaseNotFound : null;
             case ReadRange read:
                 return CheckRevision(read.Revision);
             case Txn txn:

@@ -3,16 +3,6 @@ namespace ActorCluster.Core.Kv;
 /// <summary>Does prepared operations: all writes since the last seal belong to the revision after the store's newest.</summary>
 internal sealed class KvWriter(KvStore store)
 {
-    private bool changed;
-
-    /// <summary>Whether anything was written since this was last asked.</summary>
-    public bool TakeChanged()
-    {
-        var was = changed;
-        changed = false;
-        return was;
-    }
-
     public KvResult Apply(KvOperation operation) => operation switch
     {
         Put put => Put(put),
@@ -20,6 +10,11 @@ internal sealed class KvWriter(KvStore store)
         ReadRange read => RangeReader.Read(store.Keys, read),
         DecidedTxn txn => Do(txn),
         Compact compact => Do(compact),
+        GrantLease grant => new LeaseResult([store.Leases.Grant(grant.Id, grant.TtlSeconds)], HaveEnded: false),
+        RenewLeases renew => new LeaseResult(store.Leases.Renew(renew.Ids), HaveEnded: false),
+        RevokeLease revoke => End([store.Leases.Find(revoke.Id)!.Value]),
+        ExpireLeases expire => End([.. expire.Leases.Where(lease => store.Leases.Find(lease.Id) == lease)]),
+        SetAlarm alarm => store.Set(alarm),
         _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not a prepared operation"),
     };
 
@@ -28,20 +23,18 @@ internal sealed class KvWriter(KvStore store)
         var history = store.Keys.GetOrAdd(put.Key);
         var previous = history.Live;
         var revision = store.Revision.Next;
-        history.Add(new KeyValue(
+        store.Add(history, new KeyValue(
             history.Key,
             previous?.CreateRevision ?? revision,
             revision,
             (previous?.Version ?? 0) + 1,
             put.IgnoreValue ? previous!.Value : put.Value,
             put.IgnoreLease ? previous!.Lease : put.Lease));
-        changed = true;
         return put.WithPrevious && previous is not null ? new PutResult(previous) : PutResult.Plain;
     }
 
     private DeleteRangeResult Delete(DeleteRange delete)
     {
-        var revision = store.Revision.Next;
         List<KeyValue> previous = [];
         var deleted = 0L;
         foreach (var history in store.Keys.Walk(delete.Keys))
@@ -50,12 +43,24 @@ internal sealed class KvWriter(KvStore store)
                 continue;
             if (delete.WithPrevious)
                 previous.Add(live);
-            history.Add(new KeyValue(history.Key, default, revision, 0, default, 0));
+            Delete(history);
             deleted++;
         }
 
-        changed |= deleted > 0;
         return new DeleteRangeResult(deleted, previous);
+    }
+
+    private void Delete(KeyHistory key) => store.Add(key, new KeyValue(key.Key, default, store.Revision.Next, 0, default, 0));
+
+    private LeaseResult End(KeyLease[] leases)
+    {
+        foreach (var lease in leases)
+        {
+            Array.ForEach(store.Leases.KeysOf(lease.Id), Delete);
+            store.Leases.Remove(lease.Id);
+        }
+
+        return new LeaseResult(leases, HaveEnded: true);
     }
 
     private CompactResult Do(Compact compact)

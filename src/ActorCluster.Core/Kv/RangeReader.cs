@@ -3,7 +3,10 @@ namespace ActorCluster.Core.Kv;
 /// <summary>Reads a range of keys as they were at one revision.</summary>
 internal static class RangeReader
 {
-    public static RangeResult Read(KeyTree keys, ReadRange read)
+    /// <param name="keys">All keys.</param>
+    /// <param name="read">What to read.</param>
+    /// <param name="pages">Counts of earlier pages, for a read that names its revision; null to count anew.</param>
+    public static RangeResult Read(KeyTree keys, ReadRange read, PageCounts? pages = null)
     {
         // Without an order of its own or bounds, what comes after the limit need only be counted.
         var inKeyOrder = read.SortTarget == SortTarget.Key && read.SortOrder != SortOrder.Descending;
@@ -12,6 +15,8 @@ internal static class RangeReader
         var takeAll = read.Limit <= 0 || (!inKeyOrder && read.SortOrder != SortOrder.None) || HasBounds(read);
         var found = new List<KeyValue>();
         var count = 0L;
+        long? known = null;
+        KeyHistory? cutAt = null;
         foreach (var history in keys.Walk(read.Keys))
         {
             if (history.At(read.Revision) is not { } version)
@@ -19,8 +24,17 @@ internal static class RangeReader
             count++;
             if (!read.CountOnly && (takeAll || found.Count <= read.Limit) && IsWithinBounds(read, version))
                 found.Add(version);
+            if (count == 1 && !takeAll)
+                known = pages?.Find(history, read);
+            if (count - 1 == read.Limit && !takeAll)
+                cutAt = history;
+            if (cutAt is not null && known is not null)
+                break;
         }
 
+        count = known ?? count;
+        if (cutAt is not null)
+            pages?.Remember(cutAt, read, count - read.Limit);
         if (read.CountOnly)
             return new RangeResult([], false, count);
         if (!inKeyOrder)

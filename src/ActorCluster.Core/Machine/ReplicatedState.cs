@@ -45,6 +45,9 @@ public sealed class ReplicatedState
     /// <summary>The key-value store's newest revision.</summary>
     public Revision Revision => kv.Revision;
 
+    /// <summary>The key-value store, to be read. Only <see cref="Apply"/> may change it.</summary>
+    public KvStore Keys => kv;
+
     /// <summary>What other threads may read.</summary>
     public StateCounts Counts { get; }
 
@@ -85,7 +88,11 @@ public sealed class ReplicatedState
             traces,
             (StateFormat.Block.Keys, kv.BeginSnapshot()),
             (StateFormat.Block.Events, events.BeginSnapshot(traces)),
-            (StateFormat.Block.Sagas, sagas.BeginSnapshot(traces)));
+            (StateFormat.Block.Sagas, sagas.BeginSnapshot(traces)),
+            (StateFormat.Block.Leases, new LeaseCursor(kv.Leases, kv.Alarms)))
+        {
+            ChangeOrder = kv.ChangeOrder,
+        };
     }
 
     /// <summary>Applies a command: all of its operations, or none.</summary>
@@ -107,6 +114,8 @@ public sealed class ReplicatedState
             case RangeQuery range:
                 var (read, refused) = kv.Read(range.Read);
                 return (read is null ? null : new RangeQueryResult(read), refused);
+            case KvQuery ofKeys:
+                return kv.Ask(ofKeys);
             case TxnQuery reading:
                 var (txn, why) = kv.Read(reading.Txn);
                 return (txn is null ? null : new TxnQueryResult(txn), why);

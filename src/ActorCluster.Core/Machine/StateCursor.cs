@@ -21,7 +21,7 @@ public sealed class StateCursor : IDisposable
     internal StateCursor(StateHead head, int blockSize, TraceRecords traces, params IEnumerable<(Block Kind, IRecordSource Source)> parts)
     {
         (this.head, this.blockSize, this.traces) = (head, blockSize, traces);
-        this.parts = new(parts);
+        this.parts = new(parts.Where(part => !part.Source.IsUnused));
     }
 
     /// <summary>The last entry that the written state has applied.</summary>
@@ -29,6 +29,9 @@ public sealed class StateCursor : IDisposable
 
     /// <summary>The configuration there.</summary>
     public Configuration Configuration => head.Configuration;
+
+    /// <summary>The records of <see cref="Kv.ChangeOrder"/>.</summary>
+    internal ReadOnlyMemory<byte> ChangeOrder { get; init; }
 
     /// <summary>The next bytes of the stream, the caller's own from now on; null after the last.</summary>
     public ReadOnlyMemory<byte>? Next()
@@ -47,12 +50,8 @@ public sealed class StateCursor : IDisposable
 
         isEnded = true;
         block.Number(blocks);
-        if (traces.Take() is { IsEmpty: false } taken)
-        {
-            block.Octet((byte)Addition.Traces);
-            block.Bytes(taken.Span);
-        }
-
+        Add(Addition.Traces, traces.Take());
+        Add(Addition.ChangeOrder, ChangeOrder);
         return End(Block.End);
     }
 
@@ -62,6 +61,15 @@ public sealed class StateCursor : IDisposable
         isEnded = true;
         while (parts.TryDequeue(out var part))
             part.Source.Dispose();
+    }
+
+    private void Add(Addition kind, ReadOnlyMemory<byte> content)
+    {
+        if (!content.IsEmpty)
+        {
+            block.Octet((byte)kind);
+            block.Bytes(content.Span);
+        }
     }
 
     private ReadOnlyMemory<byte> First()

@@ -9,9 +9,11 @@ namespace ActorCluster.Core.Machine;
 /// 2 Keys    records as <see cref="Kv.KvCursor"/> has them
 /// 3 Events  records as <see cref="Events.EventCursor"/> has them
 /// 4 Sagas   records as <see cref="Sagas.SagaCursor"/> has them
+/// 6 Leases  records as <see cref="Kv.LeaseCursor"/> has them
 /// 5 End     the last: how many blocks stand before it addition…
 /// addition := kind-octet content
 /// 1 Traces  records as <see cref="TraceRecords"/> has them
+/// 2 ChangeOrder  records as <see cref="Kv.ChangeOrder"/> has them
 /// </code>
 /// The blocks of a kind stand together, and the kinds in the order of their numbers, but for End.
 /// A reader refuses a version or a kind of block that it does not know: what it left out would be lost. It passes over
@@ -40,10 +42,12 @@ internal static class StateFormat
         Events = 3,
         Sagas = 4,
         End = 5,
+        Leases = 6,
     }
 
     internal enum Addition : byte
     {
         Traces = 1,
+        ChangeOrder = 2,
     }
 }

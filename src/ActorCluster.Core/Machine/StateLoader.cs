@@ -16,6 +16,8 @@ namespace ActorCluster.Core.Machine;
 /// </summary>
 public sealed class StateLoader
 {
+    private readonly LeaseTable leases = new();
+    private readonly List<KeyAlarm> alarms = [];
     private readonly KeyTree.Builder keys = new();
     private readonly EventStore events = new();
     private readonly SagaStore sagas = new();
@@ -24,6 +26,7 @@ public sealed class StateLoader
     private List<Event>? lastTopic;
     private Block last = Block.None;
     private long blocks;
+    private ReadOnlyMemory<byte> changeOrder;
     private Reading reading = Reading.Preamble;
 
     private enum Reading
@@ -112,6 +115,9 @@ public sealed class StateLoader
     {
         switch (last)
         {
+            case Block.Leases:
+                LeaseCursor.Read(ref reader, leases, alarms);
+                break;
             case Block.Keys:
                 KvCursor.Read(ref reader, keys, ref lastKey);
                 break;
@@ -128,6 +134,8 @@ public sealed class StateLoader
 
     private void ReadAddition(Addition kind, ReadOnlyMemory<byte> content)
     {
+        if (kind == Addition.ChangeOrder)
+            changeOrder = content;
         if (kind == Addition.Traces)
             TraceRecords.Read(content, events.Restore, sagas.Restore);
     }
@@ -137,6 +145,7 @@ public sealed class StateLoader
         if (expected != blocks)
             throw new FormatException($"the state has {blocks} blocks of {expected}");
         Needed = 0;
-        State = new ReplicatedState(head!, new KvStore(head!.Revision, head.Compacted, keys.Build()), events, sagas);
+        var kv = new KvStore(head!.Revision, head.Compacted, keys.Build(), leases, alarms, new ChangeOrder(changeOrder));
+        State = new ReplicatedState(head, kv, events, sagas);
     }
 }

@@ -11,12 +11,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>etcd's v3 services as far as they are served: KV; Maintenance's Alarm, Status and MoveLeader; Cluster.</summary>
+/// <summary>etcd's services KV and Cluster. The others are <see cref="GrpcServices"/>.</summary>
 internal sealed class EtcdServices
 {
-    // The etcd release whose behaviour clients may expect.
-    private const string EtcdVersion = "3.4.23";
-
     private readonly ClusterNode node;
     private EtcdServices(ClusterNode node)
     {
@@ -33,9 +30,6 @@ internal sealed class EtcdServices
             ["/etcdserverpb.KV/DeleteRange"] = services.DeleteRangeAsync,
             ["/etcdserverpb.KV/Txn"] = services.TxnAsync,
             ["/etcdserverpb.KV/Compact"] = services.CompactAsync,
-            ["/etcdserverpb.Maintenance/Alarm"] = services.AlarmAsync,
-            ["/etcdserverpb.Maintenance/Status"] = services.StatusAsync,
-            ["/etcdserverpb.Maintenance/MoveLeader"] = services.MoveLeaderAsync,
         };
     }
 
@@ -154,69 +148,6 @@ internal sealed class EtcdServices
     private static bool Changes(ResponseOp inner) =>
         inner.ResponseCase == ResponseOp.ResponseOneofCase.ResponsePut || inner.ResponseDeleteRange is { Deleted: > 0 };
 
-    /// <summary>A node that cannot go on stops, so that there is never an alarm; clients ask for them to see whether a member is healthy.</summary>
-    private async ValueTask<IMessage> AlarmAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
-    {
-        if (AlarmRequest.Parser.ParseFrom(bytes).Action == AlarmRequest.Types.AlarmAction.Activate)
-        {
-            throw new GrpcException(GrpcStatusCode.Unimplemented, "alarms cannot be raised by clients");
-        }
-
-        var status = await node.StatusAsync(cancellation);
-        return new AlarmResponse { Header = Header(status.Revision, status.Term.Value) };
-    }
-
-    private async ValueTask<IMessage> StatusAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
-    {
-        var status = await node.StatusAsync(cancellation);
-        var size = node.JournalBytes;
-        return new StatusResponse
-        {
-            Header = Header(status.Revision, status.Term.Value),
-            Version = EtcdVersion,
-            DbSize = size,
-            DbSizeInUse = size,
-            Leader = status.Leader is { } leader ? node.MemberId(leader) : 0,
-            RaftIndex = (ulong)status.Commit.Value,
-            RaftTerm = (ulong)status.Term.Value,
-            RaftAppliedIndex = (ulong)status.Applied.Value,
-            IsLearner = status.Learners.Contains(status.Name),
-            Errors = { status.Warnings },
-            LogBase = (ulong)status.Base.Value,
-            Snapshot = (ulong)status.Snapshot.Value,
-        };
-    }
-
-    private async ValueTask<IMessage> MoveLeaderAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
-    {
-        var target = MoveLeaderRequest.Parser.ParseFrom(bytes).TargetID;
-        var status = await node.StatusAsync(cancellation);
-        if (status.Leader != status.Name)
-        {
-            // Before anything else, as in etcd: its clients then ask the leader.
-            throw new GrpcException(GrpcStatusCode.FailedPrecondition, "etcdserver: not leader") { Detail = Leads(status.Leader) };
-        }
-
-        if (!status.Voters.Any(voter => node.MemberId(voter) == target))
-            throw new GrpcException(GrpcStatusCode.FailedPrecondition, "etcdserver: bad leader transferee") { Detail = "no voter has this id" };
-        var to = status.Voters.First(voter => node.MemberId(voter) == target);
-        var answer = await node.TransferLeadershipAsync(to).WaitAsync(cancellation);
-        return answer.Outcome switch
-        {
-            TransferOutcome.Done => new MoveLeaderResponse { Header = Header(status.Revision, answer.Term.Value) },
-            TransferOutcome.NotLeader => throw new GrpcException(
-                GrpcStatusCode.FailedPrecondition, "etcdserver: not leader")
-            { Detail = Leads(answer.Leader) },
-            TransferOutcome.NoSuchVoter => throw new GrpcException(GrpcStatusCode.FailedPrecondition, "etcdserver: bad leader transferee") { Detail = $"{to} is no voter" },
-            TransferOutcome.NotTaken => throw new GrpcException(
-                GrpcStatusCode.Unavailable, "etcdserver: request timed out")
-            { Detail = $"{to} did not take over; {Leads(answer.Leader)}" },
-            _ => throw new ArgumentOutOfRangeException(nameof(bytes), answer.Outcome, "an outcome that has no status"),
-        };
-    }
-
-    private static string Leads(NodeId? known) => known is { } leader ? $"{leader} leads" : "no leader is known here";
-
     private async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
         var answer = await node.ExecuteAsync(command, cancellation);
@@ -250,13 +181,7 @@ internal sealed class EtcdServices
         }
     }
 
-    private ResponseHeader Header(long revision, long term) => new()
-    {
-        ClusterId = node.ClusterId,
-        MemberId = node.MemberId(node.Name),
-        Revision = revision,
-        RaftTerm = (ulong)term,
-    };
+    private ResponseHeader Header(long revision, long term) => node.Header(revision, term);
 
     private static void Require(Failure? failure)
     {

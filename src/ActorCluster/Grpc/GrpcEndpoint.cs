@@ -33,9 +33,9 @@ internal sealed class GrpcEndpoint(
 {
     private static readonly string[] Trailers = ["grpc-status", "grpc-message"];
 
-    /// <summary>The request is gRPC, so that this endpoint must answer it.</summary>
+    /// <summary>The request is gRPC, and for none of the <see cref="GrpcServices"/>: this endpoint must answer it.</summary>
     public static bool Takes(HttpRequest request) =>
-        request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) ?? false;
+        request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true && !GrpcServices.Has(request.Path);
 
     /// <summary>Answers one call.</summary>
     public async Task AnswerAsync(HttpContext context)
@@ -100,7 +100,7 @@ internal sealed class GrpcEndpoint(
         : int.TryParse(context.Response.Headers[Trailers[0]], out var refused) ? refused
         : (int)(outcome == RequestOutcome.Canceled ? GrpcStatusCode.Cancelled : GrpcStatusCode.Unknown);
 
-    private static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch
+    internal static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch
     {
         GrpcStatusCode.Unavailable or GrpcStatusCode.ResourceExhausted or GrpcStatusCode.DeadlineExceeded
             or GrpcStatusCode.Internal or GrpcStatusCode.Unknown => RequestOutcome.Failed,
@@ -113,8 +113,9 @@ internal sealed class GrpcEndpoint(
     /// </summary>
     public static GrpcException ToException(Failure failure) => failure.Code switch
     {
-        Failure.Types.Code.Invalid when failure.Message.StartsWith(KvRules.LeasesAreNotServed, StringComparison.Ordinal) =>
-            new(GrpcStatusCode.NotFound, "etcdserver: requested lease not found") { Detail = failure.Message },
+        Failure.Types.Code.Invalid when failure.Message == KvRules.TtlTooLarge => new(GrpcStatusCode.OutOfRange, failure.Message),
+        Failure.Types.Code.NoSpace =>
+            new(GrpcStatusCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded") { Detail = failure.Message },
         Failure.Types.Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
         Failure.Types.Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
         Failure.Types.Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
@@ -146,7 +147,7 @@ internal sealed class GrpcEndpoint(
     }
 
     /// <summary>As gRPC has it (PROTOCOL-HTTP2.md, Percent-Encoded): only what is no printable ASCII, and the percent sign itself. Clients compare what they decode.</summary>
-    private static string Escaped(string message)
+    internal static string Escaped(string message)
     {
         var escaped = new StringBuilder(message.Length);
         foreach (var octet in Encoding.UTF8.GetBytes(message))

@@ -54,6 +54,7 @@ public sealed class ClientListener : IAsyncDisposable
         // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
+        GrpcServices.Add(builder.Services, node, settings.Requests.MaxBytes + OverheadBytes);
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
@@ -75,9 +76,11 @@ public sealed class ClientListener : IAsyncDisposable
         var web = builder.Build();
         var largest = settings.Requests.MaxBytes + OverheadBytes;
         var grpc = new GrpcEndpoint(EtcdServices.Of(node), EtcdServices.ReadsOf(node), largest, node.System.Log, node.Metrics.Grpc);
+        web.Use(JsonGateway.AnswerAsync);
         web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
         web.UseRouting();
         HttpApi.Map(web, node);
+        GrpcServices.Map(web);
         return web;
     }
 }

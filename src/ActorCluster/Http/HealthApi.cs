@@ -28,6 +28,20 @@ internal sealed class HealthApi(ClusterNode node)
         await context.Response.WriteAsync("ok\n");
     }
 
+    /// <summary><c>GET /health</c>, as etcd has it: <c>?serializable=true</c> needs no majority, <c>?exclude=NOSPACE</c> no room.</summary>
+    public async Task HealthAsync(HttpContext context)
+    {
+        var query = context.Request.Query;
+        var isFull = !query["exclude"].Contains("NOSPACE") && node.View.KeySpace.Problem(node.Settings.Keys.QuotaBytes) is not null;
+        var reason = isFull ? "ALARM NOSPACE" : query["serializable"] == "true" ? null : await ProblemAsync(node, context.RequestAborted);
+        var status = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        await HttpReplies.WriteAsync(context, new { health = reason is null ? "true" : "false", reason = reason ?? "" }, status);
+    }
+
+    /// <summary><c>GET /version</c>: etcd's clients choose their paths and features by it.</summary>
+    public static Task VersionAsync(HttpContext context) =>
+        HttpReplies.WriteAsync(context, new { etcdserver = KvRequests.EtcdVersion, etcdcluster = KvRequests.EtcdVersion });
+
     /// <summary>Why a node does not serve now; null if it does.</summary>
     public static async Task<string?> ProblemAsync(ClusterNode node, CancellationToken cancellationToken)
     {

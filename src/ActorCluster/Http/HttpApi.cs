@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ActorCluster.Machine;
 using ActorCluster.Telemetry;
 using Akka.Event;
+using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -14,8 +15,14 @@ internal static class HttpApi
     /// <summary>Maps every route of <paramref name="node"/>.</summary>
     public static void Map(WebApplication web, ClusterNode node)
     {
-        web.Use((context, next) => AnswerFailuresAsync(context, next, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http));
+        web.Use((context, next) => IsGrpc(context)
+            ? next(context)
+            : AnswerFailuresAsync(context, next, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http));
         MapRoutes(web, node);
+
+        // Not under an application's path: it may have routes of these names.
+        web.MapGet("/health", new HealthApi(node).HealthAsync);
+        web.MapGet("/version", HealthApi.VersionAsync);
     }
 
     /// <summary>The same under a path of an application's, which answers everything else in its own way.</summary>
@@ -121,6 +128,9 @@ internal static class HttpApi
             }
         }
     }
+
+    /// <summary>gRPC's services have their own way to tell of failures.</summary>
+    private static bool IsGrpc(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not null;
 
     /// <summary>Probes and scrapes are no clients' work, and a stream takes as long as its reader likes.</summary>
     private static bool IsCounted(HttpContext context) =>

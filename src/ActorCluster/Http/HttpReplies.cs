@@ -40,6 +40,7 @@ internal static class HttpReplies
             Failure.Types.Code.FutureRevision => (StatusCodes.Status416RangeNotSatisfiable, "future_revision"),
             Failure.Types.Code.Unavailable => (StatusCodes.Status503ServiceUnavailable, "unavailable"),
             Failure.Types.Code.OutcomeUnknown => (StatusCodes.Status504GatewayTimeout, "outcome_unknown"),
+            Failure.Types.Code.NoSpace => (StatusCodes.Status507InsufficientStorage, "no_space"),
             Failure.Types.Code.TooLarge => (StatusCodes.Status413PayloadTooLarge, "too_large"),
             Failure.Types.Code.TooManyRequests => (StatusCodes.Status429TooManyRequests, "too_many_requests"),
             _ => (StatusCodes.Status500InternalServerError, "unspecified"),

@@ -10,6 +10,9 @@ namespace ActorCluster.Kv;
 /// </summary>
 public static class KvRequests
 {
+    /// <summary>The etcd release whose behaviour clients may expect.</summary>
+    internal const string EtcdVersion = "3.6.0";
+
     /// <summary>Checks the wire bytes of a PutRequest without taking them apart.</summary>
     public static Failure? ValidatePut(ReadOnlyMemory<byte> putRequest)
     {

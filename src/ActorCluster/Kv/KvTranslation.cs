@@ -110,6 +110,9 @@ public static class KvTranslation
         Lease = pair.Lease,
     };
 
+    internal static SetAlarm ToCore(AlarmRequest wire) =>
+        new(new KeyAlarm(wire.MemberID, (int)wire.Alarm), wire.Action == AlarmRequest.Types.AlarmAction.Activate);
+
     private static KvOperation ToCore(RequestOp wire) => wire.RequestCase switch
     {
         RequestOp.RequestOneofCase.RequestRange => ToCore(wire.RequestRange),

@@ -165,7 +165,14 @@ public sealed record SagaSettings(
 
 /// <summary>Keys and their history.</summary>
 /// <param name="KeepRevisions">How many revisions can be read; 0: all that no client has compacted.</param>
-public sealed record KeySettings(int KeepRevisions);
+public sealed record KeySettings(int KeepRevisions)
+{
+    /// <summary>Puts are refused while all kept versions take more than this; 0: never.</summary>
+    public long QuotaBytes { get; init; }
+
+    /// <summary>How often an idle watch that asks for it is told the revision. The default of reference.conf.</summary>
+    public TimeSpan WatchProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
+}
 
 /// <summary>Counters, flags, sets and maps that every node changes by itself.</summary>
 /// <param name="MaxBytes">The largest of them.</param>

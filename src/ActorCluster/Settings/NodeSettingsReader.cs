@@ -218,7 +218,11 @@ internal static partial class NodeSettingsReader
 
     private static KeySettings ReadKeys(SettingsReader reader)
     {
-        var settings = new KeySettings(reader.Integer("keep-revisions", 0, int.MaxValue));
+        var settings = new KeySettings(reader.Integer("keep-revisions", 0, int.MaxValue))
+        {
+            QuotaBytes = reader.Size("quota-bytes", 0, 1L << 50),
+            WatchProgressInterval = reader.Duration("watch-progress-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
+        };
         reader.RefuseUnknown();
         return settings;
     }

@@ -38,6 +38,8 @@ public static class AnswerTranslation
         PutResult put => new() { Put = KvTranslation.ToWire(put) },
         DeleteRangeResult deleted => new() { DeleteRange = KvTranslation.ToWire(deleted) },
         TxnResult txn => new() { Txn = KvTranslation.ToWire(txn) },
+        LeaseResult leases => new() { Leases = LeaseTranslation.ToWire(leases.Leases) },
+        AlarmResult alarm => new() { AlarmWasRaised = alarm.WasRaised },
         CompactResult => new() { Compact = new Kv.Wire.CompactionResponse() },
         Core.Events.Published published => new() { Published = EventsTranslation.ToWire(published) },
         Core.Events.Fetched fetched => new() { Fetched = EventsTranslation.ToWire(fetched) },

@@ -93,6 +93,8 @@ public static class CommandCodec
         Wire.Operation.PutFieldNumber => KvTranslation.DecodePut(bytes),
         Wire.Operation.DeleteRangeFieldNumber => KvTranslation.ToCore(Kv.Wire.DeleteRangeRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.TxnFieldNumber => KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)),
+        Wire.Operation.LeasesFieldNumber => LeaseTranslation.ToCore(Kv.Wire.ChangeLeases.Parser.ParseFrom(bytes.Span)),
+        Wire.Operation.AlarmFieldNumber => KvTranslation.ToCore(Kv.Wire.AlarmRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.CompactFieldNumber => KvTranslation.ToCore(Kv.Wire.CompactionRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.PublishFieldNumber => EventsTranslation.ToCore(Events.Wire.Publish.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.FetchFieldNumber => EventsTranslation.ToCore(Events.Wire.FetchGroup.Parser.ParseFrom(bytes.Span)),

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
@@ -24,6 +25,7 @@ internal sealed class StateMachineActor(
 {
     private readonly SnapshotPump _pump = new(settings, Context.System.Scheduler, Context.Self, files);
     private readonly WaitingReads _reads = new(view);
+    private readonly LeaseExpiry _leases = new(view, requests, Context.System.Scheduler, Context.Self);
     private readonly NewsOfBatch _news = new(Context.System.EventStream);
     private readonly Queue<object> _waiting = [];
     private readonly ITimeProvider _clock = Context.System.Scheduler;
@@ -51,6 +53,9 @@ internal sealed class StateMachineActor(
             case MachineMessage.Restore restore:
                 _hasState = false;
                 files.Tell(new SnapshotMessage.Load(restore.Snapshot), Self);
+                break;
+            case LeaseExpiry.Look:
+                _leases.EndThoseDue(_term);
                 break;
             case SnapshotPump.Slice:
                 _pump.WriteSlice();
@@ -105,6 +110,7 @@ internal sealed class StateMachineActor(
         _news.Note(state.ChangesSince(_state), default);
         (_state, _term) = (state, state.Applied.Term);
         view.Counts = state.Counts;
+        _leases.Replaced(state);
         SayWhatIsApplied();
     }
 
@@ -124,6 +130,8 @@ internal sealed class StateMachineActor(
     private void SayWhatIsApplied()
     {
         view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas);
+        view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms);
+        view.KeyFeed.Publish(_state.Keys.Changes);
         _news.Publish();
         _reads.Applied(_state);
     }
@@ -134,6 +142,7 @@ internal sealed class StateMachineActor(
         {
             _term = entry.Id.Term;
             requests.TakeBackBefore(_term);
+            _leases.Elected();
         }
 
         switch (entry.Kind)
@@ -141,6 +150,7 @@ internal sealed class StateMachineActor(
             case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
                 var result = _state.Apply(entry.Id, command);
                 _news.Note(result.Changes, entry.Id.Term);
+                _leases.Applied(result);
                 if (requests.Applied(command.Request) is { } pending)
                 {
                     pending.TryComplete(AnswerTranslation.ToWire(entry.Id, _state.Revision, result));

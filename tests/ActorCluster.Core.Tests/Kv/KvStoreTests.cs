@@ -60,7 +60,9 @@ public class KvStoreTests
         Assert.Equal("[a=4/2,6,3] of 1", store.Read(Get("a", "\0")));
         Assert.Equal(RejectionReason.Compacted, store.Store.Compact(new(5))!.Reason);
         Assert.Equal(RejectionReason.FutureRevision, store.Store.Compact(new(7))!.Reason);
-        Assert.Equal(1, store.Store.Keys.Count);
+
+        // A watch from the compacted revision still needs the key that was deleted there.
+        Assert.Equal(2, store.Store.Keys.Count);
     }
 
     [Fact]
@@ -132,7 +134,7 @@ public class KvStoreTests
         Assert.Equal("Invalid: etcdserver: key is not provided", store.Do(Put("", "1")));
         Assert.Equal("Invalid: etcdserver: key is not provided", store.Do(Delete("", "\0")));
         Assert.Equal("Invalid: etcdserver: key is not provided", store.Read(Get("", "b")));
-        Assert.Equal("Invalid: leases are not served yet: put without lease 7", store.Do(new Put(Bytes("a"), Bytes("1"), Lease: 7)));
+        Assert.Equal("NotFound: etcdserver: requested lease not found", store.Do(new Put(Bytes("a"), Bytes("1"), Lease: 7)));
         Assert.Equal("Invalid: etcdserver: invalid sort option", store.Read(Get("a") with { SortTarget = (SortTarget)5 }));
         Assert.Equal("Invalid: etcdserver: duplicate key given in txn request", store.Do(Put("a", "1"), Put("a", "2")));
         Assert.Equal("put @2", store.Do(Put("a", "1")));

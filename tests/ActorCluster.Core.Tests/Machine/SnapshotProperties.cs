@@ -93,7 +93,7 @@ public class SnapshotProperties
                 }
             }
 
-            var restored = new KvStore(other.Revision, other.CompactedRevision, builder.Build());
+            var restored = new KvStore(other.Revision, other.CompactedRevision, builder.Build(), new LeaseTable(), [], new(default));
             Assert.Equal(AllOf(other), AllOf(restored));
             Assert.Null(other.Compact(at));
             Assert.Equal(AllOf(other), AllOf(store));

@@ -98,7 +98,6 @@ public sealed class EtcdWireSpec(SharedCluster shared) : IClassFixture<SharedClu
         var nothing = await Assert.ThrowsAsync<GrpcException>(() => TxnAsync(client, new RequestOp()));
 
         Assert.Equal((GrpcStatusCode.NotFound, "etcdserver: requested lease not found"), (lease.Code, lease.Message));
-        Assert.Equal("leases are not served yet: put without lease 7", lease.Detail);
         Assert.Equal((lease.Code, lease.Message), (inside.Code, inside.Message));
         Assert.Equal((GrpcStatusCode.InvalidArgument, "etcdserver: key not found"), (nothing.Code, nothing.Message));
     }

@@ -83,12 +83,19 @@ public sealed class EtcdctlSpec(SharedCluster shared) : IClassFixture<SharedClus
     }
 
     [FactNeeding("etcdctl")]
-    public async Task WhatIsNotServedIsSaidToBeUnimplemented()
+    public async Task LeasesLocksAndMaintenanceWork()
     {
-        var cluster = shared.Cluster;
-        var result = await EtcdctlAsync(cluster.Nodes[0].Client, "", "lease", "grant", "10");
-        Assert.NotEqual(0, result.ExitCode);
-        Assert.Contains("Unimplemented", result.Error);
+        var nodes = shared.Cluster.Nodes;
+        var lease = (await RunAsync(nodes[0].Client, "", "lease", "grant", "600")).Split(' ')[1];
+        await RunAsync(nodes[1].Client, "", "put", "leased", "1", "--lease", lease);
+        Assert.Contains("TTL(600)", await RunAsync(nodes[2].Client, "", "lease", "keep-alive", "--once", lease));
+        Assert.Contains("attached keys([leased])", await RunAsync(nodes[2].Client, "", "lease", "timetolive", "--keys", lease));
+        await RunAsync(nodes[0].Client, "", "lease", "revoke", lease);
+        Assert.Equal("", await RunAsync(nodes[1].Client, "", "get", "leased"));
+        Assert.Equal("mine\n", await RunAsync(nodes[1].Client, "", "lock", "door", "echo", "mine"));
+        Assert.StartsWith("Finished defragmenting", await RunAsync(nodes[1].Client, "", "defrag"));
+        var hashes = (await RunAsync(nodes[0].Client, "", "endpoint", "hashkv", "--cluster")).TrimEnd().Split('\n');
+        Assert.Equal(3, Assert.Single(hashes.CountBy(line => line.Split(", ")[1])).Value);
     }
 
     /// <summary>With a URL etcdctl sends that as the authority; with --cluster it takes the URLs that the cluster names.</summary>

@@ -181,7 +181,7 @@ internal sealed class SeededChecks
     {
         var query = new RangeQuery(new ReadRange(KeyRange.Prefix(default)) { Revision = at });
         return [.. ((RangeQueryResult)state.Ask(query).Result!).Range.KeyValues.Select(pair =>
-            $"{Encoding.UTF8.GetString(pair.Key.Span)}={CommandKey.Decode(pair.Value.Span)} {pair.CreateRevision} {pair.ModRevision} {pair.Version}")];
+            $"{Encoding.UTF8.GetString(pair.Key.Span)}={Convert.ToHexString(pair.Value.Span)} {pair.CreateRevision} {pair.ModRevision} {pair.Version}")];
     }
 
     private void Applied(SeededNode node, Entry entry)

@@ -1,0 +1,75 @@
+namespace ActorCluster.Core.Kv;
+
+/// <summary>
+/// Writes out the leases and alarms as they were at this cursor's making. The keys of a lease name it themselves.
+/// <code>
+/// record := 0 last-stamp | 1 id ttl-seconds stamp | 2 member-id alarm-kind
+/// </code>
+/// </summary>
+internal sealed class LeaseCursor(LeaseTable table, IReadOnlyList<KeyAlarm> alarms) : IRecordSource
+{
+    private const byte LastStamp = 0;
+    private const byte Lease = 1;
+    private const byte Alarm = 2;
+
+    private readonly KeyLease[] _leases = table.All();
+    private readonly long _lastStamp = table.LastStamp;
+    private int _written;
+
+    /// <inheritdoc/>
+    public bool IsUnused => _lastStamp == 0 && alarms.Count == 0;
+
+    public static void Read(ref CompactReader reader, LeaseTable table, List<KeyAlarm> alarms)
+    {
+        switch (reader.Octet())
+        {
+            case LastStamp:
+                table.LastStamp = reader.Number();
+                break;
+            case Lease:
+                table.Restore(new KeyLease(reader.Number(), reader.Number(), reader.Number()));
+                break;
+            case Alarm:
+                alarms.Add(new KeyAlarm((ulong)reader.Number(), (int)reader.Number()));
+                break;
+            case var other:
+                throw new FormatException($"a record of leases begins with {other}");
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool Write(RecordWriter block, int size)
+    {
+        while (_written < _leases.Length)
+        {
+            var lease = _leases[_written++];
+            Write(block, Lease, lease.Id, lease.TtlSeconds, lease.Stamp);
+            if (block.Length >= size)
+            {
+                return true;
+            }
+        }
+
+        Write(block, LastStamp, [_lastStamp]);
+        foreach (var alarm in alarms)
+        {
+            Write(block, Alarm, (long)alarm.MemberId, alarm.Kind);
+        }
+
+        return false;
+    }
+
+    /// <summary>The cursor has its own copy, so the store keeps nothing for it.</summary>
+    public void Dispose()
+    {
+    }
+
+    private static void Write(RecordWriter block, byte kind, params ReadOnlySpan<long> numbers)
+    {
+        block.Octet(kind);
+        foreach (var number in numbers)
+        {
+            block.Number(number);
+        }
+    }
+}

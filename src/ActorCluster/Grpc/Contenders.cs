@@ -1,0 +1,39 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Kv;
+using ActorCluster.Kv.Wire;
+using Akka.Event;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>Lets a call of Lock or Campaign wait in a <see cref="KeyQueue"/>.</summary>
+internal sealed class Contenders(ClusterNode node, LongCalls calls)
+{
+    /// <summary>A call that names no lease gets one of this length, as in etcd. Nothing renews it.</summary>
+    private const long DefaultTtlSeconds = 60;
+
+    public KeyQueue QueueOf(ByteString name) => new(node, node.View.KeyFeed, TimeProvider.System, name);
+
+    /// <summary>Returns once the caller is first. A caller that gives up leaves the queue; one whose node stops keeps its place.</summary>
+    public async Task<(KeyValue Key, ResponseHeader Header)> WinAsync(ByteString name, long lease, ByteString value, ServerCallContext context)
+    {
+        lease = lease != 0 ? lease : (await node.Leases.GrantAsync(0, DefaultTtlSeconds, context.CancellationToken)).Lease.Id;
+        var queue = QueueOf(name);
+        var own = await queue.JoinAsync(lease, value);
+        ReadAnswer? confirmed = null;
+        try
+        {
+            await calls.RunAsync(context, async cancellationToken => confirmed = await queue.WhenFirstAsync(own, cancellationToken));
+        }
+        finally
+        {
+            if (context.CancellationToken.IsCancellationRequested && (await queue.LeaveAsync(own)).Failure is { } failure)
+            {
+                node.System.Log.Info("A client that gave up waiting keeps its place until lease {0} ends: {1}", $"{lease:x}", failure.Message);
+            }
+        }
+
+        return (own, node.Header(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, "mutex: session is expired")));
+    }
+}

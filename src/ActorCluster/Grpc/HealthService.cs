@@ -1,0 +1,34 @@
+using ActorCluster.Client.Wire;
+using Grpc.Core;
+using Grpc.Health.V1;
+using static Grpc.Health.V1.HealthCheckResponse.Types;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>gRPC's health checks, for the server as a whole: it serves while it knows a leader.</summary>
+internal sealed class HealthService(ClusterNode node, LongCalls calls) : Health.HealthBase
+{
+    public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length > 0
+        ? throw new GrpcException(GrpcStatusCode.NotFound, "unknown service")
+        : Task.FromResult(new HealthCheckResponse { Status = StatusOf(request) });
+
+    public override Task Watch(
+        HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context) =>
+        calls.RunAsync(context, async cancellationToken =>
+        {
+            using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
+            for (ServingStatus? told = null; ; await seconds.WaitForNextTickAsync(cancellationToken))
+            {
+                if (StatusOf(request) is var status && status != told)
+                {
+                    told = status;
+                    await responseStream.WriteAsync(new HealthCheckResponse { Status = status }, cancellationToken);
+                }
+            }
+        });
+
+    private ServingStatus StatusOf(HealthCheckRequest request) =>
+        request.Service.Length > 0 ? ServingStatus.ServiceUnknown
+        : node.WhenServing.IsCompletedSuccessfully && node.View.Member.Leader is not null ? ServingStatus.Serving
+        : ServingStatus.NotServing;
+}

@@ -1,0 +1,86 @@
+using System.IO.Pipelines;
+using ActorCluster.Client.Wire;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>
+/// A gRPC call that the JSON gateway makes within the process. It has the headers and the connection of the gateway's own request, and
+/// passes the same checks as a call from outside.
+/// </summary>
+internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
+{
+    private const string MetadataPrefix = "Grpc-Metadata-";
+
+    private readonly DefaultHttpContext _context;
+    private readonly Pipe _requests = new();
+    private readonly Pipe _responses = new();
+
+    public InnerGrpcCall(HttpContext outer, string method, CancellationToken aborted)
+    {
+        _context = new DefaultHttpContext { RequestServices = outer.RequestServices, RequestAborted = aborted };
+        _context.Features.Set(outer.Features.Get<ITlsConnectionFeature>());
+        _context.Features.Set(outer.Features.Get<IHttpConnectionFeature>());
+        _context.Features.Set<IHttpResponseTrailersFeature>(this);
+        _context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(_responses.Writer.AsStream(leaveOpen: true)));
+        var request = _context.Request;
+        foreach (var (name, values) in outer.Request.Headers)
+        {
+            request.Headers[name.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase) ? name[MetadataPrefix.Length..] : name] = values;
+        }
+
+        (request.Method, request.Protocol, request.Scheme, request.Path) = ("POST", "HTTP/2", outer.Request.Scheme, method);
+        (request.ContentType, request.ContentLength, request.Body) = ("application/grpc", null, _requests.Reader.AsStream());
+    }
+
+    public IHeaderDictionary Trailers { get; set; } = new HeaderDictionary();
+
+    /// <summary>Has the call answered.</summary>
+    /// <exception cref="GrpcException">Its status is not OK.</exception>
+    public async Task RunAsync(RequestDelegate server)
+    {
+        try
+        {
+            await server(_context);
+            await _context.Response.BodyWriter.FlushAsync(_context.RequestAborted);
+        }
+        finally
+        {
+            await _responses.Writer.CompleteAsync();
+        }
+
+        var end = Trailers.GrpcStatus.Count > 0 ? Trailers : _context.Response.Headers;
+        if (end.GrpcStatus != "0")
+        {
+            var code = int.TryParse(end.GrpcStatus, out var number) ? (GrpcStatusCode)number : GrpcStatusCode.Unknown;
+            throw new GrpcException(code, Uri.UnescapeDataString(end.GrpcMessage.ToString()));
+        }
+    }
+
+    public async Task SendAsync(IMessage request)
+    {
+        GrpcFrame.Write(_requests.Writer, request);
+        await _requests.Writer.FlushAsync(_context.RequestAborted);
+    }
+
+    public void EndRequests() => _requests.Writer.Complete();
+
+    /// <summary>The next response; null after the last.</summary>
+    public async Task<IMessage?> ReceiveAsync(MessageParser parser)
+    {
+        var reader = _responses.Reader;
+        var read = await reader.ReadAsync(_context.RequestAborted);
+        if (read.Buffer.IsEmpty)
+        {
+            return null;
+        }
+
+        reader.AdvanceTo(read.Buffer.Start);
+        var bytes = await GrpcFrame.ReadAsync(reader, int.MaxValue, _context.RequestAborted);
+        var response = parser.ParseFrom(bytes);
+        reader.AdvanceTo(bytes.End);
+        return response;
+    }
+}

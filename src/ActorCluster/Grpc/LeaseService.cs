@@ -1,0 +1,77 @@
+using System.Threading.Channels;
+using ActorCluster.Core.Kv;
+using ActorCluster.Grpc.Wire;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>etcd's Lease service.</summary>
+internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.LeaseBase
+{
+    private const int MaxUnansweredRenewals = 8192;
+
+    public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
+    {
+        var (lease, answer) = await node.Leases.GrantAsync(request.ID, request.TTL, context.CancellationToken);
+        return new LeaseGrantResponse { Header = node.Header(answer), ID = lease.Id, TTL = lease.TtlSeconds };
+    }
+
+    public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context) =>
+        new() { Header = node.Header(await node.Leases.RevokeAsync(request.ID, context.CancellationToken)) };
+
+    /// <summary>Reads on while renewals are under way, so that those of one stream share entries of the log. Answers in order.</summary>
+    public override async Task LeaseKeepAlive(
+        IAsyncStreamReader<LeaseKeepAliveRequest> requestStream,
+        IServerStreamWriter<LeaseKeepAliveResponse> responseStream,
+        ServerCallContext context)
+    {
+        var writer = await BatchedWriter.OpenAsync(context);
+        var renewals = Channel.CreateBounded<(long Id, Task<long> Ttl)>(MaxUnansweredRenewals);
+        await calls.RunAsync(context, ReceiveAsync, AnswerAsync);
+
+        async Task ReceiveAsync(CancellationToken cancellationToken)
+        {
+            await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
+            {
+                await renewals.Writer.WriteAsync((request.ID, node.Leases.RenewAsync(request.ID)), cancellationToken);
+            }
+
+            renewals.Writer.Complete();
+        }
+
+        async Task AnswerAsync(CancellationToken cancellationToken)
+        {
+            await foreach (var (id, ttl) in renewals.Reader.ReadAllAsync(cancellationToken))
+            {
+                var response = new LeaseKeepAliveResponse { ID = id, TTL = await ttl.WaitAsync(cancellationToken), Header = node.Header() };
+                await writer.WriteAsync(response, cancellationToken);
+                if (!renewals.Reader.TryPeek(out var next) || !next.Ttl.IsCompleted)
+                {
+                    await writer.FlushAsync(cancellationToken);
+                }
+            }
+        }
+    }
+
+    public override async Task<LeaseTimeToLiveResponse> LeaseTimeToLive(LeaseTimeToLiveRequest request, ServerCallContext context)
+    {
+        var answer = await node.ReadAsync(new LeaseQuery(request.ID, request.Keys), Consistency.Linearizable, context.CancellationToken);
+        var (lease, keys) = (LeaseQueryResult)answer.Result!;
+        return new LeaseTimeToLiveResponse
+        {
+            Header = node.Header(answer),
+            ID = request.ID,
+            TTL = lease is null ? -1 : (long)node.Leases.Remaining(request.ID).TotalSeconds,
+            GrantedTTL = lease?.TtlSeconds ?? 0,
+            Keys = { keys.Select(UnsafeByteOperations.UnsafeWrap) },
+        };
+    }
+
+    /// <summary>The lease that runs out first comes first, as in etcd.</summary>
+    public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
+    {
+        var answer = await node.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
+        return new LeaseLeasesResponse { Header = node.Header(answer), Leases = { node.Leases.Ids().Select(id => new LeaseStatus { ID = id }) } };
+    }
+}

@@ -1,0 +1,56 @@
+using ActorCluster.Client.Wire;
+using Grpc.Core;
+using Microsoft.Extensions.Hosting;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>Runs calls that last as long as their clients like, and ends them with UNAVAILABLE when another node would serve better.</summary>
+internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifetime)
+{
+    /// <summary>Longer than an election takes.</summary>
+    private const int SecondsWithoutLeader = 3;
+
+    /// <summary>Ends the call when the node stops; with etcd's metadata <c>hasleader: true</c> also when it has lost its leader.</summary>
+    /// <param name="context">The call.</param>
+    /// <param name="parts">They run side by side. When one fails the others are canceled, and all have ended before this returns.</param>
+    public async Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        var needsLeader = context.GetHttpContext().Request.Headers["hasleader"] == "true";
+        var guard = needsLeader ? RunPartAsync(RequireLeaderAsync) : Task.CompletedTask;
+        var work = Task.WhenAll(parts.Select(RunPartAsync));
+        await Task.WhenAny(work);
+        await ended.CancelAsync();
+        await Task.WhenAny(guard);
+        if (!work.IsCompletedSuccessfully && lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: server stopped");
+        }
+
+        await (guard.IsFaulted && !work.IsCompletedSuccessfully ? guard : work);
+
+        async Task RunPartAsync(Func<CancellationToken, Task> part)
+        {
+            try
+            {
+                await part(ended.Token);
+            }
+            catch
+            {
+                await ended.CancelAsync();
+                throw;
+            }
+        }
+    }
+
+    private async Task RequireLeaderAsync(CancellationToken cancellationToken)
+    {
+        using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        for (var without = 0; without < SecondsWithoutLeader; without = node.View.Member.Leader is null ? without + 1 : 0)
+        {
+            await seconds.WaitForNextTickAsync(cancellationToken);
+        }
+
+        throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: no leader");
+    }
+}

@@ -1,0 +1,141 @@
+using System.Runtime.InteropServices;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core;
+using ActorCluster.Core.Kv;
+using ActorCluster.Grpc.Wire;
+using ActorCluster.Kv;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using Grpc.Core;
+using static ActorCluster.Kv.Wire.AlarmRequest.Types;
+using Operation = ActorCluster.Machine.Wire.Operation;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>etcd's Maintenance service.</summary>
+internal sealed class MaintenanceService(ClusterNode node) : Maintenance.MaintenanceBase
+{
+    public override async Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
+    {
+        if (request.Action == AlarmAction.Get)
+        {
+            var read = await node.CatchUpAsync(context.CancellationToken);
+            var wanted = Alarms().Where(alarm => request.Alarm == AlarmType.None || alarm.Alarm == request.Alarm);
+            return new AlarmResponse { Header = node.Header(read), Alarms = { wanted } };
+        }
+
+        if (request.Alarm is not (AlarmType.Nospace or AlarmType.Corrupt))
+        {
+            return new AlarmResponse { Header = node.Header() };
+        }
+
+        var answer = await node.ExecuteAsync(CommandBytes.Of(new Operation { Alarm = request }), context.CancellationToken);
+        var response = new AlarmResponse { Header = node.Header(answer.EnsureSuccess()) };
+        if (request.Action == AlarmAction.Activate || answer.Results[0].AlarmWasRaised)
+        {
+            response.Alarms.Add(new AlarmMember { MemberID = request.MemberID, Alarm = request.Alarm });
+        }
+
+        // The client's next put is to meet the change.
+        await node.CatchUpAsync(context.CancellationToken);
+        return response;
+    }
+
+    public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
+    {
+        var status = await node.StatusAsync(context.CancellationToken);
+        var size = node.JournalBytes;
+        return new StatusResponse
+        {
+            Header = node.Header(status.Revision, status.Term.Value),
+            Version = KvRequests.EtcdVersion,
+            DbSize = size,
+            DbSizeInUse = size,
+            DbSizeQuota = node.Settings.Keys.QuotaBytes,
+            Leader = status.Leader is { } leader ? node.MemberId(leader) : 0,
+            RaftIndex = (ulong)status.Commit.Value,
+            RaftTerm = (ulong)status.Term.Value,
+            RaftAppliedIndex = (ulong)status.Applied.Value,
+            IsLearner = status.Learners.Contains(status.Name),
+            Errors = { status.Warnings },
+            LogBase = (ulong)status.Base.Value,
+            Snapshot = (ulong)status.Snapshot.Value,
+        };
+    }
+
+    /// <summary>The keys are in memory: this gives the memory that compactions have freed back to the operating system.</summary>
+    public override Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
+    {
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        return Task.FromResult(new DefragmentResponse { Header = node.Header() });
+    }
+
+    public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
+    {
+        var ofKeys = await HashKV(new HashKVRequest(), context);
+        return new HashResponse { Header = ofKeys.Header, Hash = ofKeys.Hash };
+    }
+
+    public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
+    {
+        await node.CatchUpAsync(context.CancellationToken);
+        var answer = await node.ReadAsync(new VersionsQuery(new Revision(request.Revision)), Consistency.Local, context.CancellationToken);
+        var found = answer.Result as VersionsQueryResult ?? throw GrpcEndpoint.ToException(Failures.Of(answer.Rejection!));
+        return new HashKVResponse
+        {
+            Header = node.Header(answer),
+            Hash = found.Versions.Aggregate(0u, Append),
+            HashRevision = found.Through.Value,
+            CompactRevision = found.Compacted.Value > 0 ? found.Compacted.Value : -1,
+        };
+    }
+
+    public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
+    {
+        var status = await node.StatusAsync(context.CancellationToken);
+        if (status.Leader != status.Name)
+        {
+            // Before anything else, as in etcd: its clients then ask the leader.
+            throw NotLeader(status.Leader);
+        }
+
+        if (status.Voters.Where(voter => node.MemberId(voter) == request.TargetID).ToList() is not [var to])
+        {
+            throw BadTarget("no voter has this id");
+        }
+
+        var answer = await node.TransferLeadershipAsync(to).WaitAsync(context.CancellationToken);
+        return answer.Outcome switch
+        {
+            TransferOutcome.Done => new MoveLeaderResponse { Header = node.Header(status.Revision, answer.Term.Value) },
+            TransferOutcome.NotLeader => throw NotLeader(answer.Leader),
+            TransferOutcome.NoSuchVoter => throw BadTarget($"{to} is no voter"),
+            TransferOutcome.NotTaken => throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: request timed out")
+            {
+                Detail = $"{to} did not take over; {Leads(answer.Leader)}",
+            },
+            _ => throw new ArgumentOutOfRangeException(nameof(request), answer.Outcome, "an outcome that has no status"),
+        };
+    }
+
+    private static uint Append(uint hash, Core.Kv.KeyValue pair)
+    {
+        ReadOnlySpan<long> numbers = [pair.Key.Length, pair.CreateRevision.Value, pair.ModRevision.Value, pair.Version, pair.Lease];
+        return Crc32C.Append(Crc32C.Append(Crc32C.Append(hash, MemoryMarshal.AsBytes(numbers)), pair.Key.Span), pair.Value.Span);
+    }
+
+    private static GrpcException NotLeader(NodeId? leader) =>
+        new(GrpcStatusCode.FailedPrecondition, "etcdserver: not leader") { Detail = Leads(leader) };
+
+    private static GrpcException BadTarget(string why) =>
+        new(GrpcStatusCode.FailedPrecondition, "etcdserver: bad leader transferee") { Detail = why };
+
+    private static string Leads(NodeId? known) => known is { } leader ? $"{leader} leads" : "no leader is known here";
+
+    private IEnumerable<AlarmMember> Alarms()
+    {
+        var space = node.View.KeySpace;
+        KeyAlarm[] ofQuota = space.Exceeds(node.Settings.Keys.QuotaBytes) ? [new(node.MemberId(node.Name), (int)AlarmType.Nospace)] : [];
+        return space.Alarms.Union(ofQuota).Select(alarm => new AlarmMember { MemberID = alarm.MemberId, Alarm = (AlarmType)alarm.Kind });
+    }
+}

@@ -1,0 +1,24 @@
+using ActorCluster.Grpc.Wire;
+using Grpc.Core;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>etcd's Watch service. Each node serves watches from its own state.</summary>
+internal sealed class WatchService(ClusterNode node, LongCalls calls) : Watch.WatchBase
+{
+    public override async Task Watch(
+        IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
+    {
+        using var stream = new WatchStream(node, await BatchedWriter.OpenAsync(context));
+        await calls.RunAsync(context, ReceiveAsync, stream.SendChangesAsync, stream.SendProgressByTimeAsync);
+
+        // The watches go on after the client has sent its last request.
+        async Task ReceiveAsync(CancellationToken cancellationToken)
+        {
+            await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
+            {
+                await stream.AnswerAsync(request, cancellationToken);
+            }
+        }
+    }
+}

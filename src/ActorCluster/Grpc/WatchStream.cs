@@ -1,0 +1,225 @@
+using System.Threading.Channels;
+using ActorCluster.Core.Kv;
+using ActorCluster.Grpc.Wire;
+using ActorCluster.Kv;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>
+/// The watches of one gRPC stream. Requests, changes and progress take turns at writing. Each open watch is either idle in the feed or
+/// waits once among the woken, so a client that does not read costs no more than its watches and one response.
+/// </summary>
+internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDisposable
+{
+    /// <summary>The ID of a response that is about no watch, or about all.</summary>
+    private const long NoWatch = -1;
+
+    private readonly KeyFeed _feed = node.View.KeyFeed;
+    private readonly Dictionary<long, ClientWatch> _watches = [];
+    private readonly Channel<KeyWatch> _woken = Channel.CreateUnbounded<KeyWatch>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly SemaphoreSlim _turn = new(1);
+    private long _nextId;
+
+    public async Task AnswerAsync(WatchRequest request, CancellationToken cancellationToken)
+    {
+        // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
+        // A node that has just started may be far behind, though.
+        if (request.ProgressRequest is not null || !node.WhenServing.IsCompleted)
+        {
+            await node.CatchUpAsync(cancellationToken);
+        }
+        else
+        {
+            await node.CatchUpAsync(Consistency.Local, cancellationToken);
+        }
+
+        await InTurnAsync(
+            () => request.RequestUnionCase switch
+            {
+                WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest, cancellationToken),
+                WatchRequest.RequestUnionOneofCase.ProgressRequest => SendProgressAsync(cancellationToken),
+                _ when request.CancelRequest is { } cancel && _watches.TryGetValue(cancel.WatchId, out var watch) =>
+                    EndAsync(watch, compacted: 0, cancellationToken),
+                _ => ValueTask.CompletedTask,
+            },
+            cancellationToken);
+    }
+
+    public async Task SendChangesAsync(CancellationToken cancellationToken)
+    {
+        while (await _woken.Reader.WaitToReadAsync(cancellationToken))
+        {
+            await InTurnAsync(SendRoundAsync, cancellationToken);
+        }
+
+        // A round has an end, also while watches are woken again and again: requests get their turn.
+        async ValueTask SendRoundAsync()
+        {
+            for (var left = _watches.Count; left >= 0 && _woken.Reader.TryRead(out var woken); left--)
+            {
+                var watch = (ClientWatch)woken;
+                if (_watches.GetValueOrDefault(watch.Id) == watch && await SendNextAsync(watch, _feed.Latest, cancellationToken))
+                {
+                    _feed.WakeOnChange(watch);
+                }
+            }
+        }
+    }
+
+    public async Task SendProgressByTimeAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(node.Settings.Keys.WatchProgressInterval);
+        while (await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            await InTurnAsync(TellIdleAsync, cancellationToken);
+        }
+
+        async ValueTask TellIdleAsync()
+        {
+            var view = _feed.Latest;
+            foreach (var watch in _watches.Values.Where(watch => watch.Request.ProgressNotify && HasBegun(watch, view)).ToList())
+            {
+                if (!watch.HadEvents && await SendAllAsync(watch, view, cancellationToken))
+                {
+                    await writer.WriteAsync(Response(watch.Id, view), cancellationToken);
+                }
+
+                watch.HadEvents = false;
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        _watches.Values.ToList().ForEach(_feed.Close);
+        _turn.Dispose();
+    }
+
+    /// <summary>Clients go on after the revision of a progress. One before their start would move them back.</summary>
+    private static bool HasBegun(ClientWatch watch, ChangeView view) => watch.Request.StartRevision <= view.Revision.Next.Value;
+
+    private async ValueTask InTurnAsync(Func<ValueTask> write, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            await write();
+            await writer.FlushAsync(cancellationToken);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async ValueTask CreateAsync(WatchCreateRequest request, CancellationToken cancellationToken)
+    {
+        var view = _feed.Latest;
+        var refusal = RefusalOf(request);
+        var response = Response(refusal is not null ? NoWatch : request.WatchId != 0 ? request.WatchId : FreeId(), view);
+        (response.Created, response.Canceled, response.CancelReason) = (true, refusal is not null, refusal ?? "");
+        await writer.WriteAsync(response, cancellationToken);
+        if (refusal is not null)
+        {
+            return;
+        }
+
+        var watch = new ClientWatch(response.WatchId, request, view, woken => _woken.Writer.TryWrite(woken));
+        var isCompacted = watch.Next < view.Compacted;
+        _watches.Add(watch.Id, watch);
+        _feed.Open(watch);
+        if (isCompacted)
+        {
+            await EndAsync(watch, view.Compacted.Value, cancellationToken);
+        }
+    }
+
+    private string? RefusalOf(WatchCreateRequest request) => ClientWatch.KeysOf(request) switch
+    {
+        var keys when !keys.Contains(keys.Key.Span) => "mvcc: watcher range is empty",
+        _ when request.StartRevision < 0 => "etcdserver: mvcc: required revision has been compacted",
+        _ when request.WatchId != 0 && _watches.ContainsKey(request.WatchId) => "mvcc: duplicate watch ID provided on the WatchStream",
+        _ => null,
+    };
+
+    private long FreeId()
+    {
+        while (_watches.ContainsKey(_nextId))
+        {
+            _nextId++;
+        }
+
+        return _nextId++;
+    }
+
+    private ValueTask EndAsync(ClientWatch watch, long compacted, CancellationToken cancellationToken)
+    {
+        _watches.Remove(watch.Id);
+        _feed.Close(watch);
+        var response = Response(watch.Id, _feed.Latest);
+        (response.Canceled, response.CompactRevision) = (true, compacted);
+        return writer.WriteAsync(response, cancellationToken);
+    }
+
+    /// <summary>A progress promises that every watch has been sent all events up to its revision.</summary>
+    private async ValueTask SendProgressAsync(CancellationToken cancellationToken)
+    {
+        var view = _feed.Latest;
+        foreach (var watch in _watches.Values.ToList())
+        {
+            await SendAllAsync(watch, view, cancellationToken);
+        }
+
+        if (_watches.Values.All(watch => HasBegun(watch, view)))
+        {
+            await writer.WriteAsync(Response(NoWatch, view), cancellationToken);
+        }
+    }
+
+    /// <returns>Whether the watch goes on.</returns>
+    private async ValueTask<bool> SendAllAsync(ClientWatch watch, ChangeView view, CancellationToken cancellationToken)
+    {
+        if (_feed.TakeBack(watch))
+        {
+            _feed.WakeOnChange(watch);
+            return true;
+        }
+
+        var goesOn = true;
+        while (goesOn && watch.Next <= view.Revision)
+        {
+            goesOn = await SendNextAsync(watch, view, cancellationToken);
+        }
+
+        return goesOn;
+    }
+
+    /// <returns>Whether the watch goes on.</returns>
+    private ValueTask<bool> SendNextAsync(ClientWatch watch, ChangeView view, CancellationToken cancellationToken) =>
+        SendAsync(watch, watch.Read(view), view.Compacted, cancellationToken);
+
+    /// <summary>It does not take the view: a client that stops reading would keep all of it from the garbage collector.</summary>
+    private async ValueTask<bool> SendAsync(
+        ClientWatch watch, List<KeyChange>? changes, Revision compacted, CancellationToken cancellationToken)
+    {
+        if (changes is null)
+        {
+            await EndAsync(watch, compacted.Value, cancellationToken);
+            return false;
+        }
+
+        if (changes.Count > 0)
+        {
+            // Some clients resume after the header's revision, so it must not be ahead of what they were sent.
+            watch.HadEvents = true;
+            foreach (var response in watch.Responses(changes, node.Header(watch.Next.Value - 1), node.Settings.Requests.MaxBytes))
+            {
+                await writer.WriteAsync(response, cancellationToken);
+            }
+        }
+
+        return true;
+    }
+
+    private WatchResponse Response(long id, ChangeView view) => new() { Header = node.Header(view.Revision.Value), WatchId = id };
+}

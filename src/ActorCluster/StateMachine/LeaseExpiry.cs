@@ -1,0 +1,90 @@
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Raft;
+using ActorCluster.Kv;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using ActorCluster.Replication;
+using Akka.Actor;
+using Operation = ActorCluster.Machine.Wire.Operation;
+
+namespace ActorCluster.StateMachine;
+
+/// <summary>Keeps this node's deadlines of leases. While the node leads, it proposes to end the leases that have run out.</summary>
+/// <param name="view">Has the deadlines, and says whether this node leads.</param>
+/// <param name="requests">Takes the proposals.</param>
+/// <param name="scheduler">Says the time.</param>
+/// <param name="self">The state machine's actor, which hears <see cref="Look"/> while there are leases.</param>
+internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, IScheduler scheduler, IActorRef self)
+{
+    private const int MaxEndedAtOnce = 2000;
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
+    private readonly LeaseDeadlines _deadlines = view.LeaseDeadlines;
+    private Task _proposed = Task.CompletedTask;
+    private bool _isLookDue;
+
+    public void Applied(ApplyResult applied)
+    {
+        for (var i = 0; i < applied.Results.Count; i++)
+        {
+            if (applied.Results[i] is LeaseResult result)
+            {
+                Applied(result);
+            }
+        }
+    }
+
+    public void Replaced(ReplicatedState state) =>
+        Change(now => _deadlines.Replaced(((LeasesQueryResult)state.Ask(new LeasesQuery()).Result!).Leases, now));
+
+    public void Elected() => Change(_deadlines.Elected);
+
+    /// <summary>
+    /// Each lease ends in an entry of its own, and so with a revision of its own. A lease whose entry fails is still due at the next look.
+    /// </summary>
+    /// <param name="applied">The term of the last entry applied: a new leader has not given its grace before that is its own.</param>
+    public void EndThoseDue(Term applied)
+    {
+        _isLookDue = false;
+        if (_proposed.IsCompleted && view.Member is { Leads: not null } member && member.Term == applied)
+        {
+            _proposed = Task.WhenAll(_deadlines.Due(scheduler.HighResMonotonicClock).Take(MaxEndedAtOnce).Select(ProposeEndAsync));
+        }
+
+        LookLater();
+    }
+
+    private void Applied(LeaseResult result) => Change(now => _deadlines.Applied(result, now));
+
+    private Task ProposeEndAsync(KeyLease lease)
+    {
+        var expire = new Operation { Leases = new ChangeLeases { Expire = LeaseTranslation.ToWire([lease]) } };
+        return requests.ExecuteAsync(CommandBytes.Of(scheduler.Now, expire), CancellationToken.None);
+    }
+
+    private void Change(Action<TimeSpan> change)
+    {
+        lock (_deadlines)
+        {
+            change(scheduler.HighResMonotonicClock);
+        }
+
+        LookLater();
+    }
+
+    private void LookLater()
+    {
+        if (!_isLookDue && _deadlines.Count > 0)
+        {
+            _isLookDue = true;
+            scheduler.ScheduleTellOnce(Interval, self, Look.Instance, self);
+        }
+    }
+
+    /// <summary>It is time to look for leases that have run out.</summary>
+    public sealed record Look : INoSerializationVerificationNeeded
+    {
+        public static readonly Look Instance = new();
+    }
+}

@@ -1,0 +1,57 @@
+using System.Net;
+using ActorCluster.MultiNode.Tests.Processes;
+using Grpc.Health.V1;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Etcd;
+
+public sealed class GatewayTests(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+{
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
+    {
+        BaseAddress = new Uri($"http://{shared.Cluster.Nodes[0].Http}"),
+    };
+
+    [Theory]
+    [InlineData("/v3/lease/grant", """{"TTL": 600, "ID": "5"}""", 200, "\"ID\":\"5\",\"TTL\":\"600\"}")]
+    [InlineData("/v3/lease/keepalive", """{"ID": 404}""", 200, "\"ID\":\"404\"}}\n")]
+    [InlineData("/v3beta/kv/range", "\uFEFF{\"key\": \"YQ==\", \"unknown\": 1}\r\n", 200, "{\"header\":{\"cluster_id\":\"")]
+    [InlineData("/v3/maintenance/status", "", 200, "\"raftIndex\":\"")]
+    [InlineData("/v3/cluster/member/list", "{}", 200, "\"clientURLs\":[")]
+    [InlineData("/v3/kv/put", "{}", 400, "\"code\":3,\"message\":\"etcdserver: key is not provided\"")]
+    [InlineData("/v3/lease/revoke", """{"ID": 404}""", 404, "requested lease not found")]
+    [InlineData("/v3/kv/put", """{"key": "no base64!"}""", 400, "in base64")]
+    [InlineData("/v3/watch", """{"create_request": """, 400, "no WatchRequest in JSON")]
+    public async Task A_request_in_JSON_is_answered_in_etcds_form(string path, string body, int status, string part)
+    {
+        using var answer = await _http.PostAsync(path, new StringContent(body));
+        Assert.Contains(part, await answer.Content.ReadAsStringAsync());
+        Assert.Equal(status, (int)answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_watch_is_a_line_for_each_response_also_of_a_large_value()
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/watch");
+        request.Content = new StringContent("""{"create_request": {"key": "dw=="}}""");
+        using var watch = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var lines = new StreamReader(await watch.Content.ReadAsStreamAsync());
+        Assert.EndsWith("\"created\":true}}", await lines.ReadLineAsync());
+        var value = new string('+', 2_000_000);
+        using var put = await _http.PostAsync("/v3/kv/put", new StringContent($$"""{"key": "dw==", "value": "{{value}}"}"""));
+        Assert.Equal(HttpStatusCode.OK, put.StatusCode);
+        Assert.EndsWith(value + "\"}}]}}", await lines.ReadLineAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Probes_find_a_healthy_etcd()
+    {
+        Assert.Equal("""{"health":"true","reason":""}""", await _http.GetStringAsync("/health"));
+        Assert.Contains("\"etcdserver\":\"3.6.", await _http.GetStringAsync("/version"));
+        using var calls = new EtcdCalls(shared.Cluster.Nodes[0].Client);
+        var health = await new Health.HealthClient(calls.Channel).CheckAsync(new HealthCheckRequest());
+        Assert.Equal(HealthCheckResponse.Types.ServingStatus.Serving, health.Status);
+    }
+
+    public void Dispose() => _http.Dispose();
+}
