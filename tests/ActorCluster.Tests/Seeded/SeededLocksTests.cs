@@ -91,7 +91,7 @@ public sealed class SeededLocksTests
             var queue = new KeyQueue(node, node.View.KeyFeed, new SchedulerTime(node.System.Scheduler), ByteString.CopyFromUtf8("lock"));
             var own = await queue.JoinAsync(lease, ByteString.Empty);
             var first = queue.WhenFirstAsync(own, CancellationToken.None);
-            for (var round = Loop.Random.Next(12); round > 0; round--)
+            for (var writes = Loop.Random.Next(6); writes > 0 && !_isOver;)
             {
                 await Loop.Delay(TimeSpan.FromMilliseconds(300));
                 var asked = Loop.Now;
@@ -100,7 +100,7 @@ public sealed class SeededLocksTests
                     _promisedUntil[lease] = asked + Ttl;
                 }
 
-                if (first.IsCompleted && await first is not null)
+                if (first.IsCompleted && writes-- > 0 && await first is not null)
                 {
                     await WriteAsync(node, own);
                 }
