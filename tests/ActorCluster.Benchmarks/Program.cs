@@ -4,6 +4,7 @@ using ActorCluster.Benchmarks;
 var commands = new RootCommand("Measures ActorCluster.")
 {
     LoadCommand.Create(),
+    BesideEtcdCommand.Create(),
     SimulateCommand.Create(),
     FailoverCommand.Create(),
     RegistersCommand.Create(),
