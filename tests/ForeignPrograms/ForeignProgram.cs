@@ -15,6 +15,8 @@ internal static class ForeignProgram
     public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
     {
         "etcd" => WhyMissing(name, "etcd-server"),
+        "etcd3" => WhyMissing("node", "nodejs")
+            ?? (WhyFailed("node", "-e", "require.resolve('etcd3')") is null ? null : "npm's etcd3 is in no folder of NODE_PATH"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
         "git" => WhyMissing(name, "git"),
         "postgres" => WhyMissing(name, "postgresql"),
