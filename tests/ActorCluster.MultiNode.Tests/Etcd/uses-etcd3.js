@@ -25,7 +25,7 @@ async function main() {
   const second = election.campaign('bob').wait();
   await first.resign();
   await second;
-  assert.equal(await election.getLeader(), 'bob');
+  assert.equal((await election.observe()).leader(), 'bob');
   console.log('done');
   process.exit(0);
 }
