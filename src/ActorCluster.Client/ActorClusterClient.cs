@@ -14,8 +14,16 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
     /// <param name="retryFor">How long a call is repeated after its first failure, if repeating is safe; null: 10 seconds.</param>
     /// <exception cref="FormatException">An endpoint is no address.</exception>
     public ActorClusterClient(string endpoints, TimeSpan? retryFor = null)
+        : this(new ActorClusterClientOptions { Endpoints = endpoints, RetryFor = retryFor })
     {
-        _calls = new ClusterCalls(Endpoints.Parse(endpoints), retryFor ?? TimeSpan.FromSeconds(10));
+    }
+
+    /// <summary>Connects with the first call, with TLS or as a user.</summary>
+    /// <exception cref="FormatException">An endpoint is no address, a PEM file is wrong, or a user has no password.</exception>
+    public ActorClusterClient(ActorClusterClientOptions options)
+    {
+        var retryFor = options.RetryFor ?? TimeSpan.FromSeconds(10);
+        _calls = new ClusterCalls(Endpoints.Parse(options.Endpoints), retryFor, options.ToCredentials());
         Keys = new KeysClient(_calls);
         Topics = new TopicsClient(_calls);
         Sagas = new SagasClient(_calls);

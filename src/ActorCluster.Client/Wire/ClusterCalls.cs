@@ -10,11 +10,11 @@ internal sealed class ClusterCalls : IDisposable
     private readonly NodeCalls[] _nodes;
     private int _turn;
 
-    public ClusterCalls(IReadOnlyList<string> endpoints, TimeSpan retryFor)
+    public ClusterCalls(IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials)
     {
         var handler = Patience.Watch(GrpcClient.HandlerOf(open: null));
         handler.EnableMultipleHttp2Connections = true; // A node takes 1000 streams on each.
-        _http = new HttpMessageInvoker(handler);
+        _http = new HttpMessageInvoker(credentials.Apply(handler));
         _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http))];
         RetryFor = retryFor;
     }

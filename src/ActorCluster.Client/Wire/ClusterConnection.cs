@@ -9,12 +9,15 @@ namespace ActorCluster.Client.Wire;
 /// <param name="endpoints">Where it is reached.</param>
 /// <param name="answersWithin">A request without an answer after this long is given up; null: when the endpoint lives no more.</param>
 /// <param name="open">Makes the sockets, for example in another network; null for usual ones. The endpoints are then IP addresses.</param>
-internal class ClusterConnection(IReadOnlyList<string> endpoints, TimeSpan? answersWithin = null, Func<Socket>? open = null) : IDisposable
+/// <param name="credentials">TLS and the user; null for neither.</param>
+internal class ClusterConnection(
+    IReadOnlyList<string> endpoints, TimeSpan? answersWithin = null, Func<Socket>? open = null, Credentials? credentials = null)
+    : IDisposable
 {
     private readonly Patience _patience = new(answersWithin);
     private readonly List<GrpcClient> _channels =
-        [.. endpoints.Select(endpoint => new GrpcClient(endpoint, new Patience(answersWithin), open))];
-    private readonly HttpClient _http = new(Patience.Watch(GrpcClient.HandlerOf(open)))
+        [.. endpoints.Select(endpoint => new GrpcClient(endpoint, new Patience(answersWithin), open, credentials))];
+    private readonly HttpClient _http = new((credentials ?? Credentials.None).Apply(Patience.Watch(GrpcClient.HandlerOf(open))))
     {
         DefaultRequestVersion = HttpVersion.Version20,
         DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
@@ -26,11 +29,14 @@ internal class ClusterConnection(IReadOnlyList<string> endpoints, TimeSpan? answ
     /// <summary>After how long a request is given up; null: when the endpoint does not live any more.</summary>
     public TimeSpan? AnswersWithin => _patience.Limit;
 
+    /// <summary>TLS and the user.</summary>
+    public Credentials Credentials { get; } = credentials ?? Credentials.None;
+
     /// <summary>One channel for each endpoint, in the order given.</summary>
     public IReadOnlyList<GrpcClient> Channels => _channels;
 
-    /// <summary>A channel to one more endpoint, with the patience of this client.</summary>
-    public GrpcClient ChannelTo(string endpoint) => new(endpoint, _patience);
+    /// <summary>A channel to one more endpoint, with the patience and the credentials of this client.</summary>
+    public GrpcClient ChannelTo(string endpoint) => new(endpoint, _patience, null, Credentials);
 
     /// <summary>
     /// Sends an HTTP request to the first endpoint that can be reached; the answer's headers are read, its body is not. After a connection

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Authentication;
 
 namespace ActorCluster.Client.Wire;
 
@@ -30,16 +31,28 @@ internal static class Endpoints
     /// them.</summary>
     internal static bool IsUnreachable(Exception failure) =>
         failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
+            or HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
             or OperationCanceledException { InnerException: TimeoutException };
 
     /// <summary>What went wrong with a request. What answers in other words than HTTP/2 is another program, or the wrong address of a
     /// node.</summary>
-    public static string Explain(Exception failure) =>
-        failure is HttpRequestException { HttpRequestError: HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse } || $"{failure.Message} {failure.InnerException?.Message}".Contains("handshake", StringComparison.Ordinal)
-            ? "what answers there is no client address of a node: give the address that a node calls 'client', 127.0.0.1:2379 by default"
-            : failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
-            ? $"nodes speak without encryption: give http:// instead of https:// ({failure.InnerException?.Message ?? failure.Message})"
-            : failure.InnerException?.Message ?? failure.Message;
+    public static string Explain(Exception failure)
+    {
+        var cause = failure.InnerException?.Message ?? failure.Message;
+        var error = (failure as HttpRequestException)?.HttpRequestError;
+        if (error == HttpRequestError.SecureConnectionError || failure.InnerException is AuthenticationException)
+        {
+            return cause.Contains("certificate", StringComparison.Ordinal)
+                ? $"TLS has failed: {cause}"
+                : $"TLS has failed; for a node without it give http:// instead of https://, and no certificates ({cause})";
+        }
+
+        return error is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse
+            || $"{failure.Message} {cause}".Contains("handshake", StringComparison.Ordinal)
+            ? "what answers there is no client address of a node: give the address that a node calls 'client', 127.0.0.1:2379 by default. "
+                + "Or the node wants TLS (--cacert), or a client certificate that it trusts (--cert)"
+            : cause;
+    }
 
     /// <summary>The same endpoints, with another one first at each turn: the first that can be reached is asked, and may be one that cannot
     /// answer.</summary>

@@ -5,7 +5,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;
 
-/// <summary>Unary gRPC calls to one endpoint over plain HTTP/2: what the command line and the load generator need of a client.</summary>
+/// <summary>Unary gRPC calls to one endpoint over HTTP/2: what the command line and the load generator need of a client.</summary>
 internal sealed class GrpcClient : IDisposable
 {
     /// <summary>Before a message on the wire: one flag byte (0: not compressed), its length in 4 bytes.</summary>
@@ -25,11 +25,11 @@ internal sealed class GrpcClient : IDisposable
     }
 
     /// <summary>A client that gives up an endpoint that does not answer.</summary>
-    internal GrpcClient(string endpoint, Patience patience, Func<Socket>? open = null)
+    internal GrpcClient(string endpoint, Patience patience, Func<Socket>? open = null, Credentials? credentials = null)
     {
         Endpoint = endpoint;
         _address = Endpoints.ToUri(endpoint);
-        _http = new HttpMessageInvoker(Patience.Watch(HandlerOf(open)));
+        _http = new HttpMessageInvoker((credentials ?? Credentials.None).Apply(Patience.Watch(HandlerOf(open))));
         _patience = patience;
     }
 
@@ -82,7 +82,7 @@ internal sealed class GrpcClient : IDisposable
         }
         catch (Exception e) when (Endpoints.IsUnreachable(e))
         {
-            throw new UnreachableException($"{Endpoint}: {e.InnerException?.Message ?? e.Message}");
+            throw new UnreachableException($"{Endpoint}: {Endpoints.Explain(e)}");
         }
         catch (HttpRequestException e)
         {

@@ -28,7 +28,7 @@ internal static class BreakerCommand
             var endpoints = KnownEndpoints.Resolve(parsed.GetValue(Endpoints));
             var route = path(parsed);
             var answers = await Task.WhenAll(
-                endpoints.Select(endpoint => AskAsync(endpoint, client.AnswersWithin, method, route, cancellation)));
+                endpoints.Select(endpoint => AskAsync(endpoint, client, method, route, cancellation)));
             JsonElement[] nodes = [.. answers.Select(answer => answer.Node).OfType<JsonElement>()];
             if (parsed.GetValue(Output) == "json")
             {
@@ -48,9 +48,9 @@ internal static class BreakerCommand
     }
 
     private static async Task<Answer> AskAsync(
-        string endpoint, TimeSpan? answersWithin, HttpMethod method, string path, CancellationToken cancellation)
+        string endpoint, ClusterClient cluster, HttpMethod method, string path, CancellationToken cancellation)
     {
-        using var node = new ClusterClient([endpoint], answersWithin);
+        using var node = new ClusterClient([endpoint], cluster.AnswersWithin, credentials: cluster.Credentials);
         try
         {
             return new Answer(await node.CallAsync(method, path, null, cancellation), null);

@@ -38,10 +38,12 @@ internal static partial class CommandRun
         }.Between(1, LongestTimeoutSeconds);
         command.Options.Add(endpoints);
         command.Options.Add(timeout);
+        var credentials = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => GuardAsync(async () =>
         {
             var answersWithin = parsed.GetValue(timeout) is > 0 and var seconds ? TimeSpan.FromSeconds(seconds) : (TimeSpan?)null;
-            using var client = new ClusterClient(KnownEndpoints.Resolve(parsed.GetValue(endpoints)), answersWithin);
+            using var client = new ClusterClient(
+                KnownEndpoints.Resolve(parsed.GetValue(endpoints)), answersWithin, credentials: credentials.Read(parsed));
             return await action(client, parsed, cancellation);
         }));
     }

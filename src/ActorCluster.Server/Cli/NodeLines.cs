@@ -24,11 +24,11 @@ internal sealed class NodeLines(IReadOnlyList<RunningNode> nodes)
     }
 
     /// <summary>Prints where every node is.</summary>
-    public void PrintTable(IReadOnlyList<RunningNode> running, IReadOnlyDictionary<string, string> roles)
+    public void PrintTable(IReadOnlyList<RunningNode> running, IReadOnlyDictionary<string, string> roles, bool hasTls)
     {
         var table = Tables.Of("name", "pid", "client", "HTTP", "remoting", "role");
         foreach (var node in running)
-            table.AddTexts(node.Name, node.Pid.ToString(), node.Client, "http://" + node.Http, node.Remoting, roles.GetValueOrDefault(node.Name, "gone"));
+            table.AddTexts(node.Name, node.Pid.ToString(), node.Client, (hasTls ? "https://" : "http://") + node.Http, node.Remoting, roles.GetValueOrDefault(node.Name, "gone"));
         lock (console)
         {
             Tables.Print(table);

@@ -18,23 +18,27 @@ internal static class RepairCommand
         var data = new Option<string?>("--data") { Description = "The data directory that its node is started with" };
         var endpoints = new Option<string?>("--endpoints", "-e") { Description = "Client addresses of other members, comma-separated. Default: those in the file" };
         var command = new Command("repair", "Has a member whose data is damaged, lost or an older copy get everything from the others; run it where its data is") { name, config, data, endpoints };
+        var login = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => CommandRun.GuardAsync(() =>
         {
             var loaded = ConfigFile.Load(parsed.GetValue(config)!);
             if (parsed.GetValue(data) is { } directory) loaded = NodeCommand.Assign("actorcluster.data-directory", directory).WithFallback(loaded);
-            return RunAsync(NodeSettings.Read(loaded, new NodeId(parsed.GetValue(name)!)), parsed.GetValue(endpoints), parsed.GetValue(config)!, cancellation);
+            var settings = NodeSettings.Read(loaded, new NodeId(parsed.GetValue(name)!));
+            var credentials = login.Read(parsed, settings.Tls.Clients?.Handshakes());
+            return RunAsync(settings, credentials, parsed.GetValue(endpoints), parsed.GetValue(config)!, cancellation);
         }));
         return command;
     }
 
-    private static async Task<int> RunAsync(NodeSettings settings, string? endpoints, string file, CancellationToken cancellation)
+    private static async Task<int> RunAsync(
+        NodeSettings settings, Credentials credentials, string? endpoints, string file, CancellationToken cancellation)
     {
         if (WhyNot(settings, file) is { } reason) return Say(reason, ExitCodes.Refused);
         var others = endpoints is not null
             ? Endpoints.Parse(endpoints)
             : [.. settings.Members.Where(member => member.Name != settings.Name).Select(member => member.Client).Union(settings.Join).Select(client => client.ToString())];
         using var stopped = StoppedData.Take(settings);
-        if (await MemberRepair.AdmitAgainAsync(settings, others, cancellation) is { } runs) return Say(runs, ExitCodes.Refused);
+        if (await MemberRepair.AdmitAgainAsync(settings, others, credentials, cancellation) is { } runs) return Say(runs, ExitCodes.Refused);
         string? aside;
         try
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Client;
+using ActorCluster.Server.Nodes;
 using Spectre.Console;
 
 namespace ActorCluster.Server.Cli;
@@ -25,7 +26,7 @@ internal static class StatusCommand
         {
             var members = await client.MembersAsync(cancellation);
             var names = members.Members.ToDictionary(member => member.ID, member => member.Name);
-            var rows = await Task.WhenAll(members.Members.Select(member => RowAsync(member, names, cancellation)));
+            var rows = await Task.WhenAll(members.Members.Select(member => RowAsync(client, member, names, cancellation)));
             if (parsed.GetValue(output) == "json")
             {
                 Console.WriteLine(JsonSerializer.Serialize(new { members = rows }, new JsonSerializerOptions(JsonSerializerDefaults.Web)));
@@ -45,17 +46,17 @@ internal static class StatusCommand
         return command;
     }
 
-    private static async Task<Row> RowAsync(Member member, Dictionary<ulong, string> names, CancellationToken cancellation)
+    private static async Task<Row> RowAsync(ClusterClient client, Member member, Dictionary<ulong, string> names, CancellationToken cancellation)
     {
         if (member.ClientURLs.Count == 0) return new Row(member.Name, "", "not started", 0, "", 0, 0, 0, 0, 0, "its client address is not known");
         var endpoint = member.ClientURLs[0];
-        using var channel = new GrpcClient(endpoint);
+        using var channel = client.ChannelTo(endpoint);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(Patience);
         try
         {
             var status = await channel.CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, patience.Token);
-            var role = status.Leader == status.Header.MemberId ? "leader" : status.IsLearner ? "learner" : status.Leader == 0 ? "candidate" : "follower";
+            var role = Readiness.RoleOf(status);
             return new Row(
                 member.Name, endpoint, role, status.RaftTerm, names.GetValueOrDefault(status.Leader, ""),
                 status.RaftIndex, status.RaftAppliedIndex, status.Header.Revision, status.LogBase, status.Snapshot, null)

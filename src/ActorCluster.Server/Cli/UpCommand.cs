@@ -50,7 +50,7 @@ internal static class UpCommand
                 throw new StartRefusedException([EarlierNodes.OfSeveralClusters(layout.DataDirectory, clusters)]);
             }
 
-            lines.PrintTable(cluster.Nodes, roles);
+            lines.PrintTable(cluster.Nodes, roles, hasTls: layout.Tls.Count > 0);
             ended = await Task.WhenAny(stop.WhenSignalled, cluster.WhenAllEnded);
         }
 

@@ -6,8 +6,9 @@ namespace ActorCluster.Server.Client;
 
 /// <summary>A cluster as a command sees it: the calls of etcd's interface by name.</summary>
 /// <inheritdoc />
-internal sealed class ClusterClient(IReadOnlyList<string> endpoints, TimeSpan? answersWithin = null, Func<Socket>? open = null)
-    : ClusterConnection(endpoints, answersWithin, open)
+internal sealed class ClusterClient(
+    IReadOnlyList<string> endpoints, TimeSpan? answersWithin = null, Func<Socket>? open = null, Credentials? credentials = null)
+    : ClusterConnection(endpoints, answersWithin, open, credentials)
 {
     public Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation, GrpcMetadata? metadata = null) =>
         FirstAsync("/etcdserverpb.KV/Range", request, RangeResponse.Parser, cancellation, metadata);

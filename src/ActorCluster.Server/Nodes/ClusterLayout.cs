@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Hocon;
 using ActorCluster.Settings;
+using ActorCluster.Tls;
 using Akka.Configuration;
 
 namespace ActorCluster.Server.Nodes;
@@ -24,6 +25,9 @@ public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string Data
 
     /// <summary>What people should know of members that are not started here, a line each.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
+
+    /// <summary>How each node encrypts for its clients, by its name; empty without TLS.</summary>
+    internal IReadOnlyDictionary<string, ClientTls> Tls { get; init; } = new Dictionary<string, ClientTls>();
 
     /// <summary>The file with the settings that the node processes read.</summary>
     public string SettingsFile => Path.Combine(DataDirectory, "cluster.conf");
@@ -98,9 +102,15 @@ public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string Data
     // Wrong settings are found here, before any process is started.
     private static ClusterLayout Checked(IReadOnlyList<RunningNode> nodes, string? dataDirectory, Config user, string? userFile)
     {
-        var settings = NodeSettings.Read(HoconFile.Parse(Render(nodes, null)).WithFallback(user), new NodeId(nodes[0].Name));
+        var config = HoconFile.Parse(Render(nodes, null)).WithFallback(user);
+        var settings = NodeSettings.Read(config, new NodeId(nodes[0].Name));
         var directory = dataDirectory ?? Path.GetDirectoryName(settings.DataDirectory)!;
-        return new ClusterLayout(nodes, Path.GetFullPath(directory), Render(nodes, userFile));
+        return new ClusterLayout(nodes, Path.GetFullPath(directory), Render(nodes, userFile))
+        {
+            Tls = settings.Tls.Clients is null
+                ? []
+                : nodes.ToDictionary(node => node.Name, node => NodeSettings.Read(config, new NodeId(node.Name)).Tls.Clients!),
+        };
     }
 
     private string? Unwritable()

@@ -75,6 +75,9 @@ public sealed class ClusterProcesses : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>What a node accepts from a program that can read its files.</summary>
+    internal Credentials CredentialsOf(RunningNode node) => new(layout.Tls.GetValueOrDefault(node.Name)?.Handshakes());
+
     /// <summary>Writes a line to the standard input of a node that runs.</summary>
     internal Task TellAsync(string name, string line)
     {

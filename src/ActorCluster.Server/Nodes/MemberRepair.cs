@@ -15,19 +15,21 @@ internal static class MemberRepair
     /// <summary>Asks the others until it is done. What cannot be begun just now is asked again for a while.</summary>
     /// <param name="settings">The member's.</param>
     /// <param name="others">Client addresses of other members.</param>
+    /// <param name="credentials">With authentication on, of a user with the role root.</param>
     /// <returns>Null; or that its node runs, and nothing was changed.</returns>
     /// <exception cref="GrpcException">They refuse, or cannot be reached.</exception>
-    public static async Task<string?> AdmitAgainAsync(NodeSettings settings, IReadOnlyList<string> others, CancellationToken cancellation)
+    public static async Task<string?> AdmitAgainAsync(
+        NodeSettings settings, IReadOnlyList<string> others, Credentials credentials, CancellationToken cancellation)
     {
         using var patience = new CancellationTokenSource(Patience);
         ulong? gone = null;
         for (var turn = 0; ; turn++)
         {
-            using var client = new ClusterClient(others.AtTurn(turn));
+            using var client = new ClusterClient(others.AtTurn(turn), credentials: credentials);
             try
             {
                 var member = (await client.ConfirmedMembersAsync(cancellation)).Members.FirstOrDefault(member => member.Name == settings.Name.Name);
-                if (gone is null && member is not null && await IsRunningAsync(settings, member, cancellation))
+                if (gone is null && member is not null && await IsRunningAsync(client, settings, member, cancellation))
                     return $"{settings.Name} runs, with data that is not in {settings.DataDirectory}: it answers at {settings.Self.Client}. Nothing was changed";
                 if (member is null)
                 {
@@ -56,9 +58,10 @@ internal static class MemberRepair
     };
 
     /// <summary>Whether that member answers where its settings have it: then the folder that was taken is not what it runs with.</summary>
-    private static async Task<bool> IsRunningAsync(NodeSettings settings, Member member, CancellationToken cancellation)
+    private static async Task<bool> IsRunningAsync(
+        ClusterClient cluster, NodeSettings settings, Member member, CancellationToken cancellation)
     {
-        using var client = new GrpcClient(settings.Self.Client.ToString());
+        using var client = cluster.ChannelTo(settings.Self.Client.ToString());
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(AnswersWithin);
         try

@@ -1,35 +1,39 @@
-using System.Net;
-using System.Text.Json;
+using ActorCluster.Client.Wire;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Nodes;
 
-/// <summary>Whether nodes serve.</summary>
+/// <summary>Whether nodes serve. Asks only what needs no login.</summary>
 public static class Readiness
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
 
     /// <summary>
-    /// Ends when every node answers linearizable reads, except those that have ended and are not started again; gives the role of each node that answers by its name.
+    /// Ends when every node answers linearizable reads, except those that have ended and are not started again; gives the role of each
+    /// node that answers by its name.
     /// </summary>
     public static async Task<IReadOnlyDictionary<string, string>> WhenAllServeAsync(ClusterProcesses cluster)
     {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        await Task.WhenAll(cluster.Nodes.Select(node => WhenServesAsync(http, cluster, node)));
-        var roles = await Task.WhenAll(cluster.Nodes.Select(node => RoleAsync(http, node)));
-        return roles.Where(role => role.Role is not null).ToDictionary(role => role.Name, role => role.Role!, StringComparer.Ordinal);
+        await Task.WhenAll(cluster.Nodes.Select(node => WhenServesAsync(cluster, node)));
+        return (await StatusesAsync(cluster)).ToDictionary(node => node.Name, node => RoleOf(node.Status), StringComparer.Ordinal);
     }
 
     /// <summary>The names of the nodes that serve, by the cluster that their data belongs to.</summary>
-    public static async Task<IReadOnlyList<IReadOnlyList<string>>> ClustersAsync(ClusterProcesses cluster)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        var clusters = await Task.WhenAll(cluster.Nodes.Select(async node => (node.Name, Cluster: await AskAsync(http, node, "clusterId"))));
-        return [.. clusters.Where(node => node.Cluster is not null).GroupBy(node => node.Cluster, node => node.Name).Select(names => names.ToList())];
-    }
+    public static async Task<IReadOnlyList<IReadOnlyList<string>>> ClustersAsync(ClusterProcesses cluster) =>
+        [.. (await StatusesAsync(cluster)).GroupBy(node => node.Status.Header.ClusterId, node => node.Name).Select(Enumerable.ToList)];
 
-    private static async Task WhenServesAsync(HttpClient http, ClusterProcesses cluster, RunningNode node)
+    /// <summary>The role of the node that gave a status.</summary>
+    internal static string RoleOf(StatusResponse status) =>
+        status.Leader == status.Header.MemberId ? "leader" : status.IsLearner ? "learner" : status.Leader == 0 ? "candidate" : "follower";
+
+    private static async Task WhenServesAsync(ClusterProcesses cluster, RunningNode node)
     {
-        while (!cluster.HasEnded(node.Name) && !await ServesAsync(http, node)) await Task.Delay(Pause);
+        using var http = new HttpClient(cluster.CredentialsOf(node).Apply(new SocketsHttpHandler { UseProxy = false }));
+        while (!cluster.HasEnded(node.Name) && !await ServesAsync(http, node))
+        {
+            await Task.Delay(Pause);
+        }
     }
 
     private static async Task<bool> ServesAsync(HttpClient http, RunningNode node)
@@ -37,7 +41,7 @@ public static class Readiness
         try
         {
             using var response = await http.GetAsync($"http://{node.Http}/readyz");
-            return response.StatusCode == HttpStatusCode.OK;
+            return response.IsSuccessStatusCode;
         }
         catch (HttpRequestException)
         {
@@ -45,17 +49,21 @@ public static class Readiness
         }
     }
 
-    private static async Task<(string Name, string? Role)> RoleAsync(HttpClient http, RunningNode node) => (node.Name, await AskAsync(http, node, "role"));
-
-    /// <summary>What a node's status says; null where it has ended meanwhile.</summary>
-    private static async Task<string?> AskAsync(HttpClient http, RunningNode node, string property)
+    private static async Task<IEnumerable<(string Name, StatusResponse Status)>> StatusesAsync(ClusterProcesses cluster)
     {
+        var all = await Task.WhenAll(cluster.Nodes.Select(async node => (node.Name, Status: await StatusAsync(cluster, node))));
+        return all.Where(node => node.Status is not null).Select(node => (node.Name, node.Status!));
+    }
+
+    /// <returns>Null if the node has ended meanwhile.</returns>
+    private static async Task<StatusResponse?> StatusAsync(ClusterProcesses cluster, RunningNode node)
+    {
+        using var client = new ClusterClient([node.Client], credentials: cluster.CredentialsOf(node));
         try
         {
-            using var status = JsonDocument.Parse(await http.GetByteArrayAsync($"http://{node.Http}/status"));
-            return status.RootElement.GetProperty(property).GetString();
+            return await client.StatusAsync(CancellationToken.None);
         }
-        catch (HttpRequestException)
+        catch (GrpcException)
         {
             return null;
         }

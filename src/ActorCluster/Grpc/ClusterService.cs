@@ -135,13 +135,13 @@ internal sealed class ClusterService(ClusterNode node)
         return new ResponseHeader { ClusterId = node.ClusterId, MemberId = node.MemberId(node.Name), Revision = status.Revision, RaftTerm = (ulong)status.Term.Value };
     }
 
-    private static IEnumerable<Member> Wire(Configuration members) => members.Members.Select(member => Wire(member, members));
+    private IEnumerable<Member> Wire(Configuration members) => members.Members.Select(member => Wire(member, members));
 
-    private static Member Wire(MemberInfo member, Configuration members)
+    private Member Wire(MemberInfo member, Configuration members)
     {
         var wire = new Member { ID = member.Id, Name = member.Name.Name, IsLearner = members.IsLearner(member.Name), IsToVote = member.IsToVote };
-        if (member.Remoting.Length > 0) wire.PeerURLs.Add($"http://{member.Remoting}");
-        if (member.Client.Length > 0) wire.ClientURLs.Add($"http://{member.Client}");
+        if (member.Remoting.Length > 0) wire.PeerURLs.Add($"{node.Settings.Tls.PeerScheme}://{member.Remoting}");
+        if (member.Client.Length > 0) wire.ClientURLs.Add($"{node.Settings.Tls.ClientScheme}://{member.Client}");
         // As etcd has it: who has not started yet has no name.
         if (wire.Name.StartsWith(Unnamed, StringComparison.Ordinal)) wire.Name = "";
         return wire;

@@ -3,14 +3,13 @@ using ActorCluster.Http;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Hosting;
 
 /// <summary>
-/// Serves a node's clients at the addresses that its settings call <c>client</c> (etcd's interface, and HTTP/2) and <c>http</c>.
+/// Serves a node's clients at the addresses that its settings call <c>client</c> (etcd's interface, and HTTP) and <c>http</c>.
 /// </summary>
 public sealed class ClientListener : IAsyncDisposable
 {
@@ -66,12 +65,7 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
             kestrel.Limits.Http2.InitialConnectionWindowSize = 1024 * 1024;
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
-            kestrel.Listen(settings.Self.Client.ToEndPoint(), listen =>
-            {
-                listen.Protocols = HttpProtocols.Http2;
-                listen.Use(LingeringClose.Under);
-            });
-            kestrel.Listen(settings.Self.Http.ToEndPoint(), listen => listen.Protocols = HttpProtocols.Http1);
+            ClientPorts.Listen(kestrel, settings, node.System.Log);
         });
         var web = builder.Build();
         var largest = settings.Requests.MaxBytes + OverheadBytes;

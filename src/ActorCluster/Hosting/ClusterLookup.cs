@@ -21,9 +21,10 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
     public async Task<KnownCluster> MembersAsync(NodeSettings settings, CancellationToken cancellation)
     {
         string[] endpoints = [.. settings.Join.Select(member => member.ToString())];
+        var credentials = new Credentials(settings.Tls.Clients?.Handshakes());
         for (var turn = 0; ; turn++)
         {
-            using var cluster = new ClusterConnection(endpoints.AtTurn(turn));
+            using var cluster = new ClusterConnection(endpoints.AtTurn(turn), credentials: credentials);
             try
             {
                 var answer = await cluster.FirstAsync(

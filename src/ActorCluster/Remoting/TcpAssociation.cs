@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
@@ -21,6 +23,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     private const int EnvelopeBytes = 64;
 
     private readonly Socket _socket;
+    private readonly SslStream? _tls;
     private readonly int _maxFrameBytes;
     private readonly long _maxWaitingBytes;
     private readonly TimeSpan _flushWait;
@@ -33,10 +36,12 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     private bool _isSending;
     private bool _isClosing;
 
-    public TcpAssociation(Address local, Address remote, Socket socket, TcpSettings settings, TimeSpan flushWait, ILoggingAdapter log)
+    public TcpAssociation(
+        Address local, Address remote, Socket socket, SslStream? tls, TcpSettings settings, TimeSpan flushWait, ILoggingAdapter log)
         : base(local, remote)
     {
         _socket = socket;
+        _tls = tls;
         _maxFrameBytes = settings.MaxPayloadBytes + EnvelopeBytes;
         _maxWaitingBytes = settings.MaxWaitingBytes;
         _flushWait = flushWait;
@@ -146,7 +151,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
                 _socket.Shutdown(SocketShutdown.Send);
             }
         }
-        catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
+        catch (Exception cause) when (IsBreak(cause))
         {
             // Ends the receiving side, which tells remoting. What was taken is lost, as with any connection that breaks.
             Volatile.Write(ref _isClosing, true);
@@ -169,6 +174,13 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
 
     private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes)
     {
+        if (_tls is not null && bytes.Length > 0)
+        {
+            await _tls.WriteAsync(bytes);
+            Interlocked.Add(ref _waitingBytes, -bytes.Length);
+            return;
+        }
+
         while (bytes.Length > 0)
         {
             var sent = await _socket.SendAsync(bytes);
@@ -177,6 +189,11 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         }
     }
 
+    private ValueTask<int> ReadAsync(Memory<byte> buffer) => _tls?.ReadAsync(buffer) ?? _socket.ReceiveAsync(buffer);
+
+    private static bool IsBreak(Exception cause) =>
+        cause is SocketException or ObjectDisposedException or IOException or AuthenticationException;
+
     private async Task ReceiveAsync()
     {
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
@@ -184,7 +201,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         {
             await ReceiveFramesAsync(buffer);
         }
-        catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
+        catch (Exception cause) when (IsBreak(cause))
         {
             _log.Debug("{0}: the connection broke: {1}", RemoteAddress, cause.Message);
         }
@@ -193,6 +210,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
             ArrayPool<byte>.Shared.Return(buffer);
             Volatile.Write(ref _isClosing, true);
             _socket.Dispose();
+            _tls?.Dispose();
             _closed.TrySetResult(WaitingBytes == 0);
         }
 
@@ -204,7 +222,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         // The first frame is a greeting of some hundred bytes: whatever else connects here is not given memory for a large one.
         var limit = BufferBytes - HeaderBytes;
         var filled = 0;
-        while (await _socket.ReceiveAsync(buffer.AsMemory(filled)) is > 0 and var received)
+        while (await ReadAsync(buffer.AsMemory(filled)) is > 0 and var received)
         {
             var listener = await ReadHandlerSource.Task;
             filled += received;
@@ -248,7 +266,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         begin.CopyTo(bytes);
         for (var filled = begin.Length; filled < length;)
         {
-            var received = await _socket.ReceiveAsync(bytes.AsMemory(filled));
+            var received = await ReadAsync(bytes.AsMemory(filled));
             filled += received > 0 ? received : throw new SocketException((int)SocketError.ConnectionReset);
         }
 

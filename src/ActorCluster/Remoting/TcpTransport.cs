@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using ActorCluster.Tls;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -10,7 +12,7 @@ namespace ActorCluster.Remoting;
 
 /// <summary>
 /// Remoting over plain sockets, for much less processor time than DotNetty. It sends the same frames and reads the same settings, so nodes
-/// with either transport can talk to each other.
+/// with either transport can talk to each other, unless <c>actorcluster.tls.peers</c> is set.
 /// </summary>
 internal sealed class TcpTransport : Transport
 {
@@ -23,6 +25,7 @@ internal sealed class TcpTransport : Transport
     private readonly TimeSpan _flushWait;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpAssociation, bool> _associations = new();
+    private readonly PeerEncryption? _encryption;
     private Socket? _listener;
     private Address? _localAddress;
 
@@ -36,6 +39,8 @@ internal sealed class TcpTransport : Transport
         _log = Logging.GetLogger(system, typeof(TcpTransport));
         _flushWait = system.Settings.Config.GetTimeSpan("akka.remote.flush-wait-on-shutdown");
         MaximumPayloadBytes = _settings.MaxPayloadBytes;
+        var tls = system.Settings.Setup.Get<PeerTls>();
+        _encryption = tls.HasValue ? new PeerEncryption(tls.Value, _settings.ConnectionTimeout / 2, _log) : null;
     }
 
     public override bool IsResponsibleFor(Address remote) => true;
@@ -75,7 +80,10 @@ internal sealed class TcpTransport : Transport
             try
             {
                 await socket.ConnectAsync(endPoint, attempt.Token);
-                return Begin(socket, remoteAddress);
+                var tls = _encryption is null ? null
+                    : await _encryption.ConnectAsync(socket, host, _stopping.Token)
+                        ?? throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
+                return Begin(socket, tls, remoteAddress);
             }
             catch (Exception cause) when (cause is SocketException or OperationCanceledException)
             {
@@ -109,9 +117,7 @@ internal sealed class TcpTransport : Transport
         {
             try
             {
-                var socket = await listener.AcceptAsync(_stopping.Token);
-                var remote = (IPEndPoint)socket.RemoteEndPoint!;
-                remoting.Notify(new InboundAssociation(Begin(socket, AddressOf(remote.Address.ToString(), remote.Port))));
+                _ = AdmitAsync(await listener.AcceptAsync(_stopping.Token), remoting);
             }
             catch (OperationCanceledException)
             {
@@ -126,7 +132,27 @@ internal sealed class TcpTransport : Transport
         }
     }
 
-    private TcpAssociation Begin(Socket socket, Address remoteAddress)
+    /// <summary>A slow handshake does not delay other connections.</summary>
+    private async Task AdmitAsync(Socket socket, IAssociationEventListener remoting)
+    {
+        try
+        {
+            var remote = (IPEndPoint)socket.RemoteEndPoint!;
+            var host = remote.Address.ToString();
+            var tls = _encryption is null ? null : await _encryption.AcceptAsync(socket, host, _stopping.Token);
+            if (_encryption is null || tls is not null)
+            {
+                remoting.Notify(new InboundAssociation(Begin(socket, tls, AddressOf(host, remote.Port))));
+            }
+        }
+        catch (SocketException cause)
+        {
+            socket.Dispose();
+            _log.Warning("{0}: could not accept a connection: {1}", _localAddress, cause.Message);
+        }
+    }
+
+    private TcpAssociation Begin(Socket socket, SslStream? tls, Address remoteAddress)
     {
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
@@ -140,7 +166,7 @@ internal sealed class TcpTransport : Transport
             socket.ReceiveBufferSize = _settings.ReceiveBufferBytes;
         }
 
-        var association = new TcpAssociation(_localAddress!, remoteAddress, socket, _settings, _flushWait, _log);
+        var association = new TcpAssociation(_localAddress!, remoteAddress, socket, tls, _settings, _flushWait, _log);
         _associations[association] = true;
         _ = ForgetAsync(association);
         association.Start();

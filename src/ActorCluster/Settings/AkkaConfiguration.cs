@@ -56,7 +56,7 @@ internal static class AkkaConfiguration
         {
             var setup = ActorSystemSetup.Create(
                 [BootstrapSetup.Create().WithConfig(Of(settings, deployment)), new LogFilterSetup([new LostPeerLogFilter()]), .. setups]);
-            return ActorSystem.Create(settings.ClusterName, setup);
+            return ActorSystem.Create(settings.ClusterName, settings.Tls.Peers is { } tls ? setup.And(tls) : setup);
         }
         catch (AggregateException cause) when (cause.GetBaseException() is SocketException or RemoteTransportException)
         {

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Tls;
 using Akka.Configuration;
 
 namespace ActorCluster.Settings;
@@ -44,6 +45,9 @@ public sealed record NodeSettings(
 
     /// <summary>This node's own entry among the members.</summary>
     public MemberSettings Self => Members.Single(member => member.Name == Name);
+
+    /// <summary>What is encrypted.</summary>
+    internal TlsSettings Tls { get; init; } = new();
 
     /// <summary>The protocol in members' addresses: Akka.NET's remoting puts TLS and its adapters into it (akka.ssl.tcp).</summary>
     internal string RemotingProtocol { get; init; } = "akka.tcp";

@@ -46,6 +46,7 @@ internal static partial class NodeSettingsReader
         {
             Keys = ReadKeys(reader.Section("keys")),
             Shared = ReadShared(reader.Section("shared")),
+            Tls = ReadTls(reader.Section("tls"), name, config),
         };
         reader.RefuseUnknown();
         return errors.Count == 0 ? settings : throw new SettingsException(errors);

@@ -27,8 +27,9 @@ public sealed partial class DirectionTests
     {
         ["Hocon"] = [],
         ["Telemetry"] = [],
-        ["Remoting"] = [],
-        ["Settings"] = ["Hocon", "Remoting"],
+        ["Tls"] = [],
+        ["Remoting"] = ["Tls"],
+        ["Settings"] = ["Hocon", "Remoting", "Tls"],
         ["Journal"] = ["Settings"],
         ["Snapshots"] = [],
         ["Machine"] = [],

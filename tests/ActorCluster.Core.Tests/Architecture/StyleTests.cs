@@ -24,6 +24,7 @@ public sealed partial class StyleTests
         "src/ActorCluster/Shared",
         "src/ActorCluster/StateMachine",
         "src/ActorCluster/Telemetry",
+        "src/ActorCluster/Tls",
     ];
 
     /// <summary>A text for people may be longer: it is easier to find in one piece.</summary>

@@ -1,0 +1,34 @@
+using ActorCluster.Client.Tls;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <summary>
+/// Where a cluster is, and how a client proves who it is. With any of the PEM files all connections use TLS; the files are read again
+/// for each new connection.
+/// </summary>
+public sealed class ActorClusterClientOptions
+{
+    /// <summary>The client addresses of the nodes, comma-separated, such as 127.0.0.1:2379 or https://n1.example.com:2379.</summary>
+    public required string Endpoints { get; init; }
+
+    /// <summary>How long a call is repeated after its first failure, if repeating is safe; null: 10 seconds.</summary>
+    public TimeSpan? RetryFor { get; init; }
+
+    /// <summary>A PEM file with the authorities that issue the nodes' certificates; null: those of the operating system.</summary>
+    public string? CaFile { get; init; }
+
+    /// <summary>A PEM file with this client's certificate. Without <see cref="User"/>, its common name is the user.</summary>
+    public string? CertFile { get; init; }
+
+    /// <summary>A PEM file with the private key; null if <see cref="CertFile"/> holds it.</summary>
+    public string? KeyFile { get; init; }
+
+    /// <summary>The user's name. A cluster ignores it while authentication is off.</summary>
+    public string? User { get; init; }
+
+    /// <summary>The user's password. It travels with every request, so use TLS.</summary>
+    public string? Password { get; init; }
+
+    internal Credentials ToCredentials() => new(Credentials.TlsOf(new PemFiles(CertFile, KeyFile, CaFile)), User, Password);
+}

@@ -1,0 +1,123 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ActorCluster.Client.Tls;
+
+/// <summary>Makes the options of each TLS handshake from what the PEM files hold at that moment.</summary>
+/// <param name="files">They must be usable at first.</param>
+/// <param name="warn">Told once when they have become unusable; their last good content then stays in use. Null: handshakes fail.</param>
+internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
+{
+    private readonly Lock _gate = new();
+    private PemContent _content = files.Read();
+    private string? _problem;
+
+    /// <summary>Whether the other side is also trusted if it has this side's own certificate, and so its key.</summary>
+    public bool TrustsOwn { get; init; }
+
+    /// <summary>Whether this side shows its certificate as a client.</summary>
+    public bool ShowsOwn { get; init; } = true;
+
+    /// <summary>Says what else is wrong with a trusted certificate; null for nothing.</summary>
+    public Func<X509Certificate2, string?>? Check { get; init; }
+
+    /// <summary>The common name in a certificate's subject; null unless there is exactly one.</summary>
+    public static string? CommonNameOf(X509Certificate2 certificate) =>
+        certificate.SubjectName.EnumerateRelativeDistinguishedNames()
+            .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == "2.5.4.3")
+            .ToList() is [var only] ? only.GetSingleElementValue() : null;
+
+    public SslClientAuthenticationOptions AsClientOf(string host)
+    {
+        var content = Reload();
+        return new SslClientAuthenticationOptions
+        {
+            TargetHost = host.Trim('[', ']'),
+            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            AllowTlsResume = false,
+            ClientCertificateContext = ShowsOwn ? content.Own : null,
+            CertificateChainPolicy = PolicyOf(content),
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Accept(content, certificate, chain, errors, host),
+        };
+    }
+
+    public SslServerAuthenticationOptions AsServer(ClientCertificates clients)
+    {
+        var content = Reload();
+        return new SslServerAuthenticationOptions
+        {
+            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            AllowTlsResume = false, // A resumed session would outlive the files that it was made with.
+            ServerCertificateContext = content.Own,
+            ClientCertificateRequired = clients != ClientCertificates.None,
+            CertificateChainPolicy = PolicyOf(content),
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                (certificate is null && clients != ClientCertificates.Required) || Accept(content, certificate, chain, errors, "a client"),
+        };
+    }
+
+    private static X509ChainPolicy PolicyOf(PemContent content)
+    {
+        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+        if (content.Authorities is { } authorities)
+        {
+            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+            policy.CustomTrustStore.AddRange(authorities);
+        }
+
+        return policy;
+    }
+
+    /// <summary>Refuses by an exception, because the result false would lose the reason.</summary>
+    private bool Accept(PemContent content, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string host)
+    {
+        if (shown is not X509Certificate2 certificate)
+        {
+            throw new AuthenticationException("the other side has shown no certificate");
+        }
+
+        if (TrustsOwn && content.Own is { } own && own.TargetCertificate.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span))
+        {
+            return true;
+        }
+
+        var problem = errors switch
+        {
+            SslPolicyErrors.None => Check?.Invoke(certificate),
+            SslPolicyErrors.RemoteCertificateNameMismatch => $"is not issued for {host}",
+            _ => $"is not trusted by {files.Authorities ?? "the operating system"}: "
+                + string.Join(", ", (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim())),
+        };
+        return problem is null ? true : throw new AuthenticationException($"the certificate of '{certificate.Subject}' {problem}");
+    }
+
+    private PemContent Reload()
+    {
+        lock (_gate)
+        {
+            try
+            {
+                (_content, _problem) = (files.Read(_content), null);
+            }
+            catch (FormatException e) when (warn is not null)
+            {
+                if (_problem != e.Message)
+                {
+                    _problem = e.Message;
+                    warn($"{e.Message}. The certificates that were read before stay in use");
+                }
+            }
+
+            return _content;
+        }
+    }
+}
+
+/// <summary>Whether a server asks its clients for certificates.</summary>
+internal enum ClientCertificates
+{
+    None,
+    Optional,
+    Required,
+}

@@ -1,0 +1,98 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Text;
+using ActorCluster.Client.Tls;
+
+namespace ActorCluster.Client.Wire;
+
+/// <summary>How a client secures its connections and says who it is.</summary>
+internal sealed class Credentials
+{
+    public const string UserVariable = "ACTORCLUSTER_USER";
+    public const string PasswordVariable = "ACTORCLUSTER_PASSWORD";
+
+    private readonly TlsHandshakes? _tls;
+    private readonly string? _authorization;
+
+    /// <param name="tls">Encrypts every connection, whatever its URL says. Null: only those to https:// URLs.</param>
+    /// <param name="user">Null for none.</param>
+    /// <param name="password">The user's.</param>
+    /// <exception cref="FormatException">One of user and password is missing, or the name has a colon.</exception>
+    public Credentials(TlsHandshakes? tls, string? user = null, string? password = null)
+    {
+        if ((user is null) != (password is null) || user?.Contains(':') == true)
+        {
+            throw new FormatException("give a user's name, which has no colon, together with a password");
+        }
+
+        _tls = tls;
+
+        // Unlike a token, a password never expires in the middle of a call, and needs no majority to be issued.
+        _authorization = user is null ? null : "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
+    }
+
+    public static Credentials None { get; } = new(null);
+
+    /// <summary>The handshakes for these files; null if there is none.</summary>
+    /// <exception cref="FormatException">A file is missing or wrong.</exception>
+    public static TlsHandshakes? TlsOf(PemFiles files) => files is (null, null, null) ? null : new TlsHandshakes(files);
+
+    /// <summary>Has all requests of a handler use these credentials.</summary>
+    public HttpMessageHandler Apply(SocketsHttpHandler handler)
+    {
+        if (_tls is { } tls)
+        {
+            // The handler's own SslOptions are fixed with its first request, and would not follow the files.
+            var connect = handler.ConnectCallback ?? ConnectAsync;
+            handler.ConnectCallback = async (context, cancellation) =>
+            {
+                var options = tls.AsClientOf(context.DnsEndPoint.Host);
+                options.ApplicationProtocols =
+                    [context.InitialRequestMessage.Version.Major == 2 ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11];
+                var plain = await connect(context, cancellation).ConfigureAwait(false);
+                return await EncryptAsync(plain, options, cancellation).ConfigureAwait(false);
+            };
+        }
+
+        return _authorization is null ? handler : new AuthorizingHandler(handler, _authorization);
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private static async Task<Stream> EncryptAsync(Stream plain, SslClientAuthenticationOptions options, CancellationToken cancellation)
+    {
+        var stream = new SslStream(plain);
+        try
+        {
+            await stream.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private sealed class AuthorizingHandler(HttpMessageHandler inner, string authorization) : DelegatingHandler(inner)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Headers.TryAddWithoutValidation("authorization", authorization);
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
+}

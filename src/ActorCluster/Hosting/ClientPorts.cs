@@ -1,0 +1,98 @@
+using System.Buffers;
+using System.Net.Security;
+using ActorCluster.Client.Tls;
+using ActorCluster.Settings;
+using Akka.Event;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace ActorCluster.Hosting;
+
+/// <summary>
+/// The two addresses at which a node serves clients, with or without TLS. Without TLS, Kestrel speaks one version of HTTP at an address.
+/// So the client address looks at the first bytes of a connection, and hands HTTP/1.1 to the server of the HTTP address.
+/// </summary>
+internal static class ClientPorts
+{
+    private static readonly TimeSpan FirstBytesWithin = TimeSpan.FromMinutes(2);
+
+    /// <summary>How every connection of HTTP/2 begins (RFC 9113, section 3.4).</summary>
+    private static ReadOnlySpan<byte> Preface => "PRI"u8;
+
+    public static void Listen(KestrelServerOptions kestrel, NodeSettings settings, ILoggingAdapter log)
+    {
+        var tls = settings.Tls.Clients?.Handshakes(problem => log.Warning("TLS for clients: {0}", problem));
+        var certificates = settings.Tls.Clients?.Certificates ?? ClientCertificates.None;
+        var http1 = new TaskCompletionSource<ConnectionDelegate>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // Clients that encrypt below their HTTP library, and proxies that end TLS, name another scheme than the connection has.
+        kestrel.AllowAlternateSchemes = true;
+        kestrel.Listen(settings.Self.Client.ToEndPoint(), listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            Encrypt(listen, tls, certificates, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]);
+            listen.Use(http2 => connection => ServeAsync(connection, http1.Task, http2));
+            listen.Use(LingeringClose.Under);
+        });
+        kestrel.Listen(settings.Self.Http.ToEndPoint(), listen =>
+        {
+            listen.Protocols = HttpProtocols.Http1;
+            Encrypt(listen, tls, certificates, [SslApplicationProtocol.Http11]);
+            listen.Use(server =>
+            {
+                http1.SetResult(server);
+                return server;
+            });
+        });
+    }
+
+    private static void Encrypt(
+        ListenOptions listen, TlsHandshakes? tls, ClientCertificates certificates, List<SslApplicationProtocol> protocols)
+    {
+        if (tls is null)
+        {
+            return;
+        }
+
+        listen.UseHttps(new TlsHandshakeCallbackOptions
+        {
+            OnConnection = _ =>
+            {
+                var options = tls.AsServer(certificates);
+                options.ApplicationProtocols = protocols;
+                return ValueTask.FromResult(options);
+            },
+        });
+    }
+
+    private static async Task ServeAsync(ConnectionContext connection, Task<ConnectionDelegate> http1, ConnectionDelegate http2)
+    {
+        if (await IsHttp1Async(connection) is { } isHttp1)
+        {
+            await (isHttp1 ? await http1 : http2)(connection);
+        }
+    }
+
+    /// <returns>Null if the client has gone or stays silent, or the node stops.</returns>
+    private static async Task<bool?> IsHttp1Async(ConnectionContext connection)
+    {
+        var stopping = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        patience.CancelAfter(FirstBytesWithin);
+        try
+        {
+            var bytes = (await connection.Transport.Input.ReadAtLeastAsync(Preface.Length, patience.Token)).Buffer;
+            var first = bytes.Slice(0, Math.Min(bytes.Length, Preface.Length)).ToArray();
+            connection.Transport.Input.AdvanceTo(bytes.Start);
+            return first.Length < Preface.Length ? null : char.IsAsciiLetter((char)first[0]) && !Preface.SequenceEqual(first);
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using System.Diagnostics;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using ActorCluster.Client.Tls;
+using ActorCluster.Tls;
+using Akka.Event;
+
+namespace ActorCluster.Remoting;
+
+/// <summary>The TLS handshakes between nodes. One that fails closes its socket, is logged, and gives null.</summary>
+internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggingAdapter log)
+{
+    // A refused node tries again several times a second.
+    private static readonly TimeSpan WarnEvery = TimeSpan.FromSeconds(10);
+
+    private readonly TlsHandshakes _handshakes = settings.Handshakes(problem => log.Warning("TLS between nodes: {0}", problem));
+    private long _warnedAt;
+
+    public Task<SslStream?> ConnectAsync(Socket socket, string host, CancellationToken stopping) => ShakeHandsAsync(
+        socket, host, (tls, limit) => tls.AuthenticateAsClientAsync(_handshakes.AsClientOf(host), limit), stopping);
+
+    public Task<SslStream?> AcceptAsync(Socket socket, string host, CancellationToken stopping) => ShakeHandsAsync(
+        socket, host, (tls, limit) => tls.AuthenticateAsServerAsync(_handshakes.AsServer(ClientCertificates.Required), limit), stopping);
+
+    private async Task<SslStream?> ShakeHandsAsync(
+        Socket socket, string host, Func<SslStream, CancellationToken, Task> handshake, CancellationToken stopping)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        limit.CancelAfter(timeout);
+        socket.NoDelay = true;
+        var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        try
+        {
+            await handshake(tls, limit.Token);
+            return tls;
+        }
+        catch (Exception cause) when (cause is AuthenticationException or IOException or OperationCanceledException)
+        {
+            await tls.DisposeAsync();
+            if (!stopping.IsCancellationRequested && Stopwatch.GetElapsedTime(Volatile.Read(ref _warnedAt)) > WarnEvery)
+            {
+                Volatile.Write(ref _warnedAt, Stopwatch.GetTimestamp());
+                log.Warning("TLS with {0} has failed; compare actorcluster.tls.peers of both nodes: {1}", host, cause.Message);
+            }
+
+            return null;
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using System.Net;
+using ActorCluster.Client;
+using ActorCluster.Client.Tls;
+using ActorCluster.Client.Wire;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+public sealed class ClientPortsTests : IDisposable
+{
+    private readonly TestAuthority _authority = new();
+    private readonly TestAuthority _other = new();
+
+    [Theory]
+    [InlineData("http")]
+    [InlineData("https")]
+    public async Task The_client_address_answers_grpc_and_both_versions_of_http(string scheme)
+    {
+        var trust = scheme == "https" ? _authority.Trust : new PemFiles(null, null, null);
+        await using var node = await (scheme == "https" ? StartAsync("none") : ServedNode.AloneAsync());
+        using var http = new HttpClient(new Credentials(Credentials.TlsOf(trust)).Apply(new SocketsHttpHandler { UseProxy = false }));
+        (string, Version)[] ways =
+            [(node.Client, HttpVersion.Version11), (node.Client, HttpVersion.Version20), (node.Http, HttpVersion.Version11)];
+        foreach (var (address, version) in ways)
+        {
+            using var response = await http.SendAsync(new HttpRequestMessage(HttpMethod.Put, $"{scheme}://{address}/v1/registers/r")
+            {
+                Version = version,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Content = new StringContent("""{"value":"v"}"""),
+            });
+            Assert.Equal((HttpStatusCode.OK, version), (response.StatusCode, response.Version));
+        }
+
+        Assert.Null(await FailureAsync(node, trust));
+    }
+
+    [Fact]
+    public async Task Only_valid_client_certificates_of_the_authority_get_in()
+    {
+        await using var node = await StartAsync("required");
+
+        Assert.Null(await FailureAsync(node, _authority.Issue("app", TestAuthority.ClientAuth)));
+        PemFiles[] refused =
+        [
+            new(null, null, null),
+            _authority.Trust,
+            _authority.Issue("expired", days: -1),
+            _authority.Issue("server", TestAuthority.ServerAuth),
+            _other.Issue("app") with { Authorities = _authority.CaFile },
+        ];
+        foreach (var files in refused)
+        {
+            Assert.NotNull(await FailureAsync(node, files));
+        }
+
+        Assert.Equal(2, (await node.Node.StatusAsync(default)).Revision);
+    }
+
+    [Fact]
+    public async Task A_client_says_why_it_does_not_trust_a_node()
+    {
+        await using var node = await StartAsync("optional");
+
+        Assert.Null(await FailureAsync(node, _authority.Trust));
+        Assert.Contains($"is not trusted by {_other.CaFile}", await FailureAsync(node, _other.Trust));
+        _authority.Issue("n1", address: "127.0.0.2");
+        Assert.Contains("is not issued for 127.0.0.1", await FailureAsync(node, _authority.Trust));
+        _authority.Issue("n1", days: -1);
+        Assert.Contains("expired", await FailureAsync(node, _authority.Trust));
+    }
+
+    [Fact]
+    public async Task Certificate_key_and_authority_are_replaced_one_by_one_while_the_node_serves()
+    {
+        await using var node = await StartAsync("required");
+        var (own, next) = (node.Node.Settings.Tls.Clients!.Files, _other.Issue("n1"));
+        var oldClient = _authority.Issue("app");
+
+        File.Copy(next.Certificate!, own.Certificate!, overwrite: true);
+        Assert.Null(await FailureAsync(node, oldClient));
+
+        File.Copy(next.Key!, own.Key!, overwrite: true);
+        File.AppendAllText(own.Authorities!, File.ReadAllText(_other.CaFile));
+        Assert.Null(await FailureAsync(node, oldClient));
+        Assert.Null(await FailureAsync(node, _other.Issue("app")));
+
+        File.Copy(_other.CaFile, own.Authorities!, overwrite: true);
+        Assert.NotNull(await FailureAsync(node, oldClient));
+    }
+
+    public void Dispose()
+    {
+        _authority.Dispose();
+        _other.Dispose();
+    }
+
+    private Task<ServedNode> StartAsync(string certificates)
+    {
+        _authority.Issue("n1");
+        return ServedNode.AloneAsync($"actorcluster.tls.clients {{ {_authority.Hocon}, client-certificates = {certificates} }}");
+    }
+
+    /// <summary>Why a put over a new connection fails; null if it works.</summary>
+    private static async Task<string?> FailureAsync(ServedNode node, PemFiles files)
+    {
+        using var client = new ActorClusterClient(new ActorClusterClientOptions
+        {
+            Endpoints = node.Client,
+            RetryFor = TimeSpan.Zero,
+            CaFile = files.Authorities,
+            CertFile = files.Certificate,
+            KeyFile = files.Key,
+        });
+        var failure = await Record.ExceptionAsync(() => client.Keys.PutAsync("k", "v"));
+        return failure is null ? null : Assert.IsAssignableFrom<ActorClusterException>(failure).Message;
+    }
+}

@@ -1,0 +1,88 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using ActorCluster.Client.Tls;
+using ActorCluster.Remoting;
+using ActorCluster.Settings;
+using ActorCluster.Tls;
+using Akka.Actor;
+using Akka.Actor.Dsl;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Event;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+public sealed class PeerTlsTests : IDisposable
+{
+    private readonly TestAuthority _authority = new();
+
+    [Fact]
+    public async Task Only_certificates_of_members_are_accepted()
+    {
+        using var other = new TestAuthority();
+
+        Assert.True(await IsAcceptedAsync(_authority.Issue("n2")));
+        Assert.False(await IsAcceptedAsync(_authority.Trust));
+        Assert.False(await IsAcceptedAsync(_authority.Issue("app")));
+        Assert.False(await IsAcceptedAsync(_authority.Issue("n2", TestAuthority.ClientAuth)));
+        Assert.False(await IsAcceptedAsync(_authority.Issue("n2", days: -1)));
+        Assert.False(await IsAcceptedAsync(other.Issue("n2") with { Authorities = _authority.CaFile }));
+    }
+
+    [Fact]
+    public async Task Messages_of_all_sizes_arrive_while_another_connection_stays_silent()
+    {
+        using var first = Start("n1");
+        using var second = Start("n2");
+        second.ActorOf(echo => echo.Receive<byte[]>((bytes, context) => context.Sender.Tell(bytes)), "echo");
+        var address = ((ExtendedActorSystem)second).Provider.DefaultAddress;
+        using var silent = new TcpClient("127.0.0.1", address.Port!.Value);
+
+        foreach (var size in new[] { 1, 16_384, 65_536, 3_000_000 })
+        {
+            var sent = RandomNumberGenerator.GetBytes(size);
+            var received = await first.ActorSelection($"{address}/user/echo").Ask<byte[]>(sent, ServedNode.Patience);
+            Assert.True(sent.AsSpan().SequenceEqual(received));
+        }
+    }
+
+    [Fact]
+    public async Task A_node_encrypts_at_its_remoting_address_if_its_settings_say_so()
+    {
+        _authority.Issue("n1");
+        await using var node = await ServedNode.AloneAsync($"actorcluster.tls.peers {{ {_authority.Hocon} }}");
+        using var client = new TcpClient("127.0.0.1", node.Node.Settings.Self.Remoting.Port);
+
+        await using var tls = await EncryptionOf(_authority.Issue("n2")).ConnectAsync(client.Client, "127.0.0.1", default);
+
+        Assert.StartsWith("CN=n1", tls?.RemoteCertificate?.Subject);
+    }
+
+    public void Dispose() => _authority.Dispose();
+
+    private static PeerEncryption EncryptionOf(PemFiles files) =>
+        new(new PeerTls(files, ["n1", "n2"]), ServedNode.Patience, NoLogger.Instance);
+
+    private async Task<bool> IsAcceptedAsync(PemFiles files)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new TcpClient("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port);
+        var accepting = EncryptionOf(_authority.Issue("n1")).AcceptAsync(await listener.AcceptSocketAsync(), "127.0.0.1", default);
+        await using var connected = await EncryptionOf(files).ConnectAsync(client.Client, "127.0.0.1", default);
+        await using var accepted = await accepting;
+        return accepted is not null;
+    }
+
+    private ActorSystem Start(string name)
+    {
+        var config = ConfigurationFactory.ParseString("""
+            akka.actor.provider = remote
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            """).WithFallback(NodeSettingsReader.Reference());
+        var tls = new PeerTls(_authority.Issue(name), []);
+        return ActorSystem.Create("spec", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), tls));
+    }
+}

@@ -1,0 +1,60 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ActorCluster.Client.Tls;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+/// <summary>A root and an intermediate authority, which issue PEM files into a temporary folder.</summary>
+internal sealed class TestAuthority : IDisposable
+{
+    public const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+    public const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+
+    private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
+    private readonly X509Certificate2 _intermediate;
+
+    public TestAuthority()
+    {
+        using var root = AuthorityRequest("root", NewKey()).CreateSelfSigned(_now.AddDays(-9), _now.AddDays(9));
+        var key = NewKey();
+        _intermediate = AuthorityRequest("intermediate", key).Create(root, _now.AddDays(-8), _now.AddDays(8), [1]).CopyWithPrivateKey(key);
+        File.WriteAllText(CaFile, root.ExportCertificatePem());
+    }
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("actorcluster-pem-").FullName;
+
+    public string CaFile => Path.Combine(Folder, "ca.pem");
+
+    /// <summary>For a client without a certificate.</summary>
+    public PemFiles Trust => new(null, null, CaFile);
+
+    /// <summary>The settings of a section of <c>tls</c> for certificates that bear the nodes' names.</summary>
+    public string Hocon => $$"""cert-file = "{{Folder}}/{name}.pem", key-file = "{{Folder}}/{name}.key", ca-file = "{{CaFile}}" """;
+
+    public PemFiles Issue(string name, string? onlyFor = null, string address = "127.0.0.1", int days = 1)
+    {
+        using var key = NewKey();
+        var request = new CertificateRequest($"CN={name}, O=tests", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Parse(address));
+        request.CertificateExtensions.Add(names.Build());
+        OidCollection usages = onlyFor is null ? [new Oid(ServerAuth), new Oid(ClientAuth)] : [new Oid(onlyFor)];
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
+        using var issued = request.Create(_intermediate, _now.AddDays(-7), _now.AddDays(days), RandomNumberGenerator.GetBytes(8));
+        var files = new PemFiles(Path.Combine(Folder, name + ".pem"), Path.Combine(Folder, name + ".key"), CaFile);
+        File.WriteAllLines(files.Certificate!, [issued.ExportCertificatePem(), _intermediate.ExportCertificatePem()]);
+        File.WriteAllText(files.Key!, key.ExportPkcs8PrivateKeyPem());
+        return files;
+    }
+
+    public void Dispose() => Directory.Delete(Folder, recursive: true);
+
+    private static ECDsa NewKey() => ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
+    private CertificateRequest AuthorityRequest(string name, ECDsa key) =>
+        new($"CN={name} of {Path.GetFileName(Folder)}", key, HashAlgorithmName.SHA256)
+        {
+            CertificateExtensions = { X509BasicConstraintsExtension.CreateForCertificateAuthority() },
+        };
+}
