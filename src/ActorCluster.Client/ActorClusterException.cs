@@ -21,6 +21,12 @@ public static class ErrorCodes
     /// <summary>The request breaks a rule. Repeating it is no use.</summary>
     public const string Invalid = "invalid";
 
+    /// <summary>Authentication is on, and the client has no credentials, or wrong ones.</summary>
+    public const string Unauthenticated = "unauthenticated";
+
+    /// <summary>The user's roles do not allow the request. The message names the permission.</summary>
+    public const string PermissionDenied = "permission_denied";
+
     /// <summary>What the request names does not exist.</summary>
     public const string NotFound = "not_found";
 

@@ -1,3 +1,4 @@
+using ActorCluster.Auth;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -58,6 +59,7 @@ public sealed class ClusterNode : IReplica
         System = system;
         _namedClusterId = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _view = new NodeView(settings.Name);
+        Gate = new AccessGate(this);
         _fault = new NodeFault(system);
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
         _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
@@ -104,6 +106,9 @@ public sealed class ClusterNode : IReplica
 
     /// <summary>Leases of keys.</summary>
     internal KeyLeases Leases { get; }
+
+    /// <summary>Admits the requests of clients. Calls from within the process do not pass it.</summary>
+    internal AccessGate Gate { get; }
 
     /// <summary>What an operator watches.</summary>
     internal NodeMetrics Metrics { get; }
@@ -250,7 +255,7 @@ public sealed class ClusterNode : IReplica
         : _requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
 
     /// <summary>Completes when <see cref="View"/> shows all that a read of this level would see.</summary>
-    internal Task<ReadAnswer> CatchUpAsync(Consistency level, CancellationToken cancellationToken) =>
+    internal Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
         _requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
 
     /// <summary>Catches up with the cluster; a node that has lost its leader, with its own state.</summary>

@@ -1,3 +1,4 @@
+using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
@@ -64,6 +65,9 @@ internal sealed class NodeView(NodeId name)
 
     /// <summary>How much room the keys take. Written by the state machine's actor.</summary>
     public KeySpace KeySpace { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new(0, []);
+
+    /// <summary>Users and roles.</summary>
+    public AuthView Auth { get; } = new();
 
     /// <summary>How long the journal takes to have a batch on disk.</summary>
     public DurationHistogram Writes { get; } = new();

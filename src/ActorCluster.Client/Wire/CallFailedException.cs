@@ -39,6 +39,8 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     public static CallFailedException Of(GrpcException failure) => failure switch
     {
         UnreachableException => Unreachable(failure.Message),
+        { IsAboutLogin: true } => Of(ErrorCodes.Unauthenticated, ReasonOf(failure)),
+        { Code: GrpcStatusCode.PermissionDenied } => Of(ErrorCodes.PermissionDenied, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable, Message: "etcdserver: no leader" } => Of(ErrorCodes.Unavailable, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable, Message: "etcdserver: request timed out" } => Of(ErrorCodes.OutcomeUnknown, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded } => Lost(ReasonOf(failure)),

@@ -10,12 +10,14 @@ internal enum GrpcStatusCode
     DeadlineExceeded = 4,
     NotFound = 5,
     AlreadyExists = 6,
+    PermissionDenied = 7,
     ResourceExhausted = 8,
     FailedPrecondition = 9,
     OutOfRange = 11,
     Unimplemented = 12,
     Internal = 13,
     Unavailable = 14,
+    Unauthenticated = 16,
 }
 
 /// <summary>A call that ends with a status other than OK.</summary>
@@ -23,6 +25,12 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
 {
     /// <summary>The metadata of a failure that says more than its message.</summary>
     public const string DetailHeader = "actorcluster-detail";
+
+    public const string NoUserText = "etcdserver: user name is empty";
+    public const string WrongPasswordText = "etcdserver: authentication failed, invalid user ID or password";
+
+    /// <summary>Whether the caller's credentials are missing or wrong. etcd calls two such cases invalid arguments.</summary>
+    public bool IsAboutLogin => Code == GrpcStatusCode.Unauthenticated || Message is NoUserText or WrongPasswordText;
 
     /// <summary>The status of the call.</summary>
     public GrpcStatusCode Code { get; } = code;

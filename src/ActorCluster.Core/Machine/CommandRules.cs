@@ -1,3 +1,4 @@
+using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
@@ -31,6 +32,7 @@ public static class CommandRules
 
     private static string? SubjectOf(Operation operation) => operation switch
     {
+        AuthOperation => "users and roles",
         SagaOperation saga => $"saga '{saga.Id}'",
         FetchGroup fetch => $"group '{fetch.Group}' of topic '{fetch.Topic}'",
         AcknowledgeGroup acknowledge => $"group '{acknowledge.Group}' of topic '{acknowledge.Topic}'",

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
@@ -48,6 +49,9 @@ public sealed class ReplicatedState
     /// <summary>The key-value store, to be read. Only <see cref="Apply"/> may change it.</summary>
     public KvStore Keys => kv;
 
+    /// <summary>Users and roles.</summary>
+    public AuthState Auth { get; internal set; } = AuthState.Empty;
+
     /// <summary>What other threads may read.</summary>
     public StateCounts Counts { get; }
 
@@ -89,7 +93,8 @@ public sealed class ReplicatedState
             (StateFormat.Block.Keys, kv.BeginSnapshot()),
             (StateFormat.Block.Events, events.BeginSnapshot(traces)),
             (StateFormat.Block.Sagas, sagas.BeginSnapshot(traces)),
-            (StateFormat.Block.Leases, new LeaseCursor(kv.Leases, kv.Alarms)))
+            (StateFormat.Block.Leases, new LeaseCursor(kv.Leases, kv.Alarms)),
+            (StateFormat.Block.Auth, new AuthCursor(Auth)))
         {
             ChangeOrder = kv.ChangeOrder,
         };
@@ -156,6 +161,8 @@ public sealed class ReplicatedState
         prepared = operation;
         switch (operation)
         {
+            case AuthOperation ofAuth:
+                return AuthRules.Check(Auth, ofAuth);
             case KvOperation keys:
                 var rejection = kv.Prepare(keys, out var decided);
                 prepared = decided;
@@ -178,6 +185,10 @@ public sealed class ReplicatedState
         {
             switch (prepared[i])
             {
+                case AuthOperation ofAuth:
+                    Auth = AuthRules.Apply(Auth, ofAuth);
+                    results[i] = new AuthChanged(Auth.Revision);
+                    break;
                 case KvOperation keys:
                     results[i] = kv.Apply(keys);
                     break;

@@ -10,6 +10,7 @@ namespace ActorCluster.Core.Machine;
 /// 3 Events  records as <see cref="Events.EventCursor"/> has them
 /// 4 Sagas   records as <see cref="Sagas.SagaCursor"/> has them
 /// 6 Leases  records as <see cref="Kv.LeaseCursor"/> has them
+/// 8 Auth    records as <see cref="Auth.AuthCursor"/> has them
 /// 5 End     the last: how many blocks stand before it addition…
 /// addition := kind-octet content
 /// 1 Traces  records as <see cref="TraceRecords"/> has them
@@ -43,6 +44,7 @@ internal static class StateFormat
         Sagas = 4,
         End = 5,
         Leases = 6,
+        Auth = 8,
     }
 
     internal enum Addition : byte

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
@@ -25,6 +26,7 @@ public sealed class StateLoader
     private KeyHistory? lastKey;
     private List<Event>? lastTopic;
     private Block last = Block.None;
+    private AuthState auth = AuthState.Empty;
     private long blocks;
     private ReadOnlyMemory<byte> changeOrder;
     private Reading reading = Reading.Preamble;
@@ -118,6 +120,9 @@ public sealed class StateLoader
             case Block.Leases:
                 LeaseCursor.Read(ref reader, leases, alarms);
                 break;
+            case Block.Auth:
+                auth = AuthCursor.Read(ref reader, auth);
+                break;
             case Block.Keys:
                 KvCursor.Read(ref reader, keys, ref lastKey);
                 break;
@@ -146,6 +151,6 @@ public sealed class StateLoader
             throw new FormatException($"the state has {blocks} blocks of {expected}");
         Needed = 0;
         var kv = new KvStore(head!.Revision, head.Compacted, keys.Build(), leases, alarms, new ChangeOrder(changeOrder));
-        State = new ReplicatedState(head, kv, events, sagas);
+        State = new ReplicatedState(head, kv, events, sagas) { Auth = auth };
     }
 }

@@ -39,6 +39,8 @@ internal static class ApiCalls
             var code = response.StatusCode switch
             {
                 HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge => GrpcStatusCode.InvalidArgument,
+                HttpStatusCode.Unauthorized => GrpcStatusCode.Unauthenticated,
+                HttpStatusCode.Forbidden => GrpcStatusCode.PermissionDenied,
                 HttpStatusCode.NotFound => GrpcStatusCode.NotFound,
                 _ => GrpcStatusCode.Unknown,
             };

@@ -55,6 +55,10 @@ internal static partial class CommandRun
         {
             return await action();
         }
+        catch (GrpcException e) when (e.IsAboutLogin)
+        {
+            return Say($"{PlainText.OneLine(e.Detail ?? e.Message)} (see --user and --cert)", ExitCodes.Failed);
+        }
         catch (GrpcException e)
         {
             return Say(PlainText.OneLine(e.Detail ?? e.Message), e.Code == GrpcStatusCode.InvalidArgument ? ExitCodes.Refused : ExitCodes.Failed);

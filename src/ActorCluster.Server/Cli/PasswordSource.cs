@@ -9,8 +9,9 @@ namespace ActorCluster.Server.Cli;
 internal sealed class PasswordSource(string option, string variable, bool isNew = false)
 {
     /// <summary>Refuses etcdctl's NAME:PASSWORD, without repeating it.</summary>
-    public string NameAlone(string user) => user.Contains(':')
-        ? throw new FormatException($"give the user's name alone; the password comes from {option}, ${variable} or a prompt")
+    public string NameAlone(string user) =>
+        user.Length == 0 ? throw new FormatException("the user's name is empty")
+        : user.Contains(':') ? throw new FormatException($"give the name alone; the password comes from {option}, ${variable} or a prompt")
         : user;
 
     /// <param name="user">Whose password it is.</param>

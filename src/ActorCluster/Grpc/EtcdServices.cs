@@ -103,7 +103,7 @@ internal sealed class EtcdServices
     }
 
     /// <summary>A transaction is serializable where it reads something, and all that it reads is.</summary>
-    private static bool IsSerializable(TxnRequest txn) => txn.Success.Count + txn.Failure.Count > 0 && txn.Success.Concat(txn.Failure).All(operation => operation.RequestCase switch
+    internal static bool IsSerializable(TxnRequest txn) => txn.Success.Count + txn.Failure.Count > 0 && txn.Success.Concat(txn.Failure).All(operation => operation.RequestCase switch
     {
         RequestOp.RequestOneofCase.RequestRange => operation.RequestRange.Serializable,
         RequestOp.RequestOneofCase.RequestTxn => IsSerializable(operation.RequestTxn),

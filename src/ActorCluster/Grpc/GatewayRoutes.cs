@@ -46,6 +46,23 @@ internal static class GatewayRoutes
         ["maintenance/hashkv"] = "/etcdserverpb.Maintenance/HashKV",
         ["maintenance/snapshot"] = "/etcdserverpb.Maintenance/Snapshot",
         ["maintenance/transfer-leadership"] = "/etcdserverpb.Maintenance/MoveLeader",
+        ["auth/enable"] = "/etcdserverpb.Auth/AuthEnable",
+        ["auth/disable"] = "/etcdserverpb.Auth/AuthDisable",
+        ["auth/status"] = "/etcdserverpb.Auth/AuthStatus",
+        ["auth/authenticate"] = "/etcdserverpb.Auth/Authenticate",
+        ["auth/user/add"] = "/etcdserverpb.Auth/UserAdd",
+        ["auth/user/get"] = "/etcdserverpb.Auth/UserGet",
+        ["auth/user/list"] = "/etcdserverpb.Auth/UserList",
+        ["auth/user/delete"] = "/etcdserverpb.Auth/UserDelete",
+        ["auth/user/changepw"] = "/etcdserverpb.Auth/UserChangePassword",
+        ["auth/user/grant"] = "/etcdserverpb.Auth/UserGrantRole",
+        ["auth/user/revoke"] = "/etcdserverpb.Auth/UserRevokeRole",
+        ["auth/role/add"] = "/etcdserverpb.Auth/RoleAdd",
+        ["auth/role/get"] = "/etcdserverpb.Auth/RoleGet",
+        ["auth/role/list"] = "/etcdserverpb.Auth/RoleList",
+        ["auth/role/delete"] = "/etcdserverpb.Auth/RoleDelete",
+        ["auth/role/grant"] = "/etcdserverpb.Auth/RoleGrantPermission",
+        ["auth/role/revoke"] = "/etcdserverpb.Auth/RoleRevokePermission",
     }.ToFrozenDictionary(route => route.Key, route => RouteTo(route.Value), StringComparer.Ordinal);
 
     private static GatewayRoute RouteTo(string path)

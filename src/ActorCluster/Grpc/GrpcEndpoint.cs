@@ -127,7 +127,7 @@ internal sealed class GrpcEndpoint(
         _ => new(GrpcStatusCode.Unknown, failure.Message),
     };
 
-    private static void Refuse(HttpContext context, GrpcException refusal)
+    internal static void Refuse(HttpContext context, GrpcException refusal)
     {
         if (refusal.Detail is { Length: > 0 } detail && !context.Response.HasStarted) context.Response.Headers[GrpcException.DetailHeader] = Escaped(detail);
         Refuse(context, refusal.Code, refusal.Message);

@@ -15,6 +15,7 @@ internal static class GrpcServices
     /// <summary>Their methods by path, such as "/etcdserverpb.Watch/Watch".</summary>
     public static FrozenDictionary<string, MethodDescriptor> Methods { get; } =
         new[] { Watch.Descriptor, Lease.Descriptor, Wire.Lock.Descriptor, Election.Descriptor, Maintenance.Descriptor, Health.Descriptor }
+            .Append(Auth.Wire.Auth.Descriptor)
             .SelectMany(service => service.Methods)
             .ToFrozenDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
 
@@ -24,7 +25,7 @@ internal static class GrpcServices
     {
         services.AddSingleton(node).AddSingleton<LongCalls>().AddSingleton<CallOutcomes>();
         services.AddSingleton<WatchService>().AddSingleton<LeaseService>().AddSingleton<LockService>().AddSingleton<ElectionService>();
-        services.AddSingleton<MaintenanceService>().AddSingleton<HealthService>().AddSingleton<Contenders>();
+        services.AddSingleton<MaintenanceService>().AddSingleton<HealthService>().AddSingleton<Contenders>().AddSingleton<AuthService>();
         services.AddGrpc(options =>
         {
             options.MaxReceiveMessageSize = maxRequestBytes;
@@ -40,6 +41,7 @@ internal static class GrpcServices
         routes.MapGrpcService<LockService>();
         routes.MapGrpcService<ElectionService>();
         routes.MapGrpcService<MaintenanceService>();
+        routes.MapGrpcService<AuthService>();
         routes.MapGrpcService<HealthService>();
     }
 }

@@ -34,6 +34,7 @@ internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.Le
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
+                await node.Gate.CheckRenewalAsync(context, request.ID);
                 await renewals.Writer.WriteAsync((request.ID, node.Leases.RenewAsync(request.ID)), cancellationToken);
             }
 

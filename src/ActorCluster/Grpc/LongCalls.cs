@@ -17,7 +17,9 @@ internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifet
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         var needsLeader = context.GetHttpContext().Request.Headers["hasleader"] == "true";
-        var guard = needsLeader ? RunPartAsync(RequireLeaderAsync) : Task.CompletedTask;
+        var guard = Task.WhenAll(
+            RunPartAsync(cancellationToken => node.Gate.GuardStreamAsync(context.GetHttpContext(), cancellationToken)),
+            needsLeader ? RunPartAsync(RequireLeaderAsync) : Task.CompletedTask);
         var work = Task.WhenAll(parts.Select(RunPartAsync));
         await Task.WhenAny(work);
         await ended.CancelAsync();

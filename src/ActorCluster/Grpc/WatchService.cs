@@ -17,7 +17,7 @@ internal sealed class WatchService(ClusterNode node, LongCalls calls) : Watch.Wa
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
-                await stream.AnswerAsync(request, cancellationToken);
+                await stream.AnswerAsync(request, await node.Gate.DenialAsync(context, request), cancellationToken);
             }
         }
     }

@@ -20,7 +20,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     private readonly SemaphoreSlim _turn = new(1);
     private long _nextId;
 
-    public async Task AnswerAsync(WatchRequest request, CancellationToken cancellationToken)
+    public async Task AnswerAsync(WatchRequest request, string? denial, CancellationToken cancellationToken)
     {
         // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
         // A node that has just started may be far behind, though.
@@ -36,7 +36,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         await InTurnAsync(
             () => request.RequestUnionCase switch
             {
-                WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest, cancellationToken),
+                WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest, denial, cancellationToken),
                 WatchRequest.RequestUnionOneofCase.ProgressRequest => SendProgressAsync(cancellationToken),
                 _ when request.CancelRequest is { } cancel && _watches.TryGetValue(cancel.WatchId, out var watch) =>
                     EndAsync(watch, compacted: 0, cancellationToken),
@@ -112,10 +112,10 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         }
     }
 
-    private async ValueTask CreateAsync(WatchCreateRequest request, CancellationToken cancellationToken)
+    private async ValueTask CreateAsync(WatchCreateRequest request, string? denial, CancellationToken cancellationToken)
     {
         var view = _feed.Latest;
-        var refusal = RefusalOf(request);
+        var refusal = denial ?? RefusalOf(request);
         var response = Response(refusal is not null ? NoWatch : request.WatchId != 0 ? request.WatchId : FreeId(), view);
         (response.Created, response.Canceled, response.CancelReason) = (true, refusal is not null, refusal ?? "");
         await writer.WriteAsync(response, cancellationToken);

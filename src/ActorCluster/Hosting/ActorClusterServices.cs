@@ -1,3 +1,4 @@
+using ActorCluster.Access;
 using ActorCluster.Breakers;
 using ActorCluster.Events;
 using ActorCluster.Http;
@@ -64,6 +65,6 @@ public static class ActorClusterServices
     {
         var hosted = routes.ServiceProvider.GetService<HostedNode>()
             ?? throw new InvalidOperationException("MapActorCluster needs a node: call builder.Services.AddActorCluster() before builder.Build()");
-        return HttpApi.MapUnder(routes, prefix, hosted.Node);
+        return HttpGuard.Protect(HttpApi.MapUnder(routes, prefix, hosted.Node), hosted.Node);
     }
 }

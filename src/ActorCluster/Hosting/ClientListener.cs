@@ -1,8 +1,11 @@
+using ActorCluster.Access;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -19,6 +22,9 @@ public sealed class ClientListener : IAsyncDisposable
     private readonly WebApplication _web;
 
     private ClientListener(WebApplication web) => _web = web;
+
+    /// <summary>All that is served by routing.</summary>
+    internal IEnumerable<Endpoint> Routes => ((IEndpointRouteBuilder)_web).DataSources.SelectMany(source => source.Endpoints);
 
     /// <summary>Begins to listen.</summary>
     /// <param name="node">Answers the clients. It may still be starting: who asks before it serves waits for it.</param>
@@ -70,10 +76,13 @@ public sealed class ClientListener : IAsyncDisposable
         var web = builder.Build();
         var largest = settings.Requests.MaxBytes + OverheadBytes;
         var grpc = new GrpcEndpoint(EtcdServices.Of(node), EtcdServices.ReadsOf(node), largest, node.System.Log, node.Metrics.Grpc);
+        web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
         web.Use(JsonGateway.AnswerAsync);
+        web.Use(new GrpcGuard(node, largest).PassAsync);
         web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
         web.UseRouting();
         HttpApi.Map(web, node);
+        web.Use(new HttpGuard(node).PassAsync);
         GrpcServices.Map(web);
         return web;
     }

@@ -21,7 +21,7 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
     public async Task<KnownCluster> MembersAsync(NodeSettings settings, CancellationToken cancellation)
     {
         string[] endpoints = [.. settings.Join.Select(member => member.ToString())];
-        var credentials = new Credentials(settings.Tls.Clients?.Handshakes());
+        var credentials = CredentialsOf(settings);
         for (var turn = 0; ; turn++)
         {
             using var cluster = new ClusterConnection(endpoints.AtTurn(turn), credentials: credentials);
@@ -59,9 +59,26 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
             {
                 log.Info("{0} waits for a member of {1} that knows who the members are: {2}", settings.Name, string.Join(", ", settings.Join), e.Detail ?? e.Message);
             }
+            catch (GrpcException e) when (e.IsAboutLogin || e.Code == GrpcStatusCode.PermissionDenied)
+            {
+                throw new NotAdmittedException(
+                    NodeFailureKind.NotAdmitted,
+                    $"{settings.Name} was added without a name, and naming it needs the role root ({e.Detail}). Start it once with "
+                    + $"{Credentials.UserVariable} and {Credentials.PasswordVariable}, or add it with 'actorcluster member add' instead");
+            }
 
             await Task.Delay(Pause, cancellation);
         }
+    }
+
+    /// <summary>Listing the members needs no user; naming one does.</summary>
+    private static Credentials CredentialsOf(NodeSettings settings)
+    {
+        var tls = settings.Tls.Clients?.Handshakes();
+        return Environment.GetEnvironmentVariable(Credentials.UserVariable) is { Length: > 0 } user
+            && Environment.GetEnvironmentVariable(Credentials.PasswordVariable) is { } password
+                ? new Credentials(tls, user, password)
+                : new Credentials(tls);
     }
 
     private static Configuration Read(IReadOnlyList<Member> members) => new(

@@ -27,7 +27,7 @@ internal sealed class CommandsApi(ClusterNode node)
         await context.Response.WriteAsync(Formatter.Format(answer), context.RequestAborted);
     }
 
-    private static Command Parse(string json)
+    internal static Command Parse(string json)
     {
         try
         {

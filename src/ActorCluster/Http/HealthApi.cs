@@ -91,7 +91,7 @@ internal sealed class HealthApi(ClusterNode node)
                 topic = model.Topic,
                 position = model.Position.Value,
                 skipped = model.Skipped,
-                lastSkipped = model.LastSkipped,
+                lastSkipped = node.Gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
                 problem = model.Problem,
             }),
         });

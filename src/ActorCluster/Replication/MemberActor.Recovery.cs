@@ -73,12 +73,19 @@ internal sealed partial class MemberActor
         }
 
         _recovered = null;
-        _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, loaded.State ?? new ReplicatedState()));
+        var state = loaded.State ?? new ReplicatedState();
+        _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, state) { Unapplied = EntriesAfter(state.Applied.Index, recovered) });
         _log.Info("Recovered {0}, {1}", recovered, loaded.Info?.ToString() ?? "no snapshot");
         Play(recovered, loaded.Info, isNew);
         Become(Serve);
         Stash.UnstashAll();
     }
+
+    /// <summary>Null if some are missing, or if this member was added and its log does not reach that moment yet.</summary>
+    private IReadOnlyList<Entry>? EntriesAfter(LogIndex applied, PersistedState state) =>
+        applied < state.Log.Base.Index || (state.MemberId is { } id && state.Log.LastConfigurationWith(_self, id) is null)
+            ? null
+            : state.Log.Slice(applied.Next, state.Log.Last.Index);
 
     private void ReadJournalLater(MemberMessage.JournalFailed failed)
     {

@@ -84,7 +84,11 @@ internal abstract record MachineMessage : INoSerializationVerificationNeeded
     }
 
     /// <summary>Begin with this state: that of the snapshot, or an empty one where there is none.</summary>
-    public sealed record Begin(SnapshotInfo? Snapshot, ReplicatedState State) : MachineMessage;
+    public sealed record Begin(SnapshotInfo? Snapshot, ReplicatedState State) : MachineMessage
+    {
+        /// <summary>The log's entries after that state, committed or not; null if the member lacks a part of the cluster's past.</summary>
+        public IReadOnlyList<Entry>? Unapplied { get; init; }
+    }
 
     /// <summary>A leader's snapshot, which is on the disk, takes the place of the state; what is applied next follows it.</summary>
     public sealed record Restore(SnapshotInfo Snapshot) : MachineMessage;

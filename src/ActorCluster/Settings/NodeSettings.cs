@@ -46,6 +46,9 @@ public sealed record NodeSettings(
     /// <summary>This node's own entry among the members.</summary>
     public MemberSettings Self => Members.Single(member => member.Name == Name);
 
+    /// <summary>Logins. The defaults of reference.conf, for programs that make these settings themselves.</summary>
+    internal AuthSettings Auth { get; init; } = new(TimeSpan.FromHours(1), 10, []);
+
     /// <summary>What is encrypted.</summary>
     internal TlsSettings Tls { get; init; } = new();
 

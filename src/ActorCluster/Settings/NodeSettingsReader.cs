@@ -46,6 +46,7 @@ internal static partial class NodeSettingsReader
         {
             Keys = ReadKeys(reader.Section("keys")),
             Shared = ReadShared(reader.Section("shared")),
+            Auth = ReadAuth(reader.Section("auth")),
             Tls = ReadTls(reader.Section("tls"), name, config),
         };
         reader.RefuseUnknown();

@@ -40,6 +40,7 @@ public static class AnswerTranslation
         TxnResult txn => new() { Txn = KvTranslation.ToWire(txn) },
         LeaseResult leases => new() { Leases = LeaseTranslation.ToWire(leases.Leases) },
         AlarmResult alarm => new() { AlarmWasRaised = alarm.WasRaised },
+        Core.Auth.AuthChanged changed => new() { AuthRevision = changed.Revision },
         CompactResult => new() { Compact = new Kv.Wire.CompactionResponse() },
         Core.Events.Published published => new() { Published = EventsTranslation.ToWire(published) },
         Core.Events.Fetched fetched => new() { Fetched = EventsTranslation.ToWire(fetched) },

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Events;
@@ -95,6 +96,7 @@ public static class CommandCodec
         Wire.Operation.TxnFieldNumber => KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.LeasesFieldNumber => LeaseTranslation.ToCore(Kv.Wire.ChangeLeases.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AlarmFieldNumber => KvTranslation.ToCore(Kv.Wire.AlarmRequest.Parser.ParseFrom(bytes.Span)),
+        Wire.Operation.AuthFieldNumber => AuthTranslation.ToCore(Auth.Wire.ChangeAuth.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.CompactFieldNumber => KvTranslation.ToCore(Kv.Wire.CompactionRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.PublishFieldNumber => EventsTranslation.ToCore(Events.Wire.Publish.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.FetchFieldNumber => EventsTranslation.ToCore(Events.Wire.FetchGroup.Parser.ParseFrom(bytes.Span)),

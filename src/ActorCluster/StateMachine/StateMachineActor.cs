@@ -37,8 +37,9 @@ internal sealed class StateMachineActor(
     {
         switch (message)
         {
-            case MachineMessage.Begin { Snapshot: var snapshot, State: var state }:
+            case MachineMessage.Begin { Snapshot: var snapshot, State: var state, Unapplied: var unapplied }:
                 Replace(state, snapshot?.Size ?? 0);
+                view.Auth.Recovered(unapplied);
                 GoOn();
                 break;
             case MachineMessage when !_hasState:
@@ -110,6 +111,7 @@ internal sealed class StateMachineActor(
         _news.Note(state.ChangesSince(_state), default);
         (_state, _term) = (state, state.Applied.Term);
         view.Counts = state.Counts;
+        view.Auth.Show(state.Auth);
         _leases.Replaced(state);
         SayWhatIsApplied();
     }
@@ -149,6 +151,7 @@ internal sealed class StateMachineActor(
         {
             case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
                 var result = _state.Apply(entry.Id, command);
+                view.Auth.Show(_state.Auth);
                 _news.Note(result.Changes, entry.Id.Term);
                 _leases.Applied(result);
                 if (requests.Applied(command.Request) is { } pending)

@@ -14,7 +14,8 @@ public sealed partial class DirectionTests
         ["Kv"] = ["Raft", "Events"],
         ["Events"] = ["Raft"],
         ["Sagas"] = ["Raft", "Events"],
-        ["Machine"] = ["Raft", "Kv", "Events", "Sagas"],
+        ["Auth"] = ["Kv"],
+        ["Machine"] = ["Auth", "Raft", "Kv", "Events", "Sagas"],
         ["Histories"] = ["Raft", "Kv"],
         ["Shared"] = [],
     };
@@ -41,10 +42,12 @@ public sealed partial class DirectionTests
         ["Breakers"] = ["Settings", "Events"],
         ["Shared"] = ["Settings", "Machine"],
         ["Registers"] = ["Replication", "Settings", "Machine"],
-        ["StateMachine"] = ["Replication", "Settings", "Snapshots", "Machine", "Kv", "Events", "Sagas"],
-        ["Grpc"] = ["Settings", "Machine", "Kv", "Telemetry"],
+        ["Auth"] = ["Machine"],
+        ["StateMachine"] = ["Auth", "Replication", "Settings", "Snapshots", "Machine", "Kv", "Events", "Sagas"],
+        ["Grpc"] = ["Auth", "Settings", "Machine", "Kv", "Telemetry"],
         ["Http"] = ["Machine", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Registers", "Shared", "Telemetry"],
-        ["Hosting"] = ["Hocon", "Settings", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Shared", "Grpc", "Http"],
+        ["Access"] = ["Auth", "Machine", "Kv", "Grpc", "Http"],
+        ["Hosting"] = ["Access", "Hocon", "Settings", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Shared", "Grpc", "Http"],
     };
 
     [Fact]

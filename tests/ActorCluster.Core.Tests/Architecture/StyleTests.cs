@@ -12,8 +12,11 @@ public sealed partial class StyleTests
 
     public static TheoryData<string> Folders =>
     [
+        "src/ActorCluster.Core/Auth",
         "src/ActorCluster.Core/Paxos",
         "src/ActorCluster.Client",
+        "src/ActorCluster/Access",
+        "src/ActorCluster/Auth",
         "src/ActorCluster/Breakers",
         "src/ActorCluster/Hocon",
         "src/ActorCluster/Hosting",

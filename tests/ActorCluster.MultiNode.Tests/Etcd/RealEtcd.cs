@@ -10,7 +10,7 @@ internal sealed class RealEtcd : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-etcd-").FullName;
 
-    public RealEtcd(int members)
+    public RealEtcd(int members, params string[] options)
     {
         var addresses = FreePorts.Take(2 * members).Select(port => $"127.0.0.1:{port}").ToArray();
         Endpoints = addresses[..members];
@@ -20,7 +20,7 @@ internal sealed class RealEtcd : IAsyncDisposable
         [
             $"--name=e{i}", $"--data-dir={_folder}/e{i}", $"--initial-cluster={all}", "--logger=zap", $"--log-outputs={_folder}/e{i}.log",
             $"--listen-client-urls=http://{Endpoints[i]}", $"--advertise-client-urls=http://{Endpoints[i]}",
-            $"--listen-peer-urls=http://{peer}", $"--initial-advertise-peer-urls=http://{peer}",
+            $"--listen-peer-urls=http://{peer}", $"--initial-advertise-peer-urls=http://{peer}", .. options,
         ]))];
     }
 

@@ -1,0 +1,37 @@
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Core.Auth;
+
+/// <summary>A change of users and roles. Hashes and keys are made before it enters the log, which never holds a password.</summary>
+public abstract record AuthOperation : Operation
+{
+    private AuthOperation()
+    {
+    }
+
+    public sealed record Enable(ReadOnlyMemory<byte> TokenKey) : AuthOperation;
+
+    public sealed record Disable : AuthOperation;
+
+    public sealed record AddUser(string User, ReadOnlyMemory<byte> PasswordHash) : AuthOperation;
+
+    public sealed record DeleteUser(string User) : AuthOperation;
+
+    public sealed record ChangePassword(string User, ReadOnlyMemory<byte> PasswordHash) : AuthOperation;
+
+    public sealed record GrantRole(string User, string Role) : AuthOperation;
+
+    public sealed record RevokeRole(string User, string Role) : AuthOperation;
+
+    public sealed record AddRole(string Role) : AuthOperation;
+
+    public sealed record DeleteRole(string Role) : AuthOperation;
+
+    /// <summary>Replaces a permission of the role for exactly the same keys.</summary>
+    public sealed record GrantPermission(string Role, KeyPermission Permission) : AuthOperation;
+
+    public sealed record RevokePermission(string Role, KeyRange Keys) : AuthOperation;
+}
+
+/// <param name="Revision"><see cref="AuthState.Revision"/> after the operation.</param>
+public sealed record AuthChanged(long Revision) : OperationResult;

@@ -1,0 +1,63 @@
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Core.Auth;
+
+/// <summary>What all roles of one user allow together. With [a, c) from one role and [c, e) from another, the user has [b, d).</summary>
+public sealed class Grants
+{
+    private static readonly Comparer<KeyRange> ByKey =
+        Comparer<KeyRange>.Create((left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
+
+    private readonly List<KeyRange> _readable;
+    private readonly List<KeyRange> _writable;
+
+    public Grants(AuthState state, AuthUser user)
+    {
+        var permissions = user.Roles.SelectMany(role => state.Roles.TryGetValue(role, out var held) ? held : []).ToList();
+        IsRoot = user.Roles.Contains(AuthState.Root);
+        _readable = Merge(permissions.Where(permission => permission.Access != KeyAccess.Write));
+        _writable = Merge(permissions.Where(permission => permission.Access != KeyAccess.Read));
+    }
+
+    public bool IsRoot { get; }
+
+    /// <summary>Whether the access is allowed to every key that the range can hold.</summary>
+    public bool Allow(KeyAccess access, KeyRange keys) =>
+        IsRoot || ((access == KeyAccess.Write || Cover(_readable, keys)) && (access == KeyAccess.Read || Cover(_writable, keys)));
+
+    /// <summary>Whether these allow everything that the others do.</summary>
+    public bool Include(Grants others) => IsRoot || (!others.IsRoot
+        && others._readable.All(keys => Cover(_readable, keys)) && others._writable.All(keys => Cover(_writable, keys)));
+
+    /// <summary>Sorted ranges with gaps between them. A single key becomes the range up to its successor.</summary>
+    private static List<KeyRange> Merge(IEnumerable<KeyPermission> permissions)
+    {
+        List<KeyRange> merged = [];
+        foreach (var keys in permissions.Select(permission => permission.Keys).Order(ByKey))
+        {
+            var next = keys.IsSingle ? new KeyRange(keys.Key, (byte[])[.. keys.Key.Span, 0]) : keys;
+            if (merged is not [.., var last] || !Reaches(last, next.Key.Span))
+            {
+                merged.Add(next);
+            }
+            else if (!EndsWithin(next, last))
+            {
+                merged[^1] = last with { End = next.End };
+            }
+        }
+
+        return merged;
+    }
+
+    private static bool Cover(List<KeyRange> ranges, KeyRange keys)
+    {
+        var found = ranges.BinarySearch(keys, ByKey);
+        var at = found >= 0 ? found : ~found - 1;
+        return at >= 0 && ranges[at].Contains(keys.Key.Span) && (keys.IsSingle || EndsWithin(keys, ranges[at]));
+    }
+
+    private static bool EndsWithin(KeyRange inner, KeyRange outer) =>
+        inner.IsOpenEnded ? outer.IsOpenEnded : Reaches(outer, inner.End.Span);
+
+    private static bool Reaches(KeyRange range, ReadOnlySpan<byte> key) => range.IsOpenEnded || key.SequenceCompareTo(range.End.Span) <= 0;
+}

@@ -1,0 +1,78 @@
+using System.CommandLine;
+using System.Text.Json;
+using ActorCluster.Auth.Wire;
+using ActorCluster.Core.Auth;
+using ActorCluster.Server.Client;
+using Google.Protobuf;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster auth enable|disable|status</c>, and what the commands for users and roles share.</summary>
+internal static class AuthCommand
+{
+    public static Command Create() => new("auth", "Switches authentication on and off")
+    {
+        new Command("enable", "Requires a login from now on; the user root must exist, and gets the role root").Changes(async (auth, _) =>
+        {
+            if ((await auth.CallAsync<AuthUserListResponse>(new AuthUserListRequest())).Users.Contains(AuthState.Root))
+            {
+                var grant = new AuthUserGrantRoleRequest { User = AuthState.Root, Role = AuthState.Root };
+                await auth.CallAsync<AuthUserGrantRoleResponse>(grant);
+            }
+
+            await auth.CallAsync<AuthEnableResponse>(new AuthEnableRequest());
+            return "authentication is on";
+        }),
+        new Command("disable", "Lets every caller do everything; users and roles are kept").Changes(async (auth, _) =>
+        {
+            await auth.CallAsync<AuthDisableResponse>(new AuthDisableRequest());
+            return "authentication is off";
+        }),
+        new Command("status", "Says whether authentication is on").Shows(async (auth, _) =>
+        {
+            var status = await auth.CallAsync<AuthStatusResponse>(new AuthStatusRequest());
+            var line = $"authentication is {(status.Enabled ? "on" : "off")}";
+            return (new { enabled = status.Enabled, revision = status.AuthRevision }, [line]);
+        }),
+    };
+
+    /// <summary>Has a command make a change, and print the line that tells of it.</summary>
+    public static Command Changes(this Command command, Func<AuthCalls, ParseResult, Task<string>> change)
+    {
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            Console.WriteLine(PlainText.OneLine(await change(new AuthCalls(client, cancellation), parsed)));
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    /// <summary>Has a command print an answer as lines or as JSON.</summary>
+    public static Command Shows(this Command command, Func<AuthCalls, ParseResult, Task<(object Json, IEnumerable<string> Lines)>> ask)
+    {
+        var output = CommandRun.OutputOption();
+        command.Options.Add(output);
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            var (json, lines) = await ask(new AuthCalls(client, cancellation), parsed);
+            foreach (var line in parsed.GetValue(output) == "json" ? [JsonSerializer.Serialize(json)] : lines.Select(PlainText.OneLine))
+            {
+                Console.WriteLine(line);
+            }
+
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+}
+
+/// <summary>Calls the method of etcd's Auth service that takes a request.</summary>
+internal sealed class AuthCalls(ClusterClient client, CancellationToken cancellation)
+{
+    public Task<TResponse> CallAsync<TResponse>(IMessage request)
+        where TResponse : IMessage<TResponse>, new()
+    {
+        var method = AuthReflection.Descriptor.Services[0].Methods.Single(method => method.InputType == request.Descriptor);
+        return client.FirstAsync($"/etcdserverpb.Auth/{method.Name}", request, new MessageParser<TResponse>(() => new()), cancellation);
+    }
+}

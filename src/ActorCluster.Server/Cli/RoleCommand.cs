@@ -1,0 +1,99 @@
+using System.CommandLine;
+using System.Text;
+using ActorCluster.Auth.Wire;
+using ActorCluster.Core.Kv;
+using Google.Protobuf;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster role add|delete|get|list|grant-permission|revoke-permission</c>.</summary>
+internal static class RoleCommand
+{
+    private static readonly Argument<string> Name = new("name") { Description = "The role" };
+    private static readonly Argument<string> Kind =
+        new Argument<string>("access") { Description = "What the role may do" }.AcceptOnlyFromAmong("read", "write", "readwrite");
+
+    private static readonly Argument<string> Key = new("key")
+    {
+        Description = "A key, or +topics/TOPIC, +groups/TOPIC/GROUP, +sagas/DEFINITION, +registers/KEY, +shared/NAME, +queries",
+    };
+
+    private static readonly Argument<string?> End =
+        new("end") { Description = "The first key after the range", Arity = ArgumentArity.ZeroOrOne };
+
+    private static readonly Option<bool> Prefix = new("--prefix") { Description = "All that begin with the key" };
+    private static readonly Option<bool> FromKey = new("--from-key") { Description = "The key and all after it" };
+
+    public static Command Create() => new("role", "Shows and changes roles and their permissions")
+    {
+        new Command("add", "Adds a role without permissions") { Name }.Changes(async (auth, parsed) =>
+        {
+            await auth.CallAsync<AuthRoleAddResponse>(new AuthRoleAddRequest { Name = parsed.GetValue(Name) });
+            return $"role {parsed.GetValue(Name)} added";
+        }),
+        new Command("delete", "Deletes a role, and takes it from its users") { Name }.Changes(async (auth, parsed) =>
+        {
+            await auth.CallAsync<AuthRoleDeleteResponse>(new AuthRoleDeleteRequest { Role = parsed.GetValue(Name) });
+            return $"role {parsed.GetValue(Name)} deleted";
+        }),
+        new Command("get", "Lists a role's permissions") { Name }.Shows(async (auth, parsed) =>
+        {
+            var held = (await auth.CallAsync<AuthRoleGetResponse>(new AuthRoleGetRequest { Role = parsed.GetValue(Name) })).Perm;
+            var permissions = held.Select(
+                one => new { access = Word(one), key = one.Key.ToStringUtf8(), end = one.RangeEnd.ToStringUtf8() });
+            return (new { permissions }, held.Select(one => $"{Word(one)} {Shown(one)}"));
+        }),
+        new Command("list", "Lists the roles").Shows(async (auth, _) =>
+        {
+            var roles = (await auth.CallAsync<AuthRoleListResponse>(new AuthRoleListRequest())).Roles;
+            return (new { roles }, roles);
+        }),
+        new Command("grant-permission", "Lets a role read or write") { Name, Kind, Key, End, Prefix, FromKey }.Changes(GrantAsync),
+        new Command("revoke-permission", "Takes back the permission for this very range") { Name, Key, End, Prefix, FromKey }
+            .Changes(RevokeAsync),
+    };
+
+    private static async Task<string> GrantAsync(AuthCalls auth, ParseResult parsed)
+    {
+        var request = new AuthRoleGrantPermissionRequest { Name = parsed.GetValue(Name), Perm = RangeOf(parsed) };
+        request.Perm.PermType = Enum.Parse<Permission.Types.Type>(parsed.GetValue(Kind)!, ignoreCase: true);
+        await auth.CallAsync<AuthRoleGrantPermissionResponse>(request);
+        return $"granted to role {request.Name}: {Word(request.Perm)} {Shown(request.Perm)}";
+    }
+
+    private static async Task<string> RevokeAsync(AuthCalls auth, ParseResult parsed)
+    {
+        var range = RangeOf(parsed);
+        var request = new AuthRoleRevokePermissionRequest { Role = parsed.GetValue(Name), Key = range.Key, RangeEnd = range.RangeEnd };
+        await auth.CallAsync<AuthRoleRevokePermissionResponse>(request);
+        return $"revoked from role {request.Role}: {Shown(range)}";
+    }
+
+    private static Permission RangeOf(ParseResult parsed)
+    {
+        var key = Encoding.UTF8.GetBytes(parsed.GetValue(Key)!);
+        var keys = (parsed.GetValue(End), parsed.GetValue(Prefix), parsed.GetValue(FromKey)) switch
+        {
+            (var end, false, false) => new KeyRange(key, Encoding.UTF8.GetBytes(end ?? "")),
+            (null, true, false) => KeyRange.Prefix(key),
+            (null, false, true) => key.Length == 0 ? KeyRange.Prefix(key) : KeyRange.From(key),
+            _ => throw new FormatException("give only one of an end, --prefix and --from-key"),
+        };
+        return !keys.Key.IsEmpty && keys.Contains(keys.Key.Span)
+            ? new Permission { Key = ByteString.CopyFrom(keys.Key.Span), RangeEnd = ByteString.CopyFrom(keys.End.Span) }
+            : throw new FormatException("the range is empty: give a key that stands before the end, or \"\" --prefix for all keys");
+    }
+
+    private static string Word(Permission permission) => permission.PermType.ToString().ToLowerInvariant();
+
+    /// <summary>A range as a command line names it.</summary>
+    private static string Shown(Permission permission)
+    {
+        var keys = new KeyRange(permission.Key.Memory, permission.RangeEnd.Memory);
+        var key = keys.Key.Span is [] or [0] ? "\"\"" : permission.Key.ToStringUtf8();
+        return keys.IsSingle ? key
+            : keys.IsOpenEnded ? $"{key} --from-key"
+            : KeyRange.Prefix(keys.Key).End.Span.SequenceEqual(keys.End.Span) ? $"{key} --prefix"
+            : $"{key} {permission.RangeEnd.ToStringUtf8()}";
+    }
+}

@@ -1,0 +1,68 @@
+using ActorCluster.Auth;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Access;
+
+/// <summary>What one gRPC method or HTTP route needs.</summary>
+/// <param name="Check">Checks a caller without the role root. It gets the message that <see cref="Parser"/> has read, if any.</param>
+internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask> Check)
+{
+    public static AccessRule AnyUser { get; } = new((_, _, _) => default);
+
+    public static AccessRule Anyone { get; } = AnyUser with { NeedsLogin = false };
+
+    public static AccessRule Root { get; } = Request((caller, _) => caller.RequireRoot());
+
+    public bool NeedsLogin { get; private init; } = true;
+
+    /// <summary>Reads the single message of a gRPC call; null if the check does not need it.</summary>
+    public MessageParser? Parser { get; private init; }
+
+    /// <summary>Whether a node answers it without a leader, so that the check must not wait for one.</summary>
+    public bool IsLocal { get; init; }
+
+    /// <summary>Whether it is a stream over HTTP, which ends when its caller loses a permission.</summary>
+    public bool IsStream { get; init; }
+
+    /// <summary>Whether a failed login is told in the answer to each message, and not by the end of the stream.</summary>
+    public bool RefusesMessages { get; init; }
+
+    /// <summary>Whether it tells of the node alone, and so is answered while the node cannot know yet that authentication is on.</summary>
+    public bool IsDiagnosis { get; init; }
+
+    public static AccessRule Request(Func<Caller, HttpContext, ValueTask> check) => new((caller, context, _) => check(caller, context));
+
+    public static AccessRule Request(Action<Caller, HttpContext> check) => new((caller, context, _) =>
+    {
+        check(caller, context);
+        return default;
+    });
+
+    public static AccessRule Call<T>(Func<Caller, T, ValueTask> check)
+        where T : IMessage<T>, new() =>
+        new((caller, _, message) => check(caller, (T)message!))
+        {
+            Parser = new MessageParser<T>(() => new()).WithDiscardUnknownFields(true),
+        };
+
+    public static AccessRule Call<T>(Action<Caller, T> check)
+        where T : IMessage<T>, new() => Call<T>((caller, message) =>
+        {
+            check(caller, message);
+            return default;
+        });
+
+    /// <summary>The level that a read's headers ask for. Wrong ones are left for the read to refuse.</summary>
+    public static ReadDemand LevelOfRead(HttpContext context, Consistency otherwise)
+    {
+        try
+        {
+            return ReadHeaders.Read(context.Request.Headers, otherwise);
+        }
+        catch (FormatException)
+        {
+            return otherwise;
+        }
+    }
+}

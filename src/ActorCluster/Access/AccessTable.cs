@@ -1,0 +1,100 @@
+using System.Collections.Frozen;
+using ActorCluster.Auth.Wire;
+using ActorCluster.Grpc.Wire;
+using ActorCluster.Kv.Wire;
+using static ActorCluster.Access.AccessRule;
+using static ActorCluster.Access.KeyChecks;
+using static ActorCluster.Access.RouteChecks;
+using static ActorCluster.Core.Auth.KeyAccess;
+
+namespace ActorCluster.Access;
+
+/// <summary>What each gRPC method and HTTP route needs while authentication is on. Whatever is not listed needs the role root.</summary>
+internal static class AccessTable
+{
+    private static readonly FrozenDictionary<string, AccessRule> Rules = new Dictionary<string, AccessRule>
+    {
+        ["/etcdserverpb.KV/Range"] = Call<RangeRequest>(CheckRange),
+        ["/etcdserverpb.KV/Put"] = Call<PutRequest>(CheckPutAsync),
+        ["/etcdserverpb.KV/DeleteRange"] = Call<DeleteRangeRequest>(CheckDelete),
+        ["/etcdserverpb.KV/Txn"] = Call<TxnRequest>(CheckTxnAsync),
+
+        // StreamAccess checks each message of these two.
+        ["/etcdserverpb.Watch/Watch"] = AnyUser with { IsLocal = true, RefusesMessages = true },
+        ["/etcdserverpb.Lease/LeaseKeepAlive"] = AnyUser,
+
+        ["/etcdserverpb.Lease/LeaseGrant"] = AnyUser,
+        ["/etcdserverpb.Lease/LeaseLeases"] = AnyUser,
+        ["/etcdserverpb.Lease/LeaseRevoke"] = Call<LeaseRevokeRequest>((caller, lease) => caller.RequireLeaseAsync(Write, lease.ID)),
+        ["/etcdserverpb.Lease/LeaseTimeToLive"] =
+            Call<LeaseTimeToLiveRequest>((caller, lease) => lease.Keys ? caller.RequireLeaseAsync(Read, lease.ID) : default),
+        ["/v3lockpb.Lock/Lock"] = Call<LockRequest>((caller, request) => CheckContenderAsync(caller, request.Name, request.Lease)),
+        ["/v3lockpb.Lock/Unlock"] = Call<UnlockRequest>((caller, request) => caller.Require(Write, KeysOf(request.Key))),
+        ["/v3electionpb.Election/Campaign"] =
+            Call<CampaignRequest>((caller, request) => CheckContenderAsync(caller, request.Name, request.Lease)),
+        ["/v3electionpb.Election/Proclaim"] = Call<ProclaimRequest>((caller, request) => CheckLeaderAsync(caller, request.Leader)),
+        ["/v3electionpb.Election/Resign"] = Call<ResignRequest>((caller, request) => CheckLeaderAsync(caller, request.Leader)),
+        ["/v3electionpb.Election/Leader"] = Call<LeaderRequest>((caller, request) => caller.Require(Read, QueueOf(request.Name))),
+        ["/v3electionpb.Election/Observe"] = Call<LeaderRequest>((caller, request) => caller.Require(Read, QueueOf(request.Name))),
+        ["/etcdserverpb.Maintenance/Alarm"] =
+            Call<AlarmRequest>((caller, alarm) => caller.RequireRoot(unless: alarm.Action == AlarmRequest.Types.AlarmAction.Get)),
+        ["/etcdserverpb.Maintenance/Status"] = Anyone,
+        ["/etcdserverpb.Cluster/MemberList"] = Anyone,
+        ["/etcdserverpb.Auth/Authenticate"] = Anyone,
+        ["/etcdserverpb.Auth/AuthStatus"] = AnyUser,
+        ["/etcdserverpb.Auth/UserGet"] =
+            Call<AuthUserGetRequest>((caller, user) => caller.RequireRoot(unless: user.Name == caller.Login.User)),
+        ["/etcdserverpb.Auth/RoleGet"] = Call<AuthRoleGetRequest>((caller, role) => caller.RequireRoot(unless: caller.HasRole(role.Role))),
+        ["/grpc.health.v1.Health/Check"] = Anyone,
+        ["/grpc.health.v1.Health/Watch"] = Anyone,
+
+        ["GET /livez"] = Anyone,
+        ["GET /readyz"] = Anyone,
+        ["GET /health"] = Anyone,
+        ["GET /version"] = Anyone,
+        ["GET /metrics"] = Anyone,
+        ["GET /status"] = Local(AnyUser) with { IsDiagnosis = true },
+        ["GET /v1/schemas/saga.json"] = Anyone,
+        ["POST /v1/commands"] = Request(CheckCommandAsync),
+        ["GET /v1/query"] = Needs(Read, "+queries"),
+
+        ["GET /v1/topics"] = Needs(Read, "+topics/*"),
+        ["POST /v1/topics/{topic}/events"] = Needs(Write, "+topics/{topic}"),
+        ["GET /v1/topics/{topic}/events"] = Needs(Read, "+topics/{topic}") with { IsStream = true },
+        ["GET /v1/topics/{topic}/groups/{group}"] = Needs(Read, "+topics/{topic}"),
+        ["POST /v1/topics/{topic}/groups/{group}/fetch"] = GroupMember,
+        ["POST /v1/topics/{topic}/groups/{group}/ack"] = GroupMember,
+
+        ["POST /v1/sagas"] = Request(CheckSagaStartAsync),
+        ["GET /v1/sagas"] = Request(CheckSagaList),
+        ["GET /v1/sagas/{id}"] = OfSaga(Read),
+        ["POST /v1/sagas/{id}/retry"] = OfSaga(Write),
+        ["POST /v1/sagas/{id}/skip"] = OfSaga(Write),
+        ["POST /v1/sagas/{id}/cancel"] = OfSaga(Write),
+
+        ["GET /v1/breakers"] = Local(AnyUser),
+        ["POST /v1/breakers/{name}/isolate"] = Local(Root),
+        ["POST /v1/breakers/{name}/reset"] = Local(Root),
+
+        // A change of a register or of shared data is answered with the value.
+        ["GET /v1/registers/{key}"] = Local(Needs(Read, "+registers/{key}")),
+        ["PUT /v1/registers/{key}"] = Local(Needs(ReadWrite, "+registers/{key}")),
+        ["DELETE /v1/registers/{key}"] = Local(Needs(ReadWrite, "+registers/{key}")),
+        ["GET /v1/shared"] = Local(Needs(Read, "+shared/*")),
+        ["GET /v1/shared/counters/{name}"] = Local(Needs(Read, "+shared/{name}")),
+        ["POST /v1/shared/counters/{name}"] = Local(Needs(ReadWrite, "+shared/{name}")),
+        ["GET /v1/shared/flags/{name}"] = Local(Needs(Read, "+shared/{name}")),
+        ["POST /v1/shared/flags/{name}"] = Local(Needs(ReadWrite, "+shared/{name}")),
+        ["GET /v1/shared/sets/{name}"] = Local(Needs(Read, "+shared/{name}")),
+        ["POST /v1/shared/sets/{name}"] = Local(Needs(ReadWrite, "+shared/{name}")),
+        ["GET /v1/shared/maps/{name}"] = Local(Needs(Read, "+shared/{name}")),
+        ["POST /v1/shared/maps/{name}"] = Local(Needs(ReadWrite, "+shared/{name}")),
+    }.ToFrozenDictionary(StringComparer.Ordinal);
+
+    public static IEnumerable<string> Listed => Rules.Keys;
+
+    /// <param name="way">The path of a gRPC method, or an HTTP method and a route's pattern.</param>
+    public static AccessRule Of(string way) => Rules.GetValueOrDefault(way, Root);
+
+    private static AccessRule Local(AccessRule rule) => rule with { IsLocal = true };
+}

@@ -1,0 +1,26 @@
+using ActorCluster.Client;
+using ActorCluster.Http;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Access;
+
+/// <summary>
+/// Refuses changes that a page of another site has a browser send. The browser may reach a node that the page's author cannot, and it
+/// adds remembered passwords and certificates. Other programs send neither of the two headers.
+/// </summary>
+internal sealed class CrossSiteGuard(IReadOnlyList<string> trustedOrigins)
+{
+    private const string Reason = "a page of another origin may change nothing here, unless actorcluster.auth.trusted-origins names it";
+
+    public Task PassAsync(HttpContext context, RequestDelegate next) =>
+        IsCrossSite(context.Request)
+        && context.Request.Method is not ("GET" or "HEAD" or "OPTIONS")
+        && !trustedOrigins.Contains(context.Request.Headers.Origin.ToString(), StringComparer.OrdinalIgnoreCase)
+            ? HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, Reason)
+            : next(context);
+
+    /// <summary>Browsers send Sec-Fetch-Site only to https and to the local machine. Elsewhere the origin must be the host.</summary>
+    private static bool IsCrossSite(HttpRequest request) => request.Headers["Sec-Fetch-Site"] is [var site, ..]
+        ? site is not ("same-origin" or "none")
+        : request.Headers.Origin is [{ } origin, ..] && !origin.EndsWith($"://{request.Headers.Host}", StringComparison.OrdinalIgnoreCase);
+}

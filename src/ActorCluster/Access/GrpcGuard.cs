@@ -1,0 +1,92 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.IO.Pipelines;
+using ActorCluster.Auth;
+using ActorCluster.Client.Wire;
+using ActorCluster.Grpc;
+using ActorCluster.Kv.Wire;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ActorCluster.Access;
+
+/// <summary>Holds every gRPC call against the <see cref="AccessTable"/>, before a service sees it.</summary>
+internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
+{
+    public static bool Guards(HttpRequest request) => GrpcServices.Has(request.Path) || GrpcEndpoint.Takes(request);
+
+    public Task PassAsync(HttpContext context, RequestDelegate next) =>
+        node.Gate.IsOpen || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
+
+    private async Task CheckAsync(HttpContext context, RequestDelegate next)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var rule = AccessTable.Of(context.Request.Path.Value ?? "");
+        switch (rule.NeedsLogin ? await RefusalAsync(context, rule) : null)
+        {
+            case AccessRefusedException refusal when rule.RefusesMessages:
+                context.Features.Set(refusal);
+                break;
+            case { } refusal:
+                context.Response.ContentType = "application/grpc";
+                GrpcEndpoint.Refuse(context, refusal);
+                node.Metrics.Grpc[GrpcEndpoint.OutcomeOf(refusal.Code)].Record(Stopwatch.GetElapsedTime(began));
+                return;
+            case null when !rule.NeedsLogin:
+                // Tells the guard of streams that this call was seen, and has no permissions to lose.
+                context.Features.Set(AccessRefusedException.NoUser());
+                break;
+        }
+
+        await next(context);
+    }
+
+    private async ValueTask<GrpcException?> RefusalAsync(HttpContext context, AccessRule rule)
+    {
+        try
+        {
+            var message = rule.Parser is null ? null : await PeekAsync(context, rule.Parser);
+            var level = message switch
+            {
+                RangeRequest range => AccessRule.LevelOfRead(context, range.Serializable ? Consistency.Local : Consistency.Linearizable),
+                TxnRequest txn when EtcdServices.IsSerializable(txn) => Consistency.Local,
+                _ => rule.IsLocal ? Consistency.Local : Consistency.Linearizable,
+            };
+            var certificate = context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
+            await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));
+            return null;
+        }
+        catch (GrpcException refusal)
+        {
+            return refusal;
+        }
+        catch (ReadUnavailableException e)
+        {
+            return new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: no leader") { Detail = e.Message };
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            return new GrpcException(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {e.Message}");
+        }
+        catch (BadHttpRequestException e) when (e.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            return GrpcFrame.TooLarge(maxRequestBytes);
+        }
+    }
+
+    /// <summary>The service gets the message written anew, so that its parser cannot find something else in it than was checked.</summary>
+    private async ValueTask<IMessage> PeekAsync(HttpContext context, MessageParser parser)
+    {
+        var reader = context.Request.BodyReader;
+        var bytes = await GrpcFrame.ReadAsync(reader, maxRequestBytes, context.RequestAborted);
+        var message = parser.ParseFrom(bytes);
+        var frame = new ArrayBufferWriter<byte>((int)bytes.Length + GrpcClient.FrameHeaderSize);
+        reader.AdvanceTo(bytes.End);
+        GrpcFrame.Write(frame, message);
+        context.Features.Set<IRequestBodyPipeFeature>(new CheckedBody(PipeReader.Create(new ReadOnlySequence<byte>(frame.WrittenMemory))));
+        return message;
+    }
+
+    private sealed record CheckedBody(PipeReader Reader) : IRequestBodyPipeFeature;
+}

@@ -1,0 +1,106 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography.X509Certificates;
+using ActorCluster.Auth;
+using ActorCluster.Client;
+using ActorCluster.Client.Wire;
+using ActorCluster.Http;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+
+namespace ActorCluster.Access;
+
+/// <summary>Holds every HTTP request against the <see cref="AccessTable"/>, once its route is known.</summary>
+internal sealed class HttpGuard(ClusterNode node)
+{
+    private readonly ConditionalWeakTable<RouteEndpoint, AccessRule> _rules = [];
+
+    /// <summary>Guards the node's routes under a path of an application's.</summary>
+    /// <remarks>Client certificates name no user there: the application's server may trust other authorities than the node.</remarks>
+    public static IEndpointConventionBuilder Protect(IEndpointConventionBuilder routes, ClusterNode node)
+    {
+        var (guard, crossSite) = (new HttpGuard(node), new CrossSiteGuard(node.Settings.Auth.TrustedOrigins));
+        string? livez = null;
+        routes.Add(endpoint =>
+        {
+            // The application may have nested groups. The first route, /livez, shows how long all their prefixes are.
+            var pattern = ((RouteEndpointBuilder)endpoint).RoutePattern.RawText!;
+            livez ??= pattern;
+            var answer = endpoint.RequestDelegate!;
+            var rule = RuleOf(endpoint.Metadata, pattern[livez.LastIndexOf('/')..]);
+            RequestDelegate guarded = context => guard.PassAsync(context, rule, certificate: null, answer);
+            endpoint.RequestDelegate = context => crossSite.PassAsync(context, guarded);
+        });
+        return routes;
+    }
+
+    /// <summary>Guards all routes of the node's own server. Without a route the answer is 404 or 405.</summary>
+    public Task PassAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.GetEndpoint() is not RouteEndpoint route || GrpcGuard.Guards(context.Request))
+        {
+            return next(context);
+        }
+
+        var rule = _rules.GetValue(route, static route => RuleOf(route.Metadata, route.RoutePattern.RawText!));
+        return PassAsync(context, rule, context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate, next);
+    }
+
+    private static AccessRule RuleOf(IEnumerable<object> metadata, string pattern) =>
+        AccessTable.Of($"{string.Join(',', metadata.OfType<IHttpMethodMetadata>().LastOrDefault()?.HttpMethods ?? [])} {pattern}");
+
+    private Task PassAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next) =>
+        !rule.NeedsLogin || node.Gate.IsOpen || (rule.IsDiagnosis && !node.View.Auth.Current.State.IsEnabled)
+            ? AnswerAsync(context, rule, next)
+            : CheckAsync(context, rule, certificate, next);
+
+    private async Task CheckAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next)
+    {
+        var level = rule.IsLocal || IsStream(context, rule) ? Consistency.Local
+            : HttpMethods.IsGet(context.Request.Method) ? AccessRule.LevelOfRead(context, Consistency.Linearizable)
+            : Consistency.Linearizable;
+        try
+        {
+            await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, null));
+        }
+        catch (AccessRefusedException refusal)
+        {
+            await RefuseAsync(context, refusal);
+            return;
+        }
+
+        await AnswerAsync(context, rule, next);
+    }
+
+    private static bool IsStream(HttpContext context, AccessRule rule) =>
+        rule.IsStream && !context.Request.Headers.Accept.ToString().Contains("application/json", StringComparison.Ordinal);
+
+    private static Task RefuseAsync(HttpContext context, AccessRefusedException refusal)
+    {
+        if (refusal.Code == GrpcStatusCode.PermissionDenied)
+        {
+            return HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, refusal.Detail!);
+        }
+
+        context.Response.Headers.WWWAuthenticate = "Basic realm=\"actorcluster\", charset=\"UTF-8\"";
+        return HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, ErrorCodes.Unauthenticated, refusal.Detail!);
+    }
+
+    private Task AnswerAsync(HttpContext context, AccessRule rule, RequestDelegate next) =>
+        IsStream(context, rule) ? StreamAsync(context, next) : next(context);
+
+    private async Task StreamAsync(HttpContext context, RequestDelegate next)
+    {
+        using var ended = new CancellationTokenSource();
+        var guard = node.Gate.GuardStreamAsync(context, ended.Token);
+        var answer = next(context);
+        if (await Task.WhenAny(answer, guard) == guard && guard.Exception is not null)
+        {
+            context.Abort();
+        }
+
+        await ended.CancelAsync();
+        await answer;
+    }
+}

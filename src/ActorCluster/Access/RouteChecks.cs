@@ -1,0 +1,122 @@
+using System.Text;
+using System.Text.Json;
+using ActorCluster.Auth;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Http;
+using ActorCluster.Machine.Wire;
+using Microsoft.AspNetCore.Http;
+using static ActorCluster.Core.Auth.KeyAccess;
+
+namespace ActorCluster.Access;
+
+/// <summary>
+/// The permissions that HTTP routes need. Topics, sagas and the rest have names among the keys, such as <c>+topics/orders</c>, so that
+/// etcd's roles and tools serve them too.
+/// </summary>
+internal static class RouteChecks
+{
+    /// <summary>For a member of the route's consumer group.</summary>
+    public static AccessRule GroupMember { get; } =
+        AccessRule.Request((caller, context) => CheckGroup(caller, Route(context, "topic"), Route(context, "group")));
+
+    /// <param name="access">What the route does.</param>
+    /// <param name="name">To what. <c>{x}</c> stands for a value of the route, a last <c>*</c> for every ending.</param>
+    public static AccessRule Needs(KeyAccess access, string name)
+    {
+        var parts = name.TrimEnd('*').Split('{', '}');
+        return AccessRule.Request((caller, context) =>
+        {
+            var filled = string.Concat(parts.Select((part, i) => i % 2 == 0 ? part : Route(context, part)));
+            caller.Require(access, name.EndsWith('*') ? AllUnder(filled) : Named(filled));
+        });
+    }
+
+    /// <summary>By the definition of the saga <c>{id}</c>. One that does not exist yet may get any definition.</summary>
+    public static AccessRule OfSaga(KeyAccess access) => AccessRule.Request(async ValueTask (caller, context) =>
+    {
+        var found = await caller.AskAsync(new SagaQuery(Route(context, "id"))) as SagaQueryResult;
+        caller.Require(access, SagasOf(found?.Saga.Definition));
+    });
+
+    public static void CheckSagaList(Caller caller, HttpContext context) =>
+        caller.Require(Read, SagasOf(context.Request.Query["definition"].ToString()));
+
+    /// <summary>Steps act in the cluster's name, so only root may bring a definition, or reuse that of an earlier saga.</summary>
+    public static async ValueTask CheckSagaStartAsync(Caller caller, HttpContext context)
+    {
+        var body = await PeekAsync(context, JsonBodies.ReadAsync);
+        if (JsonBodies.Optional(body, "like") is null && JsonBodies.Optional(body, "definition") is { ValueKind: JsonValueKind.String })
+        {
+            caller.Require(context.Request.Query.ContainsKey("wait") ? ReadWrite : Write, SagasOf(JsonBodies.Text(body, "definition")));
+        }
+        else
+        {
+            caller.RequireRoot();
+        }
+    }
+
+    public static async ValueTask CheckCommandAsync(Caller caller, HttpContext context)
+    {
+        foreach (var operation in CommandsApi.Parse(await PeekAsync(context, JsonBodies.TextAsync)).Operations)
+        {
+            await CheckOperationAsync(caller, operation);
+        }
+    }
+
+    private static ValueTask CheckOperationAsync(Caller caller, Operation operation)
+    {
+        switch (operation)
+        {
+            case { Put: { } put }:
+                return KeyChecks.CheckPutAsync(caller, put);
+            case { Txn: { } txn }:
+                return KeyChecks.CheckTxnAsync(caller, txn);
+            case { DeleteRange: { } delete }:
+                KeyChecks.CheckDelete(caller, delete);
+                break;
+            case { Publish: { } publish }:
+                caller.Require(Write, Named($"+topics/{publish.Topic}"));
+                break;
+            case { Fetch: { } fetch }:
+                CheckGroup(caller, fetch.Topic, fetch.Group);
+                break;
+            case { Acknowledge: { } acknowledge }:
+                CheckGroup(caller, acknowledge.Topic, acknowledge.Group);
+                break;
+            case { StartSaga: { DefinitionJson.IsEmpty: true, Steps.Count: 0 } start }:
+                caller.Require(Write, SagasOf(start.Definition));
+                break;
+            default:
+                caller.RequireRoot();
+                break;
+        }
+
+        return default;
+    }
+
+    private static void CheckGroup(Caller caller, string topic, string group)
+    {
+        caller.Require(Read, Named($"+topics/{topic}"));
+        caller.Require(Write, Named($"+groups/{topic}/{group}"));
+    }
+
+    /// <summary>Reads a body as its route will, and leaves it for the route.</summary>
+    private static async Task<T> PeekAsync<T>(HttpContext context, Func<HttpContext, Task<T>> read)
+    {
+        context.Request.EnableBuffering(bufferThreshold: int.MaxValue);
+        var body = await read(context);
+        context.Request.Body.Position = 0;
+        return body;
+    }
+
+    private static KeyRange SagasOf(string? definition) => definition is null or "" ? AllUnder("+sagas/") : Named($"+sagas/{definition}");
+
+    private static KeyRange Named(string name) => KeyRange.Single(Encoding.UTF8.GetBytes(name));
+
+    private static KeyRange AllUnder(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));
+
+    private static string Route(HttpContext context, string name) =>
+        context.Request.RouteValues[name] as string ?? throw new InvalidOperationException($"the route has no value {name}");
+}

@@ -1,0 +1,132 @@
+using System.Security.Cryptography.X509Certificates;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Auth;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Auth;
+
+/// <summary>Checks what a caller without the role root asks for.</summary>
+/// <exception cref="AccessRefusedException">The caller may not do it.</exception>
+internal delegate ValueTask AccessCheck(Caller caller);
+
+/// <summary>
+/// Admits requests by users and roles that are as fresh as the request's own data. For a request that needs a leader, the node first
+/// catches up with the leader, so a permission that was revoked anywhere is revoked here. Other requests use what this node has applied.
+/// </summary>
+internal sealed class AccessGate
+{
+    private static readonly TimeSpan SecondLookWithin = TimeSpan.FromSeconds(1);
+
+    private readonly ClusterNode _node;
+    private readonly AuthView _view;
+
+    public AccessGate(ClusterNode node)
+    {
+        (_node, _view) = (node, node.View.Auth);
+        Passwords = new Passwords(node.Settings.Auth.BcryptCost);
+        Tokens = new Tokens(node.Settings.Auth.TokenTtl, TimeProvider.System);
+        Logins = new Logins(Passwords, Tokens);
+    }
+
+    public Passwords Passwords { get; }
+
+    public Tokens Tokens { get; }
+
+    public Logins Logins { get; }
+
+    /// <summary>
+    /// Whether requests pass unchecked. A node that has just started cannot know that authentication is off. Nor can a node without a
+    /// leader, once the user root exists.
+    /// </summary>
+    public bool IsOpen => _node.WhenServing.IsCompletedSuccessfully
+        && _view.Current.State is { IsEnabled: false } state
+        && (_node.View.Member.Leader is not null || !state.Users.ContainsKey(AuthState.Root));
+
+    /// <summary>Whether an answer to an admitted request may show any data.</summary>
+    public bool MayReadAll(HttpContext context) => IsOpen || context.Features.Get<Caller>() is { Grants.IsRoot: true };
+
+    /// <summary>Admits a request, and notes its caller in it.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="certificate">Its client certificate, if this node's authorities have vouched for it.</param>
+    /// <param name="level">How fresh the request's data are.</param>
+    /// <param name="check">What it needs.</param>
+    /// <exception cref="AccessRefusedException">It is not admitted.</exception>
+    /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
+    public async ValueTask AdmitAsync(HttpContext context, X509Certificate2? certificate, ReadDemand level, AccessCheck check)
+    {
+        level = level.Consistency == Consistency.Linearizable ? level with { Consistency = Consistency.Lease } : level;
+        if (level.Consistency != Consistency.Lease && !_node.WhenServing.IsCompletedSuccessfully)
+        {
+            // A local read waits for the disk.
+            await _node.CatchUpAsync(Consistency.Local, context.RequestAborted);
+            level = await _view.WhenRecovered ? level : Consistency.Lease;
+        }
+
+        if (level != Consistency.Local)
+        {
+            await _node.CatchUpAsync(level, context.RequestAborted);
+        }
+
+        await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
+        {
+            var caller = new Caller(await Logins.OfAsync(context, certificate, auth.State), auth, _node, context.RequestAborted);
+            await (caller.Grants.IsRoot ? default : check(caller));
+            context.Features.Set(caller);
+        });
+    }
+
+    /// <summary>Checks one message of a stream. Its caller's token may have expired since the stream was admitted.</summary>
+    /// <exception cref="AccessRefusedException">The caller may not send it.</exception>
+    public ValueTask CheckAsync(HttpContext stream, AccessCheck check) => JudgeAsync(stream, mayBeBehind: true, auth =>
+    {
+        var login = stream.Features.Get<Caller>()?.Login
+            ?? throw stream.Features.Get<AccessRefusedException>() ?? AccessRefusedException.NoUser();
+        var caller = login.HoldsIn(auth.State)
+            ? new Caller(login, auth, _node, stream.RequestAborted)
+            : throw AccessRefusedException.InvalidToken();
+        return caller.Grants.IsRoot ? default : check(caller);
+    });
+
+    /// <summary>Fails once a stream's caller has lost its login or any permission. Its client then comes back, and is checked.</summary>
+    /// <exception cref="GrpcException">UNAVAILABLE, which clients of etcd try again.</exception>
+    public async Task GuardStreamAsync(HttpContext stream, CancellationToken cancellation)
+    {
+        var caller = stream.Features.Get<Caller>();
+        var held = caller?.Grants;
+        var isUnchecked = caller is null && stream.Features.Get<AccessRefusedException>() is null;
+        while (true)
+        {
+            var auth = _view.Current;
+            var now = caller is not null && caller.Login.HoldsIn(auth.State) ? auth.GrantsOf(caller.Login.User) : null;
+            if (auth.State.IsEnabled && (isUnchecked || (held is not null && now?.Include(held) != true)))
+            {
+                throw new GrpcException(GrpcStatusCode.Unavailable, "the permissions of this stream have changed: open it again");
+            }
+
+            (held, isUnchecked) = (now, !auth.State.IsEnabled);
+            await auth.WhenReplaced.WaitAsync(cancellation);
+        }
+    }
+
+    /// <summary>A refusal gets a second look if this node may not yet have applied what was just granted at another.</summary>
+    private async ValueTask JudgeAsync(HttpContext context, bool mayBeBehind, Func<AppliedAuth, ValueTask> judge)
+    {
+        var auth = _view.Current;
+        try
+        {
+            await (auth.State.IsEnabled ? judge(auth) : default);
+        }
+        catch (AccessRefusedException) when (mayBeBehind && _node.View.Member.Leader is not null)
+        {
+            // Without the leader's answer the refusal stands.
+            Task caughtUp = _node.CatchUpAsync(Consistency.Lease, context.RequestAborted).WaitAsync(SecondLookWithin);
+            await caughtUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_view.Current == auth)
+            {
+                throw;
+            }
+
+            await JudgeAsync(context, mayBeBehind: false, judge);
+        }
+    }
+}

@@ -1,0 +1,22 @@
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Auth;
+
+/// <summary>A caller is unknown or lacks a permission. Code and message are etcd's; the detail says what to do.</summary>
+internal sealed class AccessRefusedException : GrpcException
+{
+    private AccessRefusedException(GrpcStatusCode code, string message, string detail)
+        : base(code, message) => Detail = detail;
+
+    public static AccessRefusedException NoUser() => new(
+        GrpcStatusCode.InvalidArgument, NoUserText, "authentication is on: give a user and a password, a token or a client certificate");
+
+    public static AccessRefusedException WrongPassword() =>
+        new(GrpcStatusCode.InvalidArgument, WrongPasswordText, "the user or the password is wrong");
+
+    public static AccessRefusedException InvalidToken() =>
+        new(GrpcStatusCode.Unauthenticated, "etcdserver: invalid auth token", "the token is invalid or has expired: log in again");
+
+    public static AccessRefusedException Denied(string reason) =>
+        new(GrpcStatusCode.PermissionDenied, "etcdserver: permission denied", $"permission denied: {reason}");
+}

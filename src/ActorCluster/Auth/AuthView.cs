@@ -1,0 +1,50 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Raft;
+
+namespace ActorCluster.Auth;
+
+/// <summary>The users and roles that this node has applied. Written by the state machine's actor, read by any thread.</summary>
+internal sealed class AuthView
+{
+    private readonly TaskCompletionSource<bool> _recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile AppliedAuth _current = new(AuthState.Empty);
+
+    public AppliedAuth Current => _current;
+
+    /// <summary>
+    /// Ends when the node has read its disk. True: the users and roles are the newest that it has ever heard of. False: only a leader can
+    /// say, because a node starts from its snapshot and does not know how much of its log is committed.
+    /// </summary>
+    public Task<bool> WhenRecovered => _recovered.Task;
+
+    /// <param name="unapplied">The entries after the snapshot; null if the node lacks a part of the cluster's past.</param>
+    public void Recovered(IReadOnlyList<Entry>? unapplied) =>
+        _recovered.TrySetResult(unapplied is not null && !unapplied.Any(AuthTranslation.MayChangeAuth));
+
+    public void Show(AuthState state)
+    {
+        var before = _current;
+        if (!ReferenceEquals(state, before.State))
+        {
+            _current = new AppliedAuth(state);
+            before.Replace();
+        }
+    }
+}
+
+/// <summary>One state of users and roles, with what was computed from it.</summary>
+internal sealed class AppliedAuth(AuthState state)
+{
+    private readonly ConcurrentDictionary<string, Grants> _grants = new(StringComparer.Ordinal);
+    private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public AuthState State => state;
+
+    public Task WhenReplaced => _replaced.Task;
+
+    /// <param name="user">A user who exists in this state.</param>
+    public Grants GrantsOf(string user) => _grants.GetOrAdd(user, static (name, state) => new Grants(state, state.Users[name]), state);
+
+    public void Replace() => _replaced.SetResult();
+}

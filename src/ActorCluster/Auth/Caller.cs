@@ -1,0 +1,58 @@
+using System.Text;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Auth;
+
+/// <summary>A user who sends a request. Each check throws <see cref="AccessRefusedException"/> if the user's roles fall short.</summary>
+internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, CancellationToken cancellation)
+{
+    private const int ShownKeyBytes = 256;
+
+    public Login Login => login;
+
+    public Grants Grants { get; } = auth.GrantsOf(login.User);
+
+    public bool HasRole(string role) => auth.State.Users[login.User].Roles.Contains(role);
+
+    public void RequireRoot(bool unless = false)
+    {
+        if (!unless && !Grants.IsRoot)
+        {
+            throw AccessRefusedException.Denied($"{login.User} needs the role root");
+        }
+    }
+
+    public void Require(KeyAccess access, KeyRange keys)
+    {
+        if (!Grants.Allow(access, keys))
+        {
+            var range = keys.IsSingle ? Shown(keys.Key)
+                : keys.IsOpenEnded ? $"all from {Shown(keys.Key)} on"
+                : $"all from {Shown(keys.Key)} up to {Shown(keys.End)}";
+            throw Lacks(access, range);
+        }
+    }
+
+    /// <summary>Requires an access to every key of a lease. The refusal names none of them.</summary>
+    /// <param name="access">The access.</param>
+    /// <param name="lease">0 for none.</param>
+    public async ValueTask RequireLeaseAsync(KeyAccess access, long lease)
+    {
+        if (lease != 0 && await AskAsync(new LeaseQuery(lease, WithKeys: true)) is LeaseQueryResult found
+            && !found.Keys.All(key => Grants.Allow(access, KeyRange.Single(key))))
+        {
+            throw Lacks(access, $"all keys of lease {lease:x}");
+        }
+    }
+
+    /// <summary>Reads this node's state, for a check that depends on it.</summary>
+    public async Task<Core.QueryResult?> AskAsync(Core.Query query) =>
+        (await replica.ReadAsync(query, Consistency.Local, cancellation)).Result;
+
+    private AccessRefusedException Lacks(KeyAccess access, string what) =>
+        AccessRefusedException.Denied($"{login.User} needs {access.ToString().ToLowerInvariant()} permission for {what}");
+
+    private static string Shown(ReadOnlyMemory<byte> key) =>
+        $"'{PlainText.OneLine(Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, ShownKeyBytes)]))}'";
+}

@@ -1,0 +1,78 @@
+using System.Buffers.Text;
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using ActorCluster.Client.Tls;
+using ActorCluster.Core.Auth;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Auth;
+
+/// <summary>A proof of who a caller is. It ends with the user, with the password, and when authentication is switched off.</summary>
+internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> TokenKey)
+{
+    public static Login? Of(string name, AuthState state) =>
+        state.Users.TryGetValue(name, out var user) ? new Login(name, user.Stamp, state.TokenKey) : null;
+
+    public bool HoldsIn(AuthState state) =>
+        state.Users.TryGetValue(User, out var user) && user.Stamp == Stamp && state.TokenKey.Span.SequenceEqual(TokenKey.Span);
+}
+
+/// <summary>Finds out who sends a request: by a token, else by a password, else by the common name of a client certificate.</summary>
+internal sealed class Logins(Passwords passwords, Tokens tokens)
+{
+    private const string Basic = "Basic ";
+    private const string Bearer = "Bearer ";
+
+    // A password comes with each request, and bcrypt is slow on purpose. So each user's last right password is kept, as a keyed hash.
+    private readonly ConcurrentDictionary<string, (Login Login, byte[] Digest)> _verified = new(StringComparer.Ordinal);
+    private readonly byte[] _digestKey = RandomNumberGenerator.GetBytes(32);
+
+    /// <exception cref="AccessRefusedException">The request has no credentials, or wrong ones.</exception>
+    public ValueTask<Login> OfAsync(HttpContext context, X509Certificate2? certificate, AuthState state)
+    {
+        var headers = context.Request.Headers;
+        var given = headers["token"] is [{ Length: > 0 } token, ..] ? token : headers.Authorization.ToString();
+        if (given.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
+        {
+            var pair = Base64.IsValid(given.AsSpan(Basic.Length)) ? Convert.FromBase64String(given[Basic.Length..]) : [];
+            return Encoding.UTF8.GetString(pair).Split(':', 2) is [var user, var password]
+                ? ByPasswordAsync(user, password, state, context.RequestAborted)
+                : throw AccessRefusedException.WrongPassword();
+        }
+
+        if (given.Length > 0)
+        {
+            var bare = given.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? given[Bearer.Length..] : given;
+            return new(tokens.Check(bare, state) ?? throw AccessRefusedException.InvalidToken());
+        }
+
+        var name = (certificate is null ? null : TlsHandshakes.CommonNameOf(certificate)) ?? throw AccessRefusedException.NoUser();
+        return new(Login.Of(name, state) ?? throw AccessRefusedException.Denied($"the certificate names '{name}', who is no user"));
+    }
+
+    /// <exception cref="AccessRefusedException">The user or the password is wrong.</exception>
+    public async ValueTask<Login> ByPasswordAsync(string user, string password, AuthState state, CancellationToken cancellation)
+    {
+        var digest = HMACSHA256.HashData(_digestKey, Encoding.UTF8.GetBytes(password));
+        return Remembered()
+            ?? await passwords.InTurnAsync(() => Remembered() ?? Verify(), cancellation)
+            ?? throw AccessRefusedException.WrongPassword();
+
+        Login? Remembered() => _verified.TryGetValue(user, out var last)
+            && last.Login.HoldsIn(state) && CryptographicOperations.FixedTimeEquals(last.Digest, digest) ? last.Login : null;
+
+        Login? Verify()
+        {
+            if (!passwords.Matches(password, state.Users.TryGetValue(user, out var found) ? found.PasswordHash.Span : default))
+            {
+                return null;
+            }
+
+            var login = Login.Of(user, state)!;
+            _verified[user] = (login, digest);
+            return login;
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Buffers.Text;
+using System.Text;
+using System.Text.RegularExpressions;
+using ActorCluster.Client.Wire;
+using Bcrypt = BCrypt.Net.BCrypt;
+
+namespace ActorCluster.Auth;
+
+/// <summary>Hashes passwords with bcrypt, the form in which etcd's clients may send them too.</summary>
+/// <param name="cost">The binary logarithm of bcrypt's rounds.</param>
+internal sealed partial class Passwords(int cost)
+{
+    /// <summary>bcrypt would ignore further bytes.</summary>
+    private const int MaxBytes = 72;
+
+    // Hashing gets half of the processors at most, and no thread of the pool: a flood of logins must not delay heartbeats.
+    private readonly SemaphoreSlim _turns = new(Math.Max(1, Environment.ProcessorCount / 2));
+
+    /// <param name="password">The password itself.</param>
+    /// <param name="hashed">If the password is empty, this may be its hash in base64.</param>
+    /// <param name="cancellation">Gives up waiting.</param>
+    /// <exception cref="GrpcException">The password is too long, or the hash is none.</exception>
+    public async Task<byte[]> HashAsync(string password, string hashed, CancellationToken cancellation)
+    {
+        if (password.Length == 0 && hashed.Length > 0)
+        {
+            return Base64.IsValid(hashed) && Convert.FromBase64String(hashed) is var hash && Hash().IsMatch(Encoding.ASCII.GetString(hash))
+                ? hash
+                : throw new GrpcException(GrpcStatusCode.InvalidArgument, "hashedPassword must be base64 of a bcrypt hash of cost 4 to 16");
+        }
+
+        return Encoding.UTF8.GetByteCount(password) <= MaxBytes
+            ? Encoding.ASCII.GetBytes(await InTurnAsync(() => Bcrypt.HashPassword(password, cost), cancellation))
+            : throw new GrpcException(GrpcStatusCode.InvalidArgument, $"bcrypt: password length exceeds {MaxBytes} bytes");
+    }
+
+    /// <summary>Whether a password has this hash. To be called through <see cref="InTurnAsync"/>.</summary>
+    public bool Matches(string password, ReadOnlySpan<byte> hash)
+    {
+        var text = Encoding.ASCII.GetString(hash);
+        if (Hash().IsMatch(text) && Encoding.UTF8.GetByteCount(password) <= MaxBytes)
+        {
+            return Bcrypt.Verify(password, text);
+        }
+
+        // Takes as long as a comparison, so that the time does not tell which users exist.
+        Bcrypt.HashPassword("none", cost);
+        return false;
+    }
+
+    public async Task<T> InTurnAsync<T>(Func<T> work, CancellationToken cancellation)
+    {
+        await _turns.WaitAsync(cancellation);
+        try
+        {
+            return await Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
+
+    [GeneratedRegex(@"^\$2[aby]\$(0[4-9]|1[0-6])\$[./A-Za-z0-9]{53}\z")]
+    private static partial Regex Hash();
+}

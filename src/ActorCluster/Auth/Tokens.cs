@@ -1,0 +1,83 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using ActorCluster.Core.Auth;
+
+namespace ActorCluster.Auth;
+
+/// <summary>
+/// Issues and checks tokens. A token is signed with the key in the replicated state, so it holds at every node and costs no entry of the
+/// log. Each use prolongs it at that node: many of etcd's clients log in only once.
+/// <code>token := base64url(HMAC-SHA256 of the rest, stamp, end in ms since 1970, user in UTF-8)</code>
+/// </summary>
+internal sealed class Tokens(TimeSpan ttl, TimeProvider time)
+{
+    private const int StampAt = HMACSHA256.HashSizeInBytes;
+    private const int EndAt = StampAt + sizeof(long);
+    private const int UserAt = EndAt + sizeof(long);
+    private const int MaxRemembered = 100_000;
+
+    private readonly ConcurrentDictionary<string, Use> _used = new(StringComparer.Ordinal);
+    private readonly long _ttlMs = (long)ttl.TotalMilliseconds;
+    private int _added;
+
+    public string Issue(Login login)
+    {
+        byte[] token = [.. new byte[UserAt], .. Encoding.UTF8.GetBytes(login.User)];
+        BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(StampAt), login.Stamp);
+        BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(EndAt), time.GetUtcNow().ToUnixTimeMilliseconds() + _ttlMs);
+        HMACSHA256.HashData(login.TokenKey.Span, token.AsSpan(StampAt), token.AsSpan(0, StampAt));
+        return Base64Url.EncodeToString(token);
+    }
+
+    /// <returns>Null if the token is forged, has expired or is void.</returns>
+    public Login? Check(string token, AuthState state)
+    {
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var isKnown = _used.TryGetValue(token, out var use);
+        use ??= Read(token, state);
+        if (use is null || use.EndMs <= now || !use.Login.HoldsIn(state))
+        {
+            return null;
+        }
+
+        use.EndMs = now + _ttlMs;
+        if (!isKnown && _used.TryAdd(token, use) && Interlocked.Increment(ref _added) % (MaxRemembered / 2) == 0)
+        {
+            ForgetLeastRecent();
+        }
+
+        return use.Login;
+    }
+
+    private void ForgetLeastRecent()
+    {
+        foreach (var old in _used.ToArray().OrderByDescending(used => used.Value.EndMs).Skip(MaxRemembered / 2))
+        {
+            _used.TryRemove(old);
+        }
+    }
+
+    private static Use? Read(string token, AuthState state)
+    {
+        var bytes = new byte[Base64Url.GetMaxDecodedLength(token.Length)].AsSpan();
+        if (Base64Url.DecodeFromChars(token, bytes, out _, out var length) != System.Buffers.OperationStatus.Done || length <= UserAt
+            || !CryptographicOperations.FixedTimeEquals(HMACSHA256.HashData(state.TokenKey.Span, bytes[StampAt..length]), bytes[..StampAt]))
+        {
+            return null;
+        }
+
+        var stamp = BinaryPrimitives.ReadInt64LittleEndian(bytes[StampAt..]);
+        var login = new Login(Encoding.UTF8.GetString(bytes[UserAt..length]), stamp, state.TokenKey);
+        return new Use(login) { EndMs = BinaryPrimitives.ReadInt64LittleEndian(bytes[EndAt..]) };
+    }
+
+    private sealed class Use(Login login)
+    {
+        public Login Login => login;
+
+        public long EndMs { get; set; }
+    }
+}

@@ -1,0 +1,139 @@
+using System.Security.Cryptography;
+using ActorCluster.Auth;
+using ActorCluster.Auth.Wire;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Kv;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using Google.Protobuf;
+using Grpc.Core;
+using static ActorCluster.Auth.Wire.ChangeAuth.Types;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>etcd's Auth service. Its callers have been admitted before, like those of every other service.</summary>
+internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
+{
+    private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
+
+    public override async Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context)
+    {
+        var key = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(AuthRules.TokenKeyBytes));
+        var change = new ChangeAuth { Kind = Kind.Enable, TokenKey = key };
+        await ChangeAsync(change, context);
+
+        // An open node does not ask the leader. The second entry changes nothing, and tells the followers that the first is committed.
+        return new() { Header = await ChangeAsync(change, context) };
+    }
+
+    public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(new() { Kind = Kind.Disable }, context) };
+
+    public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
+    {
+        var (state, header) = await ReadAsync(context);
+        return new() { Header = header, Enabled = state.IsEnabled, AuthRevision = (ulong)state.Revision };
+    }
+
+    public override async Task<AuthenticateResponse> Authenticate(AuthenticateRequest request, ServerCallContext context)
+    {
+        var (state, header) = await ReadAsync(context);
+        if (!state.IsEnabled)
+        {
+            throw new GrpcException(GrpcStatusCode.FailedPrecondition, "etcdserver: authentication is not enabled");
+        }
+
+        var login = await node.Gate.Logins.ByPasswordAsync(request.Name, request.Password, state, context.CancellationToken);
+        return new() { Header = header, Token = node.Gate.Tokens.Issue(login) };
+    }
+
+    public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)
+    {
+        var hash = request.Options is { NoPassword: true }
+            ? ByteString.Empty
+            : await HashAsync(request.Password, request.HashedPassword, context);
+        var change = new ChangeAuth { Kind = Kind.AddUser, User = request.Name, PasswordHash = hash };
+        return new() { Header = await ChangeAsync(change, context) };
+    }
+
+    public override async Task<AuthUserGetResponse> UserGet(AuthUserGetRequest request, ServerCallContext context)
+    {
+        var (state, header) = await ReadAsync(context);
+        return state.Users.TryGetValue(request.Name, out var user)
+            ? new() { Header = header, Roles = { user.Roles } }
+            : throw GrpcEndpoint.ToException(Failures.Of(AuthRules.UserNotFound));
+    }
+
+    public override async Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)
+    {
+        var (state, header) = await ReadAsync(context);
+        return new() { Header = header, Users = { state.Users.Keys } };
+    }
+
+    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(new() { Kind = Kind.DeleteUser, User = request.Name }, context) };
+
+    public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
+        AuthUserChangePasswordRequest request, ServerCallContext context)
+    {
+        var hash = await HashAsync(request.Password, request.HashedPassword, context);
+        var change = new ChangeAuth { Kind = Kind.ChangePassword, User = request.Name, PasswordHash = hash };
+        return new() { Header = await ChangeAsync(change, context) };
+    }
+
+    public override async Task<AuthUserGrantRoleResponse> UserGrantRole(AuthUserGrantRoleRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(new() { Kind = Kind.GrantRole, User = request.User, Role = request.Role }, context) };
+
+    public override async Task<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(new() { Kind = Kind.RevokeRole, User = request.Name, Role = request.Role }, context) };
+
+    public override async Task<AuthRoleAddResponse> RoleAdd(AuthRoleAddRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(new() { Kind = Kind.AddRole, Role = request.Name }, context) };
+
+    public override async Task<AuthRoleGetResponse> RoleGet(AuthRoleGetRequest request, ServerCallContext context)
+    {
+        var (state, header) = await ReadAsync(context);
+        return state.Roles.TryGetValue(request.Role, out var held)
+            ? new() { Header = header, Perm = { (request.Role == AuthState.Root ? [Everything] : held).Select(AuthTranslation.ToWire) } }
+            : throw GrpcEndpoint.ToException(Failures.Of(AuthRules.RoleNotFound));
+    }
+
+    public override async Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context)
+    {
+        var (state, header) = await ReadAsync(context);
+        return new() { Header = header, Roles = { state.Roles.Keys } };
+    }
+
+    public override async Task<AuthRoleDeleteResponse> RoleDelete(AuthRoleDeleteRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(new() { Kind = Kind.DeleteRole, Role = request.Role }, context) };
+
+    public override async Task<AuthRoleGrantPermissionResponse> RoleGrantPermission(
+        AuthRoleGrantPermissionRequest request, ServerCallContext context)
+    {
+        var permission = request.Perm ?? throw new GrpcException(GrpcStatusCode.InvalidArgument, "etcdserver: permission not given");
+        var change = new ChangeAuth { Kind = Kind.GrantPermission, Role = request.Name, Permission = permission };
+        return new() { Header = await ChangeAsync(change, context) };
+    }
+
+    public override async Task<AuthRoleRevokePermissionResponse> RoleRevokePermission(
+        AuthRoleRevokePermissionRequest request, ServerCallContext context)
+    {
+        var permission = new Permission { Key = request.Key, RangeEnd = request.RangeEnd };
+        var change = new ChangeAuth { Kind = Kind.RevokePermission, Role = request.Role, Permission = permission };
+        return new() { Header = await ChangeAsync(change, context) };
+    }
+
+    private async Task<ByteString> HashAsync(string password, string hashed, ServerCallContext context) =>
+        ByteString.CopyFrom(await node.Gate.Passwords.HashAsync(password, hashed, context.CancellationToken));
+
+    private async Task<ResponseHeader> ChangeAsync(ChangeAuth change, ServerCallContext context) =>
+        node.Header((await node.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), context.CancellationToken)).EnsureSuccess());
+
+    private async Task<(AuthState State, ResponseHeader Header)> ReadAsync(ServerCallContext context)
+    {
+        var answer = await node.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
+        return (node.View.Auth.Current.State, node.Header(answer));
+    }
+}

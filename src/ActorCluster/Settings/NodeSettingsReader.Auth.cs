@@ -1,0 +1,29 @@
+namespace ActorCluster.Settings;
+
+/// <summary>How this node checks callers. Users and roles are in the log.</summary>
+internal sealed record AuthSettings(TimeSpan TokenTtl, int BcryptCost, IReadOnlyList<string> TrustedOrigins);
+
+/// <content>The section <c>auth</c>.</content>
+internal static partial class NodeSettingsReader
+{
+    private static AuthSettings ReadAuth(SettingsReader reader)
+    {
+        List<string> origins = [];
+        foreach (var text in reader.Texts("trusted-origins"))
+        {
+            if (Uri.TryCreate(text, UriKind.Absolute, out var origin) && origin is { PathAndQuery: "/", Host.Length: > 0 })
+            {
+                origins.Add(origin.GetLeftPart(UriPartial.Authority));
+            }
+            else
+            {
+                reader.Refuse("trusted-origins", text, "must be origins without a path, such as https://shop.example.com");
+            }
+        }
+
+        var settings = new AuthSettings(
+            reader.Duration("token-ttl", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)), reader.Integer("bcrypt-cost", 4, 16), origins);
+        reader.RefuseUnknown();
+        return settings;
+    }
+}

@@ -1,0 +1,164 @@
+using System.Net;
+using System.Text;
+using System.Text.RegularExpressions;
+using ActorCluster.Access;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Kv;
+using ActorCluster.Grpc;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Routing;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+/// <summary>Tries each method and route without credentials, with all permissions but one that it needs, and with just those.</summary>
+public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<GuardedNode>
+{
+    private readonly ClusterNode _node = guarded.Node;
+
+    private enum Outcome
+    {
+        NoLogin,
+        Denied,
+        Admitted,
+    }
+
+    public static IEnumerable<object[]> Cases => AccessCase.All.Select(one => new object[] { one.Way, one.Needs, one.Body });
+
+    [Fact]
+    public void Every_method_and_route_has_a_case_and_the_table_lists_no_other()
+    {
+        var routes =
+            from route in guarded.Listener.Routes.OfType<RouteEndpoint>()
+            let pattern = route.RoutePattern.RawText!
+            from method in route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["ANY"]
+            select GrpcServices.Has(pattern) ? pattern : $"{method} {pattern}";
+        string[] served = [.. routes, .. EtcdServices.Of(_node).Keys, .. EtcdServices.ReadsOf(_node).Keys];
+        string[] tried = [.. AccessCase.All.Select(one => one.Way.Split('?')[0])];
+
+        Assert.True(!served.Except(tried).Any(), $"AccessCase.All lacks:\n{string.Join('\n', served.Except(tried))}");
+        Assert.Empty(tried.Concat(AccessTable.Listed).Except(served));
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task A_request_needs_exactly_its_permissions(string way, string needs, string body)
+    {
+        await PrepareKeysAsync();
+        foreach (var (user, expected) in await CallersAsync(needs))
+        {
+            foreach (var (entrance, send) in Entrances(way, ToJson(body)))
+            {
+                var outcome = await send(user is null ? null : _node.TokenOf(user));
+                if (!_node.View.Auth.Current.State.IsEnabled)
+                {
+                    await _node.EnableAuthAsync();
+                }
+
+                Assert.Equal((entrance, expected), (entrance, outcome));
+            }
+        }
+    }
+
+    private async Task<List<(string? User, Outcome Expected)>> CallersAsync(string needs)
+    {
+        List<(string?, Outcome)> callers = [(null, needs == AccessCase.Anyone ? Outcome.Admitted : Outcome.NoLogin)];
+        if (needs == AccessCase.Root)
+        {
+            callers.Add((await _node.AddUserAsync(null, TestUsers.Permission("readwrite *")), Outcome.Denied));
+        }
+        else
+        {
+            var needed = needs is AccessCase.Anyone or AccessCase.AnyUser ? [] : needs.Split(", ").Select(TestUsers.Permission).ToList();
+            foreach (var permissions in needed.SelectMany(AllButOneKeyOf))
+            {
+                callers.Add((await _node.AddUserAsync(null, permissions), Outcome.Denied));
+            }
+
+            callers.Add((await _node.AddUserAsync(null, needed), Outcome.Admitted));
+        }
+
+        return [.. callers, ("root", Outcome.Admitted)];
+    }
+
+    /// <summary>Sets of permissions that lack only reading, or only writing, one key.</summary>
+    private static IEnumerable<KeyPermission[]> AllButOneKeyOf(KeyPermission needed)
+    {
+        byte[] key = needed.Keys.IsSingle ? needed.Keys.Key.ToArray() : [.. needed.Keys.Key.Span, .. "middle"u8];
+        return new[] { KeyAccess.Read, KeyAccess.Write }.Where(left => left != needed.Access).Select(left => new KeyPermission[]
+        {
+            new(KeyAccess.ReadWrite, new KeyRange(new byte[1], key)),
+            new(left, KeyRange.Single(key)),
+            new(KeyAccess.ReadWrite, KeyRange.From((byte[])[.. key, 0])),
+        });
+    }
+
+    private IEnumerable<(string Name, Func<string?, Task<Outcome>> Send)> Entrances(string way, string json)
+    {
+        if (way.Split(' ', 2) is [var method, var route])
+        {
+            string[] bases = route is "/health" or "/version" ? [guarded.Client] : [guarded.Client, guarded.Http, guarded.Mapped];
+            foreach (var url in bases.Select(address => address + route.Replace("{", "").Replace("}", "")))
+            {
+                yield return (url, token => OverHttpAsync(method, url, json, token));
+            }
+
+            yield break;
+        }
+
+        var gateways = GatewayRoutes.All.Where(gateway => gateway.Value.Method == way).ToList();
+        var request = JsonParser.Default.Parse(json, GrpcServices.Methods.GetValueOrDefault(way)?.InputType ?? gateways[0].Value.Request);
+        yield return ("gRPC", async token => OutcomeOf(await guarded.CallAsync(way, request, token)));
+        foreach (var (path, _) in gateways)
+        {
+            yield return (path, token => OverGatewayAsync(path, json, token));
+        }
+    }
+
+    private async Task<Outcome> OverHttpAsync(string method, string url, string json, string? token)
+    {
+        using var response = await guarded.SendAsync(method, url, json, ("Authorization", token is null ? null : $"Bearer {token}"));
+        Assert.True((int)response.StatusCode < 500, $"{url}: {response.StatusCode}");
+        return response.StatusCode switch
+        {
+            HttpStatusCode.Unauthorized => Outcome.NoLogin,
+            HttpStatusCode.Forbidden => Outcome.Denied,
+            _ => Outcome.Admitted,
+        };
+    }
+
+    private async Task<Outcome> OverGatewayAsync(string path, string json, string? token)
+    {
+        using var response = await guarded.SendAsync("POST", $"{guarded.Client}/v3/{path}", json, ("Authorization", token));
+        return OutcomeOf(await GuardedNode.BeginningAsync(response));
+    }
+
+    private static Outcome OutcomeOf(string answer)
+    {
+        Assert.DoesNotMatch("^$|invalid auth token|failed to answer|no leader", answer);
+        return answer.Contains("etcdserver: user name is empty") ? Outcome.NoLogin
+            : answer.Contains("etcdserver: permission denied") ? Outcome.Denied
+            : Outcome.Admitted;
+    }
+
+    private async Task PrepareKeysAsync()
+    {
+        if (_node.Leases.Ids().Contains(7))
+        {
+            await _node.Leases.RevokeAsync(7, default);
+        }
+
+        await _node.Leases.GrantAsync(7, 600, default);
+        var leased = new Operation { Put = new PutRequest { Key = ByteString.CopyFromUtf8("leased"), Lease = 7 } };
+        var leader = new Operation { Put = new PutRequest { Key = ByteString.CopyFromUtf8("e/1") } };
+        (await _node.ExecuteAsync(CommandBytes.Of(leased, leader), default)).EnsureSuccess();
+    }
+
+    private static string ToJson(string body) => Regex.Replace(
+        Regex.Replace(body, @"(?<=[{,])(\w+):", "'$1':"),
+        "<(.*?)>",
+        bytes => $"'{Convert.ToBase64String(Encoding.UTF8.GetBytes(bytes.Groups[1].Value))}'").Replace('\'', '"');
+}

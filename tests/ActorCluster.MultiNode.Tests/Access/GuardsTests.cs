@@ -1,0 +1,171 @@
+using System.Net;
+using System.Text;
+using ActorCluster.Auth.Wire;
+using ActorCluster.Client;
+using ActorCluster.Client.Wire;
+using dotnet_etcd;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Xunit;
+using static ActorCluster.Auth.Wire.ChangeAuth.Types;
+using Rpc = Etcdserverpb;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode>
+{
+    private readonly ClusterNode _node = guarded.Node;
+
+    [Fact]
+    public async Task Dotnet_etcd_logs_in_and_sees_only_its_own_keys_user_and_role()
+    {
+        var user = await _node.AddUserAsync(null, TestUsers.Permission("readwrite app/*"));
+        using var client = new EtcdClient(
+            guarded.Client, user, TestUsers.Password, configureChannelOptions: grpc => grpc.Credentials = ChannelCredentials.Insecure);
+
+        await client.PutAsync("app/a", "1");
+
+        Assert.Equal("1", await client.GetValAsync("app/a"));
+        Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(() => client.GetRangeAsync("app"))).StatusCode);
+        Assert.Equal([user], (await client.UserGetAsync(new() { Name = user })).Roles);
+        Assert.Equal("app0", (await client.RoleGetAsync(new() { Role = user })).Perm.Single().RangeEnd.ToStringUtf8());
+    }
+
+    [Fact]
+    public async Task The_client_library_tells_a_missing_login_from_a_missing_permission()
+    {
+        var user = await _node.AddUserAsync(null, TestUsers.Permission("write own"));
+        using var known = TestUsers.ClientOf(guarded.Client, user);
+        await known.Keys.PutAsync("own", "1");
+        await RefusedAsync(user, ErrorCodes.PermissionDenied);
+        await RefusedAsync(null, ErrorCodes.Unauthenticated);
+        await RefusedAsync("nobody", ErrorCodes.Unauthenticated);
+
+        var change = new AuthUserChangePasswordRequest { Name = user, Password = "new" };
+        await guarded.CallAsync("/etcdserverpb.Auth/UserChangePassword", change, _node.TokenOf("root"));
+        await RefusedAsync(user, ErrorCodes.Unauthenticated);
+
+        async Task RefusedAsync(string? name, string code)
+        {
+            using var client = TestUsers.ClientOf(guarded.Client, name);
+            Assert.Equal(code, (await Assert.ThrowsAsync<ActorClusterException>(() => client.Keys.PutAsync("other", "1"))).Code);
+            Assert.Equal(code, (await Assert.ThrowsAsync<ActorClusterException>(() => client.QueryAsync("select 1"))).Code);
+        }
+    }
+
+    [Fact]
+    public async Task Passwords_may_come_hashed_and_are_never_cut_short_or_guessed_empty()
+    {
+        var longest = new string('x', 72);
+        var hashed = Convert.ToBase64String(Encoding.ASCII.GetBytes(BCrypt.Net.BCrypt.HashPassword(longest, 4)));
+        await AddAsync(new() { Name = "hashed", HashedPassword = hashed });
+        await AddAsync(new() { Name = "none", Options = new() { NoPassword = true } });
+
+        Assert.Contains("exceeds 72 bytes", await AddAsync(new() { Name = "long", Password = longest + "y" }));
+        Assert.Contains("bcrypt hash", await AddAsync(new() { Name = "odd", HashedPassword = "abcd" }));
+        Assert.StartsWith("\0", await LogInAsync("hashed", longest), StringComparison.Ordinal);
+        foreach (var (user, password) in new[] { ("hashed", longest + "y"), ("hashed", ""), ("none", ""), ("none", "none") })
+        {
+            Assert.Equal($"3 {GrpcException.WrongPasswordText}", await LogInAsync(user, password));
+        }
+
+        Task<string> AddAsync(AuthUserAddRequest user) => guarded.CallAsync("/etcdserverpb.Auth/UserAdd", user, _node.TokenOf("root"));
+
+        Task<string> LogInAsync(string user, string password) =>
+            guarded.CallAsync("/etcdserverpb.Auth/Authenticate", new AuthenticateRequest { Name = user, Password = password }, "stale");
+    }
+
+    [Fact]
+    public async Task A_watch_outlives_a_refused_one_and_changes_of_others_but_not_its_permission()
+    {
+        var user = await _node.AddUserAsync(null, TestUsers.Permission("read w"));
+        using var root = TestUsers.ClientOf(guarded.Client, "root");
+        using var channel = GrpcChannel.ForAddress(guarded.Client);
+        using var stream = new Rpc.Watch.WatchClient(channel).Watch([new("token", _node.TokenOf(user))]);
+
+        Assert.False((await CreateAsync(stream, "w")).Canceled);
+        var refused = await CreateAsync(stream, "x");
+        Assert.Equal("rpc error: code = PermissionDenied desc = etcdserver: permission denied", refused.CancelReason);
+        await _node.AddUserAsync(null);
+        await root.Keys.PutAsync("w", "1");
+        Assert.Single((await NextAsync(stream)).Events);
+
+        await _node.ChangeAsync(new() { Kind = Kind.DeleteRole, Role = user });
+        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(stream))).StatusCode);
+    }
+
+    [Fact]
+    public async Task Streams_from_before_end_when_authentication_is_switched_on()
+    {
+        await _node.ChangeAsync(new() { Kind = Kind.Disable });
+        using var events = await guarded.SendAsync("GET", $"{guarded.Http}/v1/topics/t/events", "");
+        using var channel = GrpcChannel.ForAddress(guarded.Client);
+        using var stream = new Rpc.Watch.WatchClient(channel).Watch();
+        var created = await CreateAsync(stream, "w");
+
+        await _node.EnableAuthAsync();
+
+        Assert.False(created.Canceled);
+        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(stream))).StatusCode);
+        await Assert.ThrowsAsync<HttpRequestException>(() => events.Content.ReadAsStringAsync().WaitAsync(ServedNode.Patience));
+    }
+
+    [Fact]
+    public async Task A_command_is_executed_after_its_check_has_read_it()
+    {
+        var token = _node.TokenOf(await _node.AddUserAsync(null, TestUsers.Permission("write k")));
+        var body = "\uFEFF" + """{"operations":[{"put":{"key":"aw=="}}]}""";
+
+        using var response = await guarded.SendAsync("POST", $"{guarded.Mapped}/v1/commands", body, ("token", token));
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("/etcdserverpb.Auth/UserList", "APPLICATION/GRPC")]
+    [InlineData("/etcdserverpb.auth/userlist", "APPLICATION/GRPC")]
+    [InlineData("/etcdserverpb.auth/userlist", "application/grpc")]
+    [InlineData("/etcdserverpb.Auth/UserList/", "Application/Grpc+proto")]
+    [InlineData("/V1/Commands/", "text/plain")]
+    [InlineData("/v1/commands", "application/grpc")]
+    public async Task Other_spellings_of_a_request_need_a_login_too(string path, string contentType) =>
+        Assert.Matches("user name is empty|unauthenticated", await guarded.CallAsync(path, new AuthUserListRequest(), null, contentType));
+
+    [Theory]
+    [InlineData("cross-site", "https://other.example", true)]
+    [InlineData("same-site", "http://127.0.0.1:1", true)]
+    [InlineData("cross-site", null, true)]
+    [InlineData(null, "https://other.example", true)]
+    [InlineData(null, "null", true)]
+    [InlineData("same-origin", "https://proxy.example", false)]
+    [InlineData("cross-site", "https://shop.example", false)]
+    [InlineData(null, "own", false)]
+    [InlineData(null, null, false)]
+    public async Task A_page_of_another_origin_may_read_but_not_change(string? site, string? origin, bool isRefused)
+    {
+        foreach (var url in new[] { $"{guarded.Http}/v1/commands", $"{guarded.Mapped}/v1/commands", $"{guarded.Client}/v3/kv/put" })
+        {
+            var from = origin == "own" ? new Uri(url).GetLeftPart(UriPartial.Authority) : origin;
+            (string, string?)[] headers = [("Sec-Fetch-Site", site), ("Origin", from), ("token", _node.TokenOf("root"))];
+            using var change = await guarded.SendAsync("POST", url, "{}", headers);
+            using var read = await guarded.SendAsync("GET", $"{guarded.Http}/status", "", headers);
+
+            Assert.Equal(isRefused ? HttpStatusCode.Forbidden : HttpStatusCode.BadRequest, change.StatusCode);
+            Assert.Equal(HttpStatusCode.OK, read.StatusCode);
+        }
+    }
+
+    private static async Task<Rpc.WatchResponse> CreateAsync(
+        AsyncDuplexStreamingCall<Rpc.WatchRequest, Rpc.WatchResponse> stream, string key)
+    {
+        await stream.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8(key) } });
+        return await NextAsync(stream);
+    }
+
+    private static async Task<Rpc.WatchResponse> NextAsync(AsyncDuplexStreamingCall<Rpc.WatchRequest, Rpc.WatchResponse> stream)
+    {
+        Assert.True(await stream.ResponseStream.MoveNext().WaitAsync(ServedNode.Patience));
+        return stream.ResponseStream.Current;
+    }
+}

@@ -1,0 +1,53 @@
+using ActorCluster.Client;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+public sealed class RestartedNodeTests
+{
+    [Fact]
+    public async Task A_node_without_a_majority_is_open_only_if_its_log_knows_no_users()
+    {
+        var members = ServedNode.Member("n1") + ServedNode.Member("n2");
+        await using var first = new ServedNode("n1", members);
+        await using var second = new ServedNode("n2", members);
+
+        await StartBothAsync();
+        await RestartAloneAsync();
+        Assert.Null(await LocalReadAsync(first, user: null));
+        await first.StopAsync();
+
+        await StartBothAsync();
+        await first.Node.EnableAuthAsync();
+        await second.StopAsync();
+        Assert.Null(await LocalReadAsync(first, "root"));
+        Assert.Equal(ErrorCodes.Unauthenticated, await LocalReadAsync(first, user: null));
+
+        await RestartAloneAsync();
+        Assert.False(first.Node.View.Auth.Current.State.IsEnabled);
+        Assert.Equal(ErrorCodes.Unavailable, await LocalReadAsync(first, user: null));
+
+        async Task StartBothAsync()
+        {
+            await Task.WhenAll(first.StartAsync(), second.StartAsync());
+            await Task.WhenAll(first.Node.WhenServing, second.Node.WhenServing).WaitAsync(ServedNode.Patience);
+        }
+
+        async Task RestartAloneAsync()
+        {
+            await Task.WhenAll(first.StopAsync(), second.StopAsync());
+            await first.StartAsync("actorcluster.requests.timeout = 2s");
+            await first.Node.View.Auth.WhenRecovered.WaitAsync(ServedNode.Patience);
+        }
+    }
+
+    /// <returns>The code with which reads over gRPC and HTTP fail; null if they work.</returns>
+    private static async Task<string?> LocalReadAsync(ServedNode node, string? user)
+    {
+        using var client = TestUsers.ClientOf(node.Client, user);
+        var failures = await Task.WhenAll(
+            Record.ExceptionAsync(() => client.Keys.GetAsync("k", ReadLevel.Local)),
+            Record.ExceptionAsync(() => client.Shared.Counter("c").GetAsync()));
+        return Assert.Single(failures.Select(failure => ((ActorClusterException?)failure)?.Code).Distinct());
+    }
+}

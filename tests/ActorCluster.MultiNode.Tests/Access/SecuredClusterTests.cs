@@ -1,0 +1,115 @@
+using System.Text;
+using ActorCluster.Auth.Wire;
+using ActorCluster.Client.Wire;
+using ActorCluster.ForeignPrograms;
+using ActorCluster.Kv.Wire;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Cli;
+using ActorCluster.Server.Client;
+using ActorCluster.Server.Nodes;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+/// <summary>Three processes with TLS everywhere, required client certificates and authentication, run by command lines.</summary>
+public sealed class SecuredClusterTests : IAsyncLifetime
+{
+    private const string Password = "sécret of app";
+
+    private readonly TestAuthority _authority = new();
+    private LocalCluster _cluster = null!;
+
+    public async Task InitializeAsync()
+    {
+        Array.ForEach(["n1", "n2", "n3"], name => _authority.Issue(name));
+        Array.ForEach(["root", "guest"], name => _authority.Issue(name, TestAuthority.ClientAuth));
+        _cluster = await LocalCluster.StartAsync(
+            $$"""
+            actorcluster.tls.clients { {{_authority.Hocon}}, client-certificates = required }
+            actorcluster.tls.peers { {{_authority.Hocon}} }
+            actorcluster { auth.bcrypt-cost = 4, snapshot.entries = 10 }
+            """,
+            restart: false);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        _authority.Dispose();
+    }
+
+    [FactNeeding("etcdctl")]
+    public async Task Users_hold_at_every_node_and_at_one_that_was_repaired()
+    {
+        var file = Path.Combine(_authority.Folder, "password");
+        await File.WriteAllTextAsync(file, Password + "\r\n", Encoding.Unicode);
+        await OwnAsync(0, "guest", "user", "add", "root", "--no-password");
+        await OwnAsync(0, "guest", "auth", "enable");
+        await OwnAsync(0, "root", "user", "add", "app", "--new-password-file", file);
+        await EtcdctlAsync(0, "root", "role", "add", "app");
+        await OwnAsync(0, "root", "role", "grant-permission", "app", "readwrite", "app/", "--prefix");
+        Assert.Contains("[app/, app0) (prefix app/)", await EtcdctlAsync(0, "root", "role", "get", "app"));
+        await ChangesHoldAtOnceAtEveryNodeAsync();
+
+        await EtcdctlAsync(0, "root", "user", "grant-role", "app", "app");
+        await EtcdctlAsync(0, "guest", "put", "app/a", "1", "--user", $"app:{Password}");
+        Assert.Contains("permission denied", await EtcdctlAsync(1, "root", "put", "b", "1", "--user", $"app:{Password}"));
+        Assert.Contains("permission denied", await EtcdctlAsync(1, "guest", "get", "app/a"));
+        var denied = await OwnAsync(1, "guest", "kv", "get", "b", "--user", "app", "--password-file", file);
+        Assert.Contains("app needs read permission for 'b'", denied);
+        Assert.DoesNotContain(Password, await OwnAsync(2, "guest", "status", "--user", $"app:{Password}"));
+        Assert.Contains($"https://{_cluster.Nodes[2].Client}", await OwnAsync(0, "guest", "status"));
+
+        await LocalCluster.KillAsync(_cluster.Nodes[2]);
+        var layout = _cluster.Layout;
+        await OwnAsync(0, "root", "member", "repair", "n3", "--config", layout.SettingsFile, "--data", layout.DataDirectory);
+        await using var repaired = NodeOf("n3");
+        await repaired.StartAsync();
+        await repaired.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        Assert.Equal(["app", "root"], repaired.Node.View.Auth.Current.State.Users.Keys);
+        Assert.False(repaired.Node.Gate.IsOpen);
+        Assert.DoesNotContain(Password, _cluster.Log);
+    }
+
+    private async Task ChangesHoldAtOnceAtEveryNodeAsync()
+    {
+        var credentials = new Credentials(Credentials.TlsOf(_authority.Issue("root")));
+        using var root = new ClusterClient([.. _cluster.Nodes.Select(node => node.Client)], credentials: credentials);
+        var auth = new AuthCalls(root, default);
+        var token = (await auth.CallAsync<AuthenticateResponse>(new AuthenticateRequest { Name = "app", Password = Password })).Token;
+        foreach (var node in Enumerable.Repeat(root.Channels, 5).SelectMany(nodes => nodes))
+        {
+            await auth.CallAsync<AuthUserGrantRoleResponse>(new AuthUserGrantRoleRequest { User = "app", Role = "app" });
+            await PutAsync(node);
+            await auth.CallAsync<AuthUserRevokeRoleResponse>(new AuthUserRevokeRoleRequest { Name = "app", Role = "app" });
+            Assert.Equal(GrpcStatusCode.PermissionDenied, (await Assert.ThrowsAsync<GrpcException>(() => PutAsync(node))).Code);
+        }
+
+        Task PutAsync(GrpcClient node)
+        {
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8("app/t") };
+            return node.CallAsync("/etcdserverpb.KV/Put", put, PutResponse.Parser, default, new GrpcMetadata(("token", token)));
+        }
+    }
+
+    private ServedNode NodeOf(string name) => new(name, _cluster.Layout.Settings);
+
+    private async Task<string> OwnAsync(int exitCode, string certificate, params string[] arguments) =>
+        Printed(exitCode, await Tool.RunAsync(OwnProcess.Command([.. arguments, .. Options(certificate, _cluster.Nodes[0].Client)])));
+
+    private async Task<string> EtcdctlAsync(int exitCode, string certificate, params string[] arguments) =>
+        Printed(exitCode, await Tool.RunAsync("etcdctl", "", [.. arguments, .. Options(certificate, _cluster.Nodes[1].Client)]));
+
+    private string[] Options(string certificate, string endpoint)
+    {
+        var path = Path.Combine(_authority.Folder, certificate);
+        return ["--endpoints", endpoint, "--cacert", _authority.CaFile, "--cert", path + ".pem", "--key", path + ".key"];
+    }
+
+    private static string Printed(int exitCode, ToolResult result)
+    {
+        Assert.True(result.ExitCode == exitCode, result.ToString());
+        return result.Output + result.Error;
+    }
+}
