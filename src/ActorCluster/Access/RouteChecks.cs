@@ -43,11 +43,12 @@ internal static class RouteChecks
     public static void CheckSagaList(Caller caller, HttpContext context) =>
         caller.Require(Read, SagasOf(context.Request.Query["definition"].ToString()));
 
-    /// <summary>Steps act in the cluster's name, so only root may bring a definition, or reuse that of an earlier saga.</summary>
+    /// <summary>Steps act in the cluster's name, so only root may say more than which known definition gets which input.</summary>
     public static async ValueTask CheckSagaStartAsync(Caller caller, HttpContext context)
     {
         var body = await PeekAsync(context, JsonBodies.ReadAsync);
-        if (JsonBodies.Optional(body, "like") is null && JsonBodies.Optional(body, "definition") is { ValueKind: JsonValueKind.String })
+        if (JsonBodies.Optional(body, "definition") is { ValueKind: JsonValueKind.String }
+            && body.EnumerateObject().All(field => JsonBodies.NameOf(field) is "id" or "definition" or "input"))
         {
             caller.Require(context.Request.Query.ContainsKey("wait") ? ReadWrite : Write, SagasOf(JsonBodies.Text(body, "definition")));
         }

@@ -99,7 +99,7 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("POST /v1/sagas", "write +sagas/order", "{definition:'order'}"),
         new("POST /v1/sagas?wait=1s", "readwrite +sagas/order", "{definition:'order'}"),
         new("POST /v1/sagas", Root, "{definition:{name:'order'}}"),
-        new("POST /v1/sagas", Root, "{like:'id'}"),
+        new("POST /v1/sagas", Root, "{like:'id',definition:'order'}"),
         new("GET /v1/sagas", "read +sagas/*"),
         new("GET /v1/sagas?definition=order", "read +sagas/order"),
         new("GET /v1/sagas/{id}", "read +sagas/order"),
