@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Core.Auth;
+using ActorCluster.Http;
 using ActorCluster.Server.Client;
 using Google.Protobuf;
 
@@ -55,7 +56,8 @@ internal static class AuthCommand
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
             var (json, lines) = await ask(new AuthCalls(client, cancellation), parsed);
-            foreach (var line in parsed.GetValue(output) == "json" ? [JsonSerializer.Serialize(json)] : lines.Select(PlainText.OneLine))
+            var isJson = parsed.GetValue(output) == "json";
+            foreach (var line in isJson ? [JsonSerializer.Serialize(json, HttpReplies.Json)] : lines.Select(PlainText.OneLine))
             {
                 Console.WriteLine(line);
             }
