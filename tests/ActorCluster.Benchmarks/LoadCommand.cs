@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Server.Cli;
 using ActorCluster.Server.Histories;
 
 namespace ActorCluster.Benchmarks;
@@ -24,12 +25,14 @@ internal static class LoadCommand
         {
             endpoints, clients, connections, valueSize, keys, seconds, warmUp, operation, history, json,
         };
+        var credentials = new CredentialOptions(command);
         command.SetAction(async (parsed, cancellation) =>
         {
             var plan = new LoadPlan(
                 parsed.GetValue(endpoints)!.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
                 parsed.GetValue(clients), parsed.GetValue(connections), parsed.GetValue(valueSize), parsed.GetValue(keys),
                 TimeSpan.FromSeconds(parsed.GetValue(seconds)), TimeSpan.FromSeconds(parsed.GetValue(warmUp)), parsed.GetValue(operation)!);
+            plan = plan with { Credentials = credentials.Read(parsed) };
             using var record = parsed.GetValue(history) is { } file ? new HistoryWriter(file) : null;
             var result = await LoadRun.RunAsync(record is null ? plan : plan with { Operation = LoadPlan.Recorded }, record, cancellation);
             Console.WriteLine(parsed.GetValue(json) ? JsonSerializer.Serialize(result) : result.ToString());

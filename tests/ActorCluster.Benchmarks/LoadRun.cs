@@ -23,6 +23,9 @@ internal sealed record LoadPlan(
 {
     /// <summary>All that can be recorded, warm-up included: a record must know every write.</summary>
     public const string Recorded = "recorded";
+
+    /// <summary>TLS and the user.</summary>
+    public Credentials Credentials { get; init; } = Credentials.None;
 }
 
 /// <summary>What came of it; latencies in microseconds.</summary>
@@ -60,7 +63,8 @@ internal sealed class LoadRun
 
     public static async Task<LoadResult> RunAsync(LoadPlan plan, HistoryWriter? history, CancellationToken cancellation)
     {
-        var channels = Enumerable.Range(0, plan.Connections).Select(i => new GrpcClient(plan.Endpoints[i % plan.Endpoints.Count])).ToArray();
+        var channels = Enumerable.Range(0, plan.Connections)
+            .Select(i => new GrpcClient(plan.Endpoints[i % plan.Endpoints.Count], credentials: plan.Credentials)).ToArray();
         var run = new LoadRun(plan, history);
         var clients = Enumerable.Range(0, plan.Clients).Select(i => Task.Run(() => run.ClientAsync(channels[i % channels.Length], i, cancellation)));
         var latencies = (await Task.WhenAll(clients)).SelectMany(list => list).Order().ToArray();

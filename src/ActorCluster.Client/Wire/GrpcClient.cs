@@ -17,11 +17,12 @@ internal sealed class GrpcClient : IDisposable
 
     /// <param name="endpoint">host:port, or an http:// URL.</param>
     /// <param name="open">Makes the sockets, for example in another network; null for usual ones. The endpoint is then an IP address.</param>
-    public GrpcClient(string endpoint, Func<Socket>? open = null)
+    /// <param name="credentials">TLS and the user; null for neither.</param>
+    public GrpcClient(string endpoint, Func<Socket>? open = null, Credentials? credentials = null)
     {
         Endpoint = endpoint;
         _address = Endpoints.ToUri(endpoint);
-        _http = new HttpMessageInvoker(HandlerOf(open));
+        _http = new HttpMessageInvoker((credentials ?? Credentials.None).Apply(HandlerOf(open)));
     }
 
     /// <summary>A client that gives up an endpoint that does not answer.</summary>
