@@ -25,6 +25,8 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
         var retryFor = options.RetryFor ?? TimeSpan.FromSeconds(10);
         _calls = new ClusterCalls(Endpoints.Parse(options.Endpoints), retryFor, options.ToCredentials());
         Keys = new KeysClient(_calls);
+        Leases = new LeasesClient(_calls);
+        Locks = new LocksClient(_calls);
         Topics = new TopicsClient(_calls);
         Sagas = new SagasClient(_calls);
         Registers = new RegistersClient(_calls);
@@ -33,6 +35,12 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
 
     /// <summary>Keys and values.</summary>
     public KeysClient Keys { get; }
+
+    /// <summary>Keys that disappear when their owner does.</summary>
+    public LeasesClient Leases { get; }
+
+    /// <summary>Locks across processes.</summary>
+    public LocksClient Locks { get; }
 
     /// <summary>Events and consumer groups.</summary>
     public TopicsClient Topics { get; }

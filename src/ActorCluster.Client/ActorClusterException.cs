@@ -39,6 +39,9 @@ public static class ErrorCodes
     /// <summary>There is no such revision yet.</summary>
     public const string FutureRevision = "future_revision";
 
+    /// <summary>The keys have outgrown their quota. Nothing was done.</summary>
+    public const string NoSpace = "no_space";
+
     /// <summary>The request has more bytes than a node takes.</summary>
     public const string TooLarge = "too_large";
 

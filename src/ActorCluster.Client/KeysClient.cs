@@ -6,7 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Client;
 
 /// <summary>Keys and values: texts or bytes.</summary>
-public sealed class KeysClient
+public sealed partial class KeysClient
 {
     private const int PageSize = 200;
 
@@ -33,32 +33,8 @@ public sealed class KeysClient
     /// <param name="level">How fresh the first page must be; null: linearizable.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="ActorClusterException">No node can answer.</exception>
-    public async IAsyncEnumerable<KeyValue> ListAsync(
-        Bytes prefix, ReadLevel? level = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        var request = new RangeRequest { Key = prefix.Span.IsEmpty ? Zero : Wire(prefix), RangeEnd = EndOf(prefix.Span), Limit = PageSize };
-        while (true)
-        {
-            var page = await RangeAsync(request, level, cancellationToken).ConfigureAwait(false);
-            foreach (var each in page.Kvs)
-            {
-                yield return Found(each);
-            }
-
-            if (!page.More)
-            {
-                yield break;
-            }
-
-            request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
-            if (request.Revision == 0)
-            {
-                // The next page may come from another node: it has to have this revision.
-                request.Revision = page.Header.Revision;
-                level = (level ?? ReadLevel.Linearizable).Since(request.Revision);
-            }
-        }
-    }
+    public IAsyncEnumerable<KeyValue> ListAsync(Bytes prefix, ReadLevel? level = null, CancellationToken cancellationToken = default) =>
+        ListAsync(PagesOf(prefix), level, cancellationToken);
 
     /// <summary>Writes a key.</summary>
     /// <param name="key">The key.</param>
@@ -67,12 +43,8 @@ public sealed class KeysClient
     /// <returns>The store's revision, for <see cref="ReadLevel.Since"/>.</returns>
     /// <exception cref="OutcomeUnknownException">It may or may not be written.</exception>
     /// <exception cref="ActorClusterException">It was not written.</exception>
-    public async Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default)
-    {
-        var request = new PutRequest { Key = Wire(key), Value = Wire(value) };
-        var answer = await WriteAsync("Put", request, PutResponse.Parser, cancellationToken).ConfigureAwait(false);
-        return answer.Header.Revision;
-    }
+    public Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
+        PutLeasedAsync(key, value, lease: 0, cancellationToken);
 
     /// <summary>Writes a key only if it has a certain version.</summary>
     /// <param name="key">The key.</param>
@@ -110,6 +82,22 @@ public sealed class KeysClient
     public Task<ConditionalWrite> DeleteIfVersionAsync(Bytes key, long version, CancellationToken cancellationToken = default) =>
         WriteIfAsync(key, version, new Operation { Delete = new DeleteRequest { Key = Wire(key) } }, cancellationToken);
 
+    internal async Task<long> PutLeasedAsync(Bytes key, Bytes value, long lease, CancellationToken cancellationToken)
+    {
+        var request = new PutRequest { Key = Wire(key), Value = Wire(value), Lease = lease };
+        return (await WriteAsync("Put", request, PutResponse.Parser, cancellationToken).ConfigureAwait(false)).Header.Revision;
+    }
+
+    internal async Task<bool> PutIfHeldAsync(HeldLock held, Bytes key, Bytes value, CancellationToken cancellationToken)
+    {
+        var request = new TxnRequest
+        {
+            Compare = { new VersionCheck { Key = Wire(held.Key), Target = 1, CreateRevision = held.Token } },
+            Success = { new Operation { Put = new PutRequest { Key = Wire(key), Value = Wire(value) } } },
+        };
+        return (await WriteAsync("Txn", request, TxnResponse.Parser, cancellationToken).ConfigureAwait(false)).Succeeded;
+    }
+
     private static ByteString Zero { get; } = ByteString.CopyFrom(0);
 
     private static ByteString Wire(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes.Memory);
@@ -122,6 +110,36 @@ public sealed class KeysClient
     {
         var counting = prefix.TrimEnd((byte)0xFF);
         return counting.IsEmpty ? Zero : ByteString.CopyFrom([.. counting[..^1], (byte)(counting[^1] + 1)]);
+    }
+
+    private static RangeRequest PagesOf(Bytes prefix) =>
+        new() { Key = prefix.Span.IsEmpty ? Zero : Wire(prefix), RangeEnd = EndOf(prefix.Span), Limit = PageSize };
+
+    private async IAsyncEnumerable<KeyValue> ListAsync(
+        RangeRequest first, ReadLevel? level, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var request = first.Clone();
+        while (true)
+        {
+            var page = await RangeAsync(request, level, cancellationToken).ConfigureAwait(false);
+            foreach (var each in page.Kvs)
+            {
+                yield return Found(each);
+            }
+
+            if (!page.More)
+            {
+                yield break;
+            }
+
+            request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+            if (request.Revision == 0)
+            {
+                // The next page may come from another node: it has to have this revision.
+                request.Revision = page.Header.Revision;
+                level = (level ?? ReadLevel.Linearizable).Since(request.Revision);
+            }
+        }
     }
 
     private Task<RangeResponse> RangeAsync(RangeRequest request, ReadLevel? level, CancellationToken cancellationToken) =>

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 using Google.Protobuf;
 
@@ -10,9 +11,9 @@ internal sealed class ClusterCalls : IDisposable
     private readonly NodeCalls[] _nodes;
     private int _turn;
 
-    public ClusterCalls(IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials)
+    public ClusterCalls(IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null)
     {
-        var handler = Patience.Watch(GrpcClient.HandlerOf(open: null));
+        var handler = Patience.Watch(GrpcClient.HandlerOf(open));
         handler.EnableMultipleHttp2Connections = true; // A node takes 1000 streams on each.
         _http = new HttpMessageInvoker(credentials.Apply(handler));
         _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http))];

@@ -35,6 +35,9 @@ internal class ClusterConnection(
     /// <summary>One channel for each endpoint, in the order given.</summary>
     public IReadOnlyList<GrpcClient> Channels => _channels;
 
+    /// <summary>Calls to the same endpoints that go on at the next one when a node is lost. The caller disposes of them.</summary>
+    public ClusterCalls AcrossNodes() => new(endpoints, AnswersWithin ?? TimeSpan.FromSeconds(10), Credentials, open);
+
     /// <summary>A channel to one more endpoint, with the patience and the credentials of this client.</summary>
     public GrpcClient ChannelTo(string endpoint) => new(endpoint, _patience, null, Credentials);
 

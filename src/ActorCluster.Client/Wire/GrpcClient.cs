@@ -119,7 +119,7 @@ internal sealed class GrpcClient : IDisposable
         }
     }
 
-    private static byte[] Frame(IMessage request)
+    internal static byte[] Frame(IMessage request)
     {
         var size = request.CalculateSize();
         var bytes = new byte[FrameHeaderSize + size];
@@ -128,7 +128,7 @@ internal sealed class GrpcClient : IDisposable
         return bytes;
     }
 
-    private void ThrowUnlessOk(HttpResponseMessage response)
+    internal void ThrowUnlessOk(HttpResponseMessage response)
     {
         if (response.StatusCode != HttpStatusCode.OK)
         {

@@ -51,6 +51,9 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http)
     public Task<HttpResponseMessage> StreamAsync(ApiRequest request, CancellationToken cancellation) =>
         TranslateAsync(() => OpenAsync(request, cancellation));
 
+    /// <exception cref="GrpcException">A gRPC stream that was read to its end has another status than OK.</exception>
+    public void ThrowUnlessOk(HttpResponseMessage response) => _grpc.ThrowUnlessOk(response);
+
     /// <summary>What the failure of a connection means.</summary>
     public CallFailedException Explain(Exception failure) =>
         Endpoints.IsUnreachable(failure)
@@ -73,6 +76,11 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http)
         foreach (var (name, value) in request.Level?.Headers ?? [])
         {
             message.Headers.TryAddWithoutValidation(name, value);
+        }
+
+        if (request.NeedsLeader)
+        {
+            message.Headers.TryAddWithoutValidation("hasleader", "true");
         }
 
         ActivityHeaders.Add(message);
@@ -117,6 +125,9 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, ReadOnlyMemory
 {
     /// <summary>What the body is.</summary>
     public string BodyType { get; init; } = "application/json";
+
+    /// <summary>Whether a long gRPC call is to fail when its node has lost the leader.</summary>
+    public bool NeedsLeader { get; init; }
 
     /// <summary>Whether 404 and 409 are answers as well, if they have a proof: they say what is there instead.</summary>
     public bool MayFindOther { get; init; }

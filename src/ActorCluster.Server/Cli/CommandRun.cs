@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -62,6 +63,10 @@ internal static partial class CommandRun
         catch (GrpcException e)
         {
             return Say(PlainText.OneLine(e.Detail ?? e.Message), e.Code == GrpcStatusCode.InvalidArgument ? ExitCodes.Refused : ExitCodes.Failed);
+        }
+        catch (ActorClusterException e)
+        {
+            return Say(PlainText.OneLine(e.Message), e.Code == ErrorCodes.Invalid ? ExitCodes.Refused : ExitCodes.Failed);
         }
         catch (HttpRequestException e)
         {

@@ -9,26 +9,30 @@ using Google.Protobuf;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster kv put|get|del</c>.</summary>
+/// <summary><c>actorcluster kv put|get|del|compact</c>.</summary>
 internal static class KvCommand
 {
-    private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+    public static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
     private static readonly Option<string?> Endpoints = CommandRun.EndpointsOption();
     private static readonly Option<string> Output = CommandRun.OutputOption();
     private static readonly Argument<string> Key = new("key") { Description = "The key" };
     private static readonly Option<bool> Prefix = new("--prefix") { Description = "Every key that begins with this one" };
 
-    public static Command Create() => new("kv", "Reads and writes keys") { Put(), Get(), Delete() };
+    public static Command Create() =>
+        new("kv", "Reads and writes keys") { Put(), Get(), Delete(), TxnCommand.Create(), WatchCommand.Create(), Compact() };
 
     private static Command Put()
     {
         var value = new Argument<string>("value") { Description = "The value; '-' reads it from standard input" };
-        var command = new Command("put", "Writes a key") { Key, value, Output };
+        var lease = new Option<string?>("--lease") { Description = "Delete the key when this lease ends", HelpName = "ID" };
+        var command = new Command("put", "Writes a key") { Key, value, lease, Output };
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var text = parsed.GetValue(value)!;
             var bytes = text == "-" ? await ByteString.FromStreamAsync(Console.OpenStandardInput(), cancellation) : ByteString.CopyFromUtf8(text);
-            var response = await client.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(parsed.GetValue(Key)!), Value = bytes }, cancellation);
+            var request = new PutRequest { Key = ByteString.CopyFromUtf8(parsed.GetValue(Key)!), Value = bytes };
+            request.Lease = parsed.GetValue(lease) is { } id ? LeaseCommand.ParseId(id) : 0;
+            var response = await client.PutAsync(request, cancellation);
             Print(parsed, new { revision = response.Header.Revision }, "OK");
             return ExitCodes.Ok;
         });
@@ -55,8 +59,8 @@ internal static class KvCommand
                     version = kv.Version,
                     createRevision = kv.CreateRevision,
                     modRevision = kv.ModRevision,
-                    keyBase64 = Base64UnlessText(kv.Key),
-                    valueBase64 = Base64UnlessText(kv.Value),
+                    keyBase64 = Base64UnlessText(kv.Key.Span),
+                    valueBase64 = Base64UnlessText(kv.Value.Span),
                 });
                 Console.WriteLine(JsonSerializer.Serialize(new { revision = response.Header.Revision, kvs = rows, proof = ReadOptions.Proof(metadata) }, WithoutNulls));
             }
@@ -83,8 +87,22 @@ internal static class KvCommand
         return command;
     }
 
+    private static Command Compact()
+    {
+        var revision = new Argument<long>("revision") { Description = "The oldest revision that stays readable" }.AtLeast(1);
+        var command = new Command("compact", "Forgets old versions of keys") { revision };
+        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
+        {
+            var request = new CompactionRequest { Revision = parsed.GetValue(revision) };
+            await client.FirstAsync("/etcdserverpb.KV/Compact", request, CompactionResponse.Parser, cancellation);
+            Console.WriteLine("OK");
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
     /// <summary>Prints the bytes as they were written: they need not be text.</summary>
-    private static void Print(IEnumerable<KeyValue> pairs, bool withKeys)
+    public static void Print(IEnumerable<KeyValue> pairs, bool withKeys)
     {
         using var output = new BufferedStream(Console.OpenStandardOutput());
         foreach (var pair in pairs)
@@ -101,7 +119,7 @@ internal static class KvCommand
     }
 
     /// <summary>Bytes that JSON cannot hold as text; null where it can.</summary>
-    private static string? Base64UnlessText(ByteString bytes) => Utf8.IsValid(bytes.Span) ? null : bytes.ToBase64();
+    public static string? Base64UnlessText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? null : Convert.ToBase64String(bytes);
 
     private static (ByteString Key, ByteString End) Range(ParseResult parsed)
     {

@@ -6,7 +6,7 @@ using ActorCluster.Server.Client;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 
-/// <summary>Clients of the data that are not in the log: one at each member reads and writes registers, another one adds to a shared counter.</summary>
+/// <summary>Further clients at each member: one uses registers, one adds to a shared counter, one takes a lock.</summary>
 internal sealed class SideLoad
 {
     private const int Registers = 3;
@@ -15,6 +15,7 @@ internal sealed class SideLoad
     private readonly FaultCluster _cluster;
     private readonly string _counter;
     private readonly RegisterLoad _registers;
+    private readonly LockLoad _locks;
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _clients = [];
     private int _added;
@@ -23,8 +24,10 @@ internal sealed class SideLoad
     private SideLoad(FaultCluster cluster, int round)
     {
         (_cluster, _counter, _registers) = (cluster, $"/v1/shared/counters/round-{round}", new RegisterLoad($"round-{round}"));
+        _locks = new LockLoad($"round-{round}");
         foreach (var node in cluster.Nodes)
         {
+            _clients.Add(RunAsync(node.Client, client => _locks.RunAsync(client, _stop.Token)));
             _clients.Add(RunAsync(node.Client, client => _registers.RunAsync(node.Number, client, Registers, _stop.Token)));
             _clients.Add(RunAsync(node.Client, AddAsync));
         }
@@ -53,6 +56,11 @@ internal sealed class SideLoad
         foreach (var node in _cluster.Nodes)
         {
             using var client = _cluster.Client(node.Client);
+            if (await _locks.JudgeAsync(client) is { } broken)
+            {
+                return $"{node.Name}: {broken}";
+            }
+
             var value = 0L;
             await Eventually.HoldsAsync($"{node.Name} has what was added to the shared counter", async () =>
             {

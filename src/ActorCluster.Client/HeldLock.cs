@@ -1,0 +1,31 @@
+namespace ActorCluster.Client;
+
+/// <summary>A lock that this process has taken. Dispose it to release it.</summary>
+public sealed class HeldLock : IAsyncDisposable
+{
+    private readonly KeysClient _keys;
+    private readonly KeyLease _lease;
+
+    internal HeldLock(KeysClient keys, KeyLease lease, Bytes key, long token) => (_keys, _lease, Key, Token) = (keys, lease, key, token);
+
+    /// <summary>The key that exists while the lock is held.</summary>
+    public Bytes Key { get; }
+
+    /// <summary>
+    /// The fencing token: the create revision of <see cref="Key"/>. Each later holder has a greater one, so another system can refuse
+    /// a holder that was paused and has lost the lock.
+    /// </summary>
+    public long Token { get; }
+
+    /// <summary>Canceled when the lock may have gone to another process. Hand it to the work that needs the lock.</summary>
+    public CancellationToken Lost => _lease.Lost;
+
+    /// <summary>Writes a key only if the lock is still held at that moment.</summary>
+    /// <returns>Whether it was written.</returns>
+    /// <inheritdoc cref="KeysClient.PutAsync" />
+    public Task<bool> PutIfHeldAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
+        _keys.PutIfHeldAsync(this, key, value, cancellationToken);
+
+    /// <summary>Releases the lock. If no node answers, it is released after its time to live.</summary>
+    public ValueTask DisposeAsync() => _lease.DisposeAsync();
+}

@@ -1,0 +1,120 @@
+using System.Diagnostics;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Keys;
+
+namespace ActorCluster.Client;
+
+/// <summary>A lease. Its keys are deleted when it is disposed, or when it was not renewed for its time to live.</summary>
+public sealed class KeyLease : IAsyncDisposable
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>.NET's timers take no more than 49 days.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+
+    private readonly ClusterCalls _calls;
+    private readonly CancellationTokenSource _lost = new();
+    private readonly Task _keeping;
+
+    /// <summary>The time counts from the request, not from the answer: the lease is lost here before it ends in the cluster.</summary>
+    private long _askedAt;
+
+    internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
+    {
+        (_calls, Id, TimeToLive, _askedAt) = (calls, id, timeToLive, askedAt);
+        _keeping = KeepAsync(keepAlive);
+    }
+
+    /// <summary>Its ID. Command lines show it in hexadecimal.</summary>
+    public long Id { get; }
+
+    /// <summary>How long it lasts without a renewal.</summary>
+    public TimeSpan TimeToLive { get; }
+
+    /// <summary>
+    /// Canceled when the lease may have ended: no renewal was confirmed in time, a renewal has found it revoked, or it was disposed.
+    /// </summary>
+    public CancellationToken Lost => _lost.Token;
+
+    private TimeSpan Left => TimeToLive - Stopwatch.GetElapsedTime(_askedAt);
+
+    /// <summary>Writes a key that is deleted when this lease ends.</summary>
+    /// <inheritdoc cref="KeysClient.PutAsync" />
+    public Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
+        new KeysClient(_calls).PutLeasedAsync(key, value, Id, cancellationToken);
+
+    /// <summary>Ends the lease now and deletes its keys. A lease that has ended already is no error.</summary>
+    /// <exception cref="ActorClusterException">No node can answer. The lease runs out by itself.</exception>
+    public async Task RevokeAsync(CancellationToken cancellationToken = default)
+    {
+        await _lost.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            var request = new LeaseRequest { Id = Id };
+            await _calls
+                .CallAsync("/etcdserverpb.Lease/LeaseRevoke", request, LeaseResponse.Parser, Repetition.Idempotent, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (ActorClusterException gone) when (gone.Code == ErrorCodes.NotFound)
+        {
+            // That is what the caller wants.
+        }
+    }
+
+    /// <summary>Revokes the lease. If no node answers, it runs out by itself.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        using var patience = new CancellationTokenSource(AtMostLeft(TimeToLive));
+        try
+        {
+            await RevokeAsync(patience.Token).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (cause is ActorClusterException or OperationCanceledException or ObjectDisposedException)
+        {
+            // Nothing renews it any more. RevokeAsync is for callers that must know.
+        }
+
+        await _keeping.ConfigureAwait(false);
+    }
+
+    private TimeSpan AtMostLeft(TimeSpan wanted) => new(Math.Clamp(Math.Min(wanted.Ticks, Left.Ticks), 0, LongestWait.Ticks));
+
+    private async Task KeepAsync(bool keepAlive)
+    {
+        var third = TimeToLive / 3;
+        while (Left > TimeSpan.Zero && !_lost.IsCancellationRequested)
+        {
+            var untilDue = keepAlive ? Left - (2 * third) : Left;
+            await Task.Delay(AtMostLeft(untilDue > RetryAfter ? untilDue : RetryAfter), Lost)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (keepAlive && !_lost.IsCancellationRequested && !await TryRenewAsync(AtMostLeft(third / 2)).ConfigureAwait(false))
+            {
+                break;
+            }
+        }
+
+        await _lost.CancelAsync().ConfigureAwait(false);
+    }
+
+    /// <param name="within">A node that takes longer is given up, so that there is time to ask the others.</param>
+    /// <returns>False if further attempts are of no use.</returns>
+    private async Task<bool> TryRenewAsync(TimeSpan within)
+    {
+        var (turn, asked, request) = (_calls.Turn, Stopwatch.GetTimestamp(), new LeaseRequest { Id = Id });
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Lost);
+        patience.CancelAfter(within);
+        try
+        {
+            var answer = await _calls.NodeAt(turn)
+                .CallAsync("/etcdserverpb.Lease/LeaseKeepAlive", request, LeaseResponse.Parser, level: null, patience.Token)
+                .ConfigureAwait(false);
+            _askedAt = asked;
+            return answer.Ttl > 0;
+        }
+        catch (Exception cause) when (cause is CallFailedException or OperationCanceledException or ObjectDisposedException)
+        {
+            _calls.MoveOn(turn);
+            return cause is not ObjectDisposedException;
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.Runtime.CompilerServices;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Keys;
+
+namespace ActorCluster.Client;
+
+/// <content>Watches.</content>
+public sealed partial class KeysClient
+{
+    /// <summary>The changes of a key or a prefix, each once and in order. If its node is lost, the watch goes on at another one.</summary>
+    /// <param name="key">The key, or how the keys begin.</param>
+    /// <param name="options">Null: this one key, from now on.</param>
+    /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ActorClusterException">
+    /// The next revision is compacted (<see cref="ErrorCodes.Compacted"/>), or no node could be reached for a while.
+    /// </exception>
+    public async IAsyncEnumerable<KeyChange> WatchAsync(
+        Bytes key, WatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        options ??= new WatchOptions();
+        ArgumentOutOfRangeException.ThrowIfNegative(options.From);
+        var keys = options.IsPrefix ? PagesOf(key) : new RangeRequest { Key = Wire(key) };
+        var now = await RangeAsync(new RangeRequest { Key = keys.Key }, level: null, cancellationToken).ConfigureAwait(false);
+        var watch = new WatchCreation
+        {
+            Key = keys.Key,
+            RangeEnd = keys.RangeEnd,
+            StartRevision = options.From > 0 ? options.From : now.Header.Revision + 1,
+            PrevKv = options.WithPrevious,
+            ProgressNotify = true,
+        };
+        keys.Revision = watch.StartRevision - 1;
+        if (options.WithExisting && keys.Revision > 0)
+        {
+            await foreach (var existing in ListAsync(keys, level: null, cancellationToken).ConfigureAwait(false))
+            {
+                yield return new KeyChange(existing.Key, existing.ModRevision, existing, null);
+            }
+        }
+
+        await foreach (var change in FollowAsync(watch, cancellationToken).ConfigureAwait(false))
+        {
+            var (current, previous) = (change.IsDeletion ? null : Found(change.Kv), change.PrevKv is null ? null : Found(change.PrevKv));
+            yield return new KeyChange(change.Kv.Key.Memory, change.Kv.ModRevision, current, previous);
+        }
+    }
+
+    private static async Task<(GrpcStream<WatchResponse> Stream, WatchResponse First)> OpenAsync(
+        NodeCalls node, WatchCreation watch, CancellationToken cancellationToken)
+    {
+        var stream = await GrpcStream<WatchResponse>
+            .OpenAsync(node, "/etcdserverpb.Watch/Watch", new WatchRequest { Create = watch }, WatchResponse.Parser, cancellationToken)
+            .ConfigureAwait(false);
+        return (stream, await stream.RequireNextAsync(cancellationToken).ConfigureAwait(false));
+    }
+
+    private static ActorClusterException WhyCanceled(WatchResponse response, long next) => response.CompactRevision > 0
+        ? new(ErrorCodes.Compacted, $"revision {next} is compacted: a watch can begin at {response.CompactRevision}; read the keys anew")
+        : new(ErrorCodes.Invalid, response.CancelReason);
+
+    private async IAsyncEnumerable<WatchEvent> FollowAsync(WatchCreation watch, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var attempts = new Attempts(_calls, Repetition.Read);
+        while (true)
+        {
+            var opened = await attempts.RunAsync(node => OpenAsync(node, watch, cancellation), cancellation).ConfigureAwait(false);
+            using var stream = opened.Stream;
+            for (var next = opened.First; next is not null; next = await stream.NextAsync(cancellation).ConfigureAwait(false))
+            {
+                foreach (var change in next.Canceled ? throw WhyCanceled(next, watch.StartRevision) : next.Events)
+                {
+                    yield return change;
+                }
+
+                watch.StartRevision = next.Created ? watch.StartRevision : next.Header.Revision + 1;
+            }
+
+            var failure = stream.Failure ?? CallFailedException.Lost("the node has ended the watch");
+            await attempts.AfterAsync(failure, cancellation).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Keys;
+using Google.Protobuf;
+
+namespace ActorCluster.Client;
+
+/// <summary>Locks across processes, granted in the order of asking. They exclude etcd's locks and elections of the same name.</summary>
+public sealed class LocksClient
+{
+    private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    private readonly ClusterCalls _calls;
+
+    internal LocksClient(ClusterCalls calls) => _calls = calls;
+
+    /// <summary>Waits until the lock is free and takes it. A lock is not reentrant.</summary>
+    /// <param name="name">The lock. It uses the keys that begin with this name and a slash.</param>
+    /// <param name="timeToLive">How long the lock outlasts this process; null: 10 seconds.</param>
+    /// <param name="value">What observers of the election of this name see of the holder.</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <exception cref="ActorClusterException">No node could answer for the time to live.</exception>
+    public async Task<HeldLock> AcquireAsync(
+        Bytes name, TimeSpan? timeToLive = null, Bytes value = default, CancellationToken cancellationToken = default)
+    {
+        var lease = await new LeasesClient(_calls).GrantAsync(timeToLive ?? DefaultTimeToLive, keepAlive: true, cancellationToken)
+            .ConfigureAwait(false);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        try
+        {
+            var request = new CampaignRequest { Name = ByteString.CopyFrom(name.Span), Value = ByteString.CopyFrom(value.Span), Lease = lease.Id };
+            var own = await WaitAsync(request, waiting.Token).ConfigureAwait(false);
+            return new HeldLock(new KeysClient(_calls), lease, own.Key.Memory, own.Revision);
+        }
+        catch (Exception cause) when (cause is OperationCanceledException or CallFailedException)
+        {
+            await lease.DisposeAsync().ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            throw cause is CallFailedException failure
+                ? new ActorClusterException(failure.Code, failure.Message)
+                : new ActorClusterException(ErrorCodes.Unavailable, $"the lease was lost while waiting for the lock '{name}'");
+        }
+    }
+
+    /// <summary>The same lease keeps its place in the queue at the next node. The loss of the lease ends the attempts.</summary>
+    private async Task<LeaderKey> WaitAsync(CampaignRequest request, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var turn = _calls.Turn;
+            try
+            {
+                using var call = await GrpcStream<CampaignResponse>
+                    .OpenAsync(_calls.NodeAt(turn), "/v3electionpb.Election/Campaign", request, CampaignResponse.Parser, cancellation)
+                    .ConfigureAwait(false);
+                return (await call.RequireNextAsync(cancellation).ConfigureAwait(false)).Leader;
+            }
+            catch (CallFailedException failure) when (failure.IsWorthRepeating)
+            {
+                _calls.MoveOn(turn);
+                await Task.Delay(RetryAfter, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using ActorCluster.Client;
+using ActorCluster.Server.Client;
+using ActorCluster.Server.Nodes;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster lock</c>.</summary>
+internal static class LockCommand
+{
+    /// <summary>Ctrl-C reaches the program too. It has so long to end by itself.</summary>
+    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
+
+    public static Command Create()
+    {
+        var name = new Argument<string>("name") { Description = "The lock" };
+        var program = new Argument<string[]>("command")
+        {
+            Description = "A program and its arguments, after '--' if they have options. Without one the lock is held until Ctrl-C",
+        };
+        var ttl = TtlOption();
+        var command = new Command("lock", "Waits for a lock and runs a program while it holds it") { name, program, ttl };
+        command.OnCluster(CommandRun.EndpointsOption(), (client, parsed, _) =>
+            HoldAsync(client, parsed.GetValue(name)!, "", parsed.GetValue(ttl), parsed.GetValue(program) ?? []));
+        return command;
+    }
+
+    public static Option<int> TtlOption() => new Option<int>("--ttl")
+    {
+        Description = "If this process dies, the next one waits for so many seconds",
+        DefaultValueFactory = _ => 10,
+    }.Between(2, 24 * 60 * 60);
+
+    /// <summary>Takes a lock and holds it until the program ends, or without one until a signal comes.</summary>
+    public static async Task<int> HoldAsync(ClusterClient client, string name, string value, int ttlSeconds, string[] program)
+    {
+        using var calls = client.AcrossNodes();
+        using var stop = new StopSignal(onlyInput: false);
+        using var givenUp = new CancellationTokenSource();
+        var taking = new LocksClient(calls).AcquireAsync(name, TimeSpan.FromSeconds(ttlSeconds), value, givenUp.Token);
+        await Task.WhenAny(taking, stop.WhenSignalled);
+        await givenUp.CancelAsync();
+        if ((await Task.WhenAny(taking)).IsCanceled)
+        {
+            return ExitCodes.Failed;
+        }
+
+        await using var held = await taking;
+        var lost = Task.Delay(Timeout.Infinite, held.Lost);
+        if (program.Length > 0)
+        {
+            return await RunAsync(program, held, lost, stop.WhenSignalled) ?? throw Lost($"'{name}' is lost, so {program[0]} was killed");
+        }
+
+        Console.WriteLine($"{held.Key}\t{held.Token}");
+        return await Task.WhenAny(lost, stop.WhenSignalled) == lost ? throw Lost($"'{name}' is lost") : ExitCodes.Ok;
+    }
+
+    private static ActorClusterException Lost(string what) =>
+        new(ErrorCodes.Unavailable, $"{what}: its lease was revoked, or no node confirmed it in time");
+
+    /// <returns>The program's exit code; null if the lock was lost first.</returns>
+    private static async Task<int?> RunAsync(string[] program, HeldLock held, Task lost, Task signalled)
+    {
+        using var process = Start(new ProcessStartInfo(program[0], program[1..])
+        {
+            Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
+        });
+        var ended = process.WaitForExitAsync();
+        await Task.WhenAny(ended, lost, signalled);
+        var first = await Task.WhenAny(ended, lost, Task.Delay(EndsWithin));
+        process.Kill(entireProcessTree: true);
+        await ended;
+        return first == lost ? null : process.ExitCode;
+    }
+
+    private static Process Start(ProcessStartInfo start)
+    {
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Exception cause) when (cause is Win32Exception or InvalidOperationException)
+        {
+            throw new FormatException($"'{start.FileName}' cannot be run: {cause.Message}");
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using System.CommandLine;
+using ActorCluster.Kv.Wire;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster kv txn</c>.</summary>
+internal static class TxnCommand
+{
+    public static Command Create()
+    {
+        var conditions = new Option<string[]>("--if") { Description = "A condition, such as 'value(a) = 1' or 'version(b) = 0'; repeatable" };
+        var success = new Option<string[]>("--then") { Description = "Done if all hold: 'put KEY VALUE', 'get KEY', 'del KEY'; repeatable" };
+        var failure = new Option<string[]>("--else") { Description = "Done otherwise; repeatable" };
+        var command = new Command("txn", "Compares and writes in one step; exit code 1 if a condition fails") { conditions, success, failure };
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            var txn = new TxnRequest
+            {
+                Compare = { parsed.GetValue(conditions)!.Select(TxnText.Condition) },
+                Success = { parsed.GetValue(success)!.Select(TxnText.Operation) },
+                Failure = { parsed.GetValue(failure)!.Select(TxnText.Operation) },
+            };
+            if (txn.CalculateSize() == 0)
+            {
+                throw new FormatException("give at least one of --if, --then and --else");
+            }
+
+            var response = await client.FirstAsync("/etcdserverpb.KV/Txn", txn, TxnResponse.Parser, cancellation);
+            Console.WriteLine(response.Succeeded ? "SUCCESS" : "FAILURE");
+            KvCommand.Print(response.Responses.SelectMany(result => result.ResponseRange?.Kvs ?? []), withKeys: true);
+            return response.Succeeded ? ExitCodes.Ok : ExitCodes.Failed;
+        });
+        return command;
+    }
+}
