@@ -119,6 +119,8 @@ public sealed class ReplicatedState
             case RangeQuery range:
                 var (read, refused) = kv.Read(range.Read);
                 return (read is null ? null : new RangeQueryResult(read), refused);
+            case StateCopy copy:
+                return (copy.Next(this), null);
             case KvQuery ofKeys:
                 return kv.Ask(ofKeys);
             case TxnQuery reading:

@@ -24,6 +24,7 @@ internal static class CommandTree
             StatusCommand.Create(),
             LeaderCommand.Create(),
             MemberCommand.Create(),
+            SnapshotCommand.Create(),
             UserCommand.Create(),
             RoleCommand.Create(),
             AuthCommand.Create(),

@@ -129,6 +129,7 @@ public sealed class ClusterProcesses : IAsyncDisposable
         }
 
         folders.ForEach(folder => Directory.Delete(folder.Path, recursive: true));
+        File.Delete(Path.Combine(layout.DataDirectory, Backups.BackupFile.RestoreName));
     }
 
     private NodeChild StartChild(RunningNode node)

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorCluster.Backups;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
@@ -6,6 +7,7 @@ using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
+using Google.Protobuf;
 using Grpc.Core;
 using static ActorCluster.Kv.Wire.AlarmRequest.Types;
 using Operation = ActorCluster.Machine.Wire.Operation;
@@ -15,6 +17,8 @@ namespace ActorCluster.Grpc;
 /// <summary>etcd's Maintenance service.</summary>
 internal sealed class MaintenanceService(ClusterNode node) : Maintenance.MaintenanceBase
 {
+    private const int MaxBlobBytes = 1 << 20;
+
     public override async Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
     {
         if (request.Action == AlarmAction.Get)
@@ -88,6 +92,20 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             HashRevision = found.Through.Value,
             CompactRevision = found.Compacted.Value > 0 ? found.Compacted.Value : -1,
         };
+    }
+
+    public override async Task Snapshot(
+        SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
+    {
+        await node.CatchUpAsync(context.CancellationToken);
+        await BackupWriter.WriteAsync(node, async bytes =>
+        {
+            for (var at = 0; at < bytes.Length; at += MaxBlobBytes)
+            {
+                var blob = UnsafeByteOperations.UnsafeWrap(bytes[at..Math.Min(bytes.Length, at + MaxBlobBytes)]);
+                await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion }, context.CancellationToken);
+            }
+        });
     }
 
     public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)

@@ -1,3 +1,4 @@
+using ActorCluster.Backups;
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using Akka.Actor;
@@ -28,6 +29,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     private readonly BootstrapParts _parts;
     private readonly IActorRef _member;
     private readonly ClusterBootstrap _bootstrap;
+    private readonly BackupRestore? _restore;
     private readonly PeerDirectory _peers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _greetings;
@@ -40,8 +42,11 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     {
         (_parts, _member) = (parts, member);
         var settings = parts.Settings;
+        _restore = BackupRestore.Find(settings);
         _bootstrap = new ClusterBootstrap(
-            settings.ClusterName, settings.Self.Info with { DataId = dataId }, [.. settings.Members.Select(founder => founder.Name)]);
+            _restore?.ClusterName ?? settings.ClusterName,
+            settings.Self.Info with { DataId = dataId },
+            [.. settings.Members.Select(founder => founder.Name)]);
         _peers = new PeerDirectory(settings, parts.Resolve);
     }
 
@@ -124,8 +129,12 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         {
             case BootstrapOutcome.Waiting:
                 break;
-            case BootstrapOutcome.Begun begun:
-                Begin(new JournalBegun(begun.Events));
+            case BootstrapOutcome.Begun begun when (_restore is null ? begun.Events : _restore.Install(begun.Events)) is { } events:
+                Begin(new JournalBegun(events));
+                break;
+            case BootstrapOutcome.Begun:
+                Take(new BootstrapOutcome.Refused(
+                    _parts.Settings.Name, "another member has founded the cluster without this backup: restore it for every member"));
                 break;
             case BootstrapOutcome.Exists exists:
                 _log.Info("{0} says that there is a cluster already; its members are asked what {1} is in it", exists.By, _parts.Settings.Name);

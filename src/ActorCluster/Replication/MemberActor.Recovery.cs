@@ -19,6 +19,7 @@ internal sealed partial class MemberActor
 
     private MemberMessage.Recovered? _recovered;
     private SnapshotMessage.Loaded? _loaded;
+    private bool _hasLookedForBackup;
     private int _journals = 1;
     private TimeSpan _pause = FirstPause;
 
@@ -65,6 +66,14 @@ internal sealed partial class MemberActor
         }
 
         _loaded = null;
+        if (isNew && recovered.Log.Base != EntryId.Zero && !_hasLookedForBackup)
+        {
+            // The cluster was founded from a backup, which became a snapshot after the folder was read.
+            _hasLookedForBackup = true;
+            _snapshots.Tell(new SnapshotMessage.LoadNewest(null), Self);
+            return;
+        }
+
         if (loaded.Info is { } newer && !recovered.Log.Holds(newer.Last))
         {
             _log.Warning("{0} is not used: the journal's {1} does not hold its last entry", newer, recovered.Log);

@@ -33,6 +33,9 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     /// <summary>Begins to write this member's own snapshot.</summary>
     public SnapshotPart Write(SnapshotId id) => new(folder, $"{NameOf(id)}{PartSuffix}", NameOf(id));
 
+    /// <summary>Begins to write the snapshot of a backup. It is no part by name: <see cref="ForgetParts"/> may run meanwhile.</summary>
+    public SnapshotPart Restore(SnapshotId id) => new(folder, "restoring", NameOf(id));
+
     /// <summary>Begins to write a snapshot that comes from another member.</summary>
     public SnapshotPart Receive(SnapshotId id) => new(folder, $"{NameOf(id)}.received{PartSuffix}", NameOf(id));
 

@@ -29,11 +29,12 @@ internal sealed class LocalCluster : IAsyncDisposable
     /// <summary>What the nodes have printed.</summary>
     public string Log => string.Join(Environment.NewLine, log);
 
-    public static async Task<LocalCluster> StartAsync(string? settings = null, bool restart = true)
+    public static async Task<LocalCluster> StartAsync(string? settings = null, bool restart = true, Func<string, Task>? prepare = null)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
         var file = settings is null ? null : Path.Combine(folder, "test.conf");
         if (file is not null) await File.WriteAllTextAsync(file, settings);
+        await (prepare?.Invoke(Path.Combine(folder, "data")) ?? Task.CompletedTask);
         var cluster = new LocalCluster(folder, ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), file), restart);
         await cluster.WhenServingAsync();
         return cluster;

@@ -1,0 +1,109 @@
+using System.CommandLine;
+using ActorCluster.Backups;
+using ActorCluster.Client.Wire;
+using ActorCluster.Grpc.Wire;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster snapshot save|status|restore</c>.</summary>
+internal static class SnapshotCommand
+{
+    private static readonly Argument<FileInfo> Backup = new("file") { Description = "The backup" };
+
+    public static Command Create() => new("snapshot", "Makes backups, and new clusters from them") { Save(), Status(), Restore() };
+
+    private static Command Save()
+    {
+        var command = new Command("save", "Writes everything that the log holds into a file") { Backup };
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            using var calls = client.AcrossNodes();
+            return Print(await new Attempts(calls, Repetition.Read).RunAsync(
+                node => WriteAsync(parsed.GetValue(Backup)!.FullName, file => DownloadAsync(node, file, cancellation)), cancellation));
+        });
+        return command;
+    }
+
+    private static Command Status()
+    {
+        var command = new Command("status", "Checks a backup and says what it holds") { Backup };
+        command.SetAction((parsed, _) =>
+            CommandRun.GuardAsync(() => Task.FromResult(Print(new BackupFile(parsed.GetValue(Backup)!.FullName)))));
+        return command;
+    }
+
+    private static Command Restore()
+    {
+        var data = new Option<DirectoryInfo>("--data") { Description = "The data directory of the new cluster", Required = true };
+        var command = new Command("restore", "Prepares an empty data directory: a cluster founded there begins with the backup") { Backup, data };
+        command.SetAction((parsed, _) => CommandRun.GuardAsync(async () =>
+        {
+            var (source, folder) = (parsed.GetValue(Backup)!, parsed.GetValue(data)!);
+            if (folder.Exists && folder.EnumerateFileSystemInfos().Any(entry => entry.Name != "lost+found"))
+            {
+                throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
+            }
+
+            Print(new BackupFile(source.FullName));
+            folder.Create();
+            await using var bytes = source.OpenRead();
+            await WriteAsync(Path.Combine(folder.FullName, BackupFile.RestoreName), bytes.CopyToAsync);
+            Console.WriteLine($"Now start the new cluster's nodes with --data {folder}");
+            return ExitCodes.Ok;
+        }));
+        return command;
+    }
+
+    private static async Task DownloadAsync(NodeCalls node, Stream file, CancellationToken cancellation)
+    {
+        using var stream = await GrpcStream<SnapshotResponse>.OpenAsync(
+            node, "/etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), SnapshotResponse.Parser, cancellation);
+        while (await stream.NextAsync(cancellation) is { } piece)
+        {
+            await file.WriteAsync(piece.Blob.Memory, cancellation);
+        }
+
+        if (stream.Failure is { } failure)
+        {
+            throw failure;
+        }
+    }
+
+    /// <summary>The file gets its name only when it is whole, checked and on disk: an earlier backup of that name is safe until then.</summary>
+    private static async Task<BackupFile> WriteAsync(string path, Func<Stream, Task> write)
+    {
+        var part = $"{path}.part";
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        var file = new FileStream(part, options);
+        try
+        {
+            await using (file)
+            {
+                await write(file);
+                file.Flush(flushToDisk: true);
+            }
+
+            var backup = new BackupFile(part);
+            File.Move(part, path, overwrite: true);
+            return backup;
+        }
+        finally
+        {
+            File.Delete(part);
+        }
+    }
+
+    private static int Print(BackupFile backup)
+    {
+        Console.WriteLine($"revision    {backup.Revision}");
+        Console.WriteLine($"last write  {backup.LastWrite?.ToString("u") ?? "none"}");
+        Console.WriteLine($"bytes       {backup.Bytes}");
+        Console.WriteLine($"checksum    {backup.Checksum}");
+        return ExitCodes.Ok;
+    }
+}

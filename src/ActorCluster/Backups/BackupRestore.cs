@@ -1,0 +1,49 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.Settings;
+using ActorCluster.Snapshots;
+using static ActorCluster.Core.Raft.JournalEvent;
+
+namespace ActorCluster.Backups;
+
+/// <summary>Founds a new cluster with the content of a backup: each founder makes it its first snapshot, with the new members.</summary>
+internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
+{
+    /// <summary>The cluster's ID is made of this. A founder with another backup, or none, gets another ID and is refused.</summary>
+    public string ClusterName => $"{settings.ClusterName}/{backup.Checksum}";
+
+    /// <summary>Null if the data directory has no backup.</summary>
+    /// <exception cref="FormatException">It is damaged.</exception>
+    public static BackupRestore? Find(NodeSettings settings) =>
+        Path.Combine(Path.GetDirectoryName(settings.DataDirectory)!, BackupFile.RestoreName) is var path && File.Exists(path)
+            ? new BackupRestore(settings, new BackupFile(path))
+            : null;
+
+    /// <summary>Writes the snapshot.</summary>
+    /// <param name="founding">The first events of a journal without a backup.</param>
+    /// <returns>The first events of this journal; null if the others have founded the cluster without this backup.</returns>
+    public IReadOnlyList<JournalEvent>? Install(IReadOnlyList<JournalEvent> founding)
+    {
+        var state = PersistedState.Of(founding);
+        var members = ClusterBootstrap.FirstOf(state.Log);
+        if (members == Configuration.None)
+        {
+            // Another founder was faster, and its log begins after the backup. The leader sends its snapshot.
+            return founding;
+        }
+
+        if (state.KnownPeers.ClusterId != Bootstrap.ClusterId(ClusterName, members))
+        {
+            return null;
+        }
+
+        var id = new SnapshotId(backup.Beginning.Applied);
+        using var part = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(settings))).Restore(id);
+        foreach (var piece in backup.Rest().Prepend(backup.Beginning.For(members)))
+        {
+            part.Append(piece.Span);
+        }
+
+        part.Complete(id, members);
+        return [.. founding, new HardStateChanged(new HardState(id.Last.Term, null)), new SnapshotInstalled(id, members)];
+    }
+}
