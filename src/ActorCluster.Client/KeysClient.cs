@@ -100,7 +100,7 @@ public sealed partial class KeysClient
 
     private static ByteString Zero { get; } = ByteString.CopyFrom(0);
 
-    private static ByteString Wire(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes.Memory);
+    internal static ByteString Wire(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes.Memory);
 
     private static KeyValue Found(StoredKey key) =>
         new(key.Key.Memory, key.Value.Memory, key.Version, key.CreateRevision, key.ModRevision);

@@ -1,6 +1,5 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
-using Google.Protobuf;
 
 namespace ActorCluster.Client;
 
@@ -28,7 +27,7 @@ public sealed class LocksClient
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
         try
         {
-            var request = new CampaignRequest { Name = ByteString.CopyFrom(name.Span), Value = ByteString.CopyFrom(value.Span), Lease = lease.Id };
+            var request = new CampaignRequest { Name = KeysClient.Wire(name), Value = KeysClient.Wire(value), Lease = lease.Id };
             var own = await WaitAsync(request, waiting.Token).ConfigureAwait(false);
             return new HeldLock(new KeysClient(_calls), lease, own.Key.Memory, own.Revision);
         }

@@ -12,12 +12,16 @@ internal sealed class GrpcStream<T>(NodeCalls node, HttpResponseMessage response
     /// <summary>Why the stream has ended; null while it goes on, and if its status is OK.</summary>
     public CallFailedException? Failure { get; private set; }
 
-    /// <summary>Begins the call. It fails if the node loses its leader, so that the caller can go on at another one.</summary>
+    /// <summary>Begins the call. If it needs a leader, it fails at a node without one, so that the caller can try another.</summary>
     /// <exception cref="CallFailedException">The node cannot be reached.</exception>
     public static async Task<GrpcStream<T>> OpenAsync(
-        NodeCalls node, string method, IMessage request, MessageParser<T> parser, CancellationToken cancellation)
+        NodeCalls node, string method, IMessage request, MessageParser<T> parser, CancellationToken cancellation, bool needsLeader = true)
     {
-        var call = new ApiRequest(HttpMethod.Post, method, GrpcClient.Frame(request)) { BodyType = "application/grpc", NeedsLeader = true };
+        var call = new ApiRequest(HttpMethod.Post, method, GrpcClient.Frame(request))
+        {
+            BodyType = "application/grpc",
+            NeedsLeader = needsLeader,
+        };
         return new GrpcStream<T>(node, await node.StreamAsync(call, cancellation).ConfigureAwait(false), parser);
     }
 

@@ -5,7 +5,9 @@ using static ActorCluster.Core.Machine.StateFormat;
 
 namespace ActorCluster.Core.Machine;
 
-/// <summary>The first block of a written state. Only it names the members, so another one makes the state that of another cluster.</summary>
+/// <summary>
+/// The first block of a written state. Only it names the members, so another one makes the state that of another cluster.
+/// </summary>
 public sealed class StateBeginning
 {
     private readonly StateHead _head;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using ActorCluster.Client;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -10,7 +11,9 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster lock</c>.</summary>
 internal static class LockCommand
 {
-    /// <summary>Ctrl-C reaches the program too. It has so long to end by itself.</summary>
+    private const int SigTerm = 15;
+
+    /// <summary>After a signal the program has so long to end by itself.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
 
     public static Command Create()
@@ -69,12 +72,19 @@ internal static class LockCommand
             Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
         });
         var ended = process.WaitForExitAsync();
-        await Task.WhenAny(ended, lost, signalled);
+        if (await Task.WhenAny(ended, lost, signalled) == signalled && !OperatingSystem.IsWindows())
+        {
+            _ = Signal(process.Id, SigTerm); // It fails only if the program has ended meanwhile.
+        }
+
         var first = await Task.WhenAny(ended, lost, Task.Delay(EndsWithin));
         process.Kill(entireProcessTree: true);
         await ended;
         return first == lost ? null : process.ExitCode;
     }
+
+    [DllImport("libc", EntryPoint = "kill")]
+    private static extern int Signal(int process, int signal);
 
     private static Process Start(ProcessStartInfo start)
     {

@@ -14,12 +14,14 @@ internal static class SnapshotCommand
 
     private static Command Save()
     {
-        var command = new Command("save", "Writes everything that the log holds into a file") { Backup };
+        var local = new Option<bool>("--local") { Description = "Take what the node has, if it has lost its majority" };
+        var command = new Command("save", "Writes everything that the log holds into a file") { Backup, local };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
             using var calls = client.AcrossNodes();
+            var (path, needsLeader) = (parsed.GetValue(Backup)!.FullName, !parsed.GetValue(local));
             return Print(await new Attempts(calls, Repetition.Read).RunAsync(
-                node => WriteAsync(parsed.GetValue(Backup)!.FullName, file => DownloadAsync(node, file, cancellation)), cancellation));
+                node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, cancellation)), cancellation));
         });
         return command;
     }
@@ -35,7 +37,10 @@ internal static class SnapshotCommand
     private static Command Restore()
     {
         var data = new Option<DirectoryInfo>("--data") { Description = "The data directory of the new cluster", Required = true };
-        var command = new Command("restore", "Prepares an empty data directory: a cluster founded there begins with the backup") { Backup, data };
+        var command = new Command("restore", "Prepares an empty data directory: a cluster founded there begins with the backup")
+        {
+            Backup, data,
+        };
         command.SetAction((parsed, _) => CommandRun.GuardAsync(async () =>
         {
             var (source, folder) = (parsed.GetValue(Backup)!, parsed.GetValue(data)!);
@@ -54,10 +59,10 @@ internal static class SnapshotCommand
         return command;
     }
 
-    private static async Task DownloadAsync(NodeCalls node, Stream file, CancellationToken cancellation)
+    private static async Task DownloadAsync(NodeCalls node, Stream file, bool needsLeader, CancellationToken cancellation)
     {
         using var stream = await GrpcStream<SnapshotResponse>.OpenAsync(
-            node, "/etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), SnapshotResponse.Parser, cancellation);
+            node, "/etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), SnapshotResponse.Parser, cancellation, needsLeader);
         while (await stream.NextAsync(cancellation) is { } piece)
         {
             await file.WriteAsync(piece.Blob.Memory, cancellation);
@@ -69,7 +74,9 @@ internal static class SnapshotCommand
         }
     }
 
-    /// <summary>The file gets its name only when it is whole, checked and on disk: an earlier backup of that name is safe until then.</summary>
+    /// <summary>
+    /// The file gets its name only when it is whole, checked and on disk: an earlier backup of that name is safe until then.
+    /// </summary>
     private static async Task<BackupFile> WriteAsync(string path, Func<Stream, Task> write)
     {
         var part = $"{path}.part";

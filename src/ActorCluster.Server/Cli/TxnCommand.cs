@@ -8,10 +8,19 @@ internal static class TxnCommand
 {
     public static Command Create()
     {
-        var conditions = new Option<string[]>("--if") { Description = "A condition, such as 'value(a) = 1' or 'version(b) = 0'; repeatable" };
-        var success = new Option<string[]>("--then") { Description = "Done if all hold: 'put KEY VALUE', 'get KEY', 'del KEY'; repeatable" };
+        var conditions = new Option<string[]>("--if")
+        {
+            Description = "A condition, such as 'value(a) = 1' or 'version(b) = 0'; repeatable",
+        };
+        var success = new Option<string[]>("--then")
+        {
+            Description = "Done if all hold: 'put KEY VALUE', 'get KEY', 'del KEY'; repeatable",
+        };
         var failure = new Option<string[]>("--else") { Description = "Done otherwise; repeatable" };
-        var command = new Command("txn", "Compares and writes in one step; exit code 1 if a condition fails") { conditions, success, failure };
+        var command = new Command("txn", "Compares and writes in one step; exit code 1 if a condition fails")
+        {
+            conditions, success, failure,
+        };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
             var txn = new TxnRequest

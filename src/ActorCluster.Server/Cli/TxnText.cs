@@ -8,7 +8,9 @@ using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary>Reads the conditions and operations of a transaction, in etcdctl's notation. Text in double quotes has JSON's escapes.</summary>
+/// <summary>
+/// Reads the conditions and operations of a transaction, in etcdctl's notation. Text in double quotes has JSON's escapes.
+/// </summary>
 internal static partial class TxnText
 {
     /// <summary>Reads a condition such as <c>value("a") = "1"</c>.</summary>
@@ -52,14 +54,15 @@ internal static partial class TxnText
         ["del", var key] => new() { RequestDeleteRange = new() { Key = Bytes(key) } },
         ["del", var key, "--prefix"] => new() { RequestDeleteRange = new() { Key = Bytes(key), RangeEnd = EndOf(key) } },
         _ => throw new FormatException(
-            $"'{text}' is no operation: write put KEY VALUE [--lease ID], get KEY [--prefix] or del KEY [--prefix], with \"…\" around spaces"),
+            $"'{text}' is no operation: write put KEY VALUE [--lease ID], get KEY [--prefix] or del KEY [--prefix]; quote spaces"),
     };
 
     private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
     private static ByteString EndOf(string prefix) => ByteString.CopyFrom(KeyRange.Prefix(Bytes(prefix).Memory).End.Span);
 
-    private static long Number(string text) => long.TryParse(text, out var number) ? number : throw new FormatException($"'{text}' is no number");
+    private static long Number(string text) =>
+        long.TryParse(text, out var number) ? number : throw new FormatException($"'{text}' is no number");
 
     private static string[] Words(string text) => [.. Word().Matches(text).Select(word => Unquote(word.Value))];
 

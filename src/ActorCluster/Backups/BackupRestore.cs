@@ -18,6 +18,15 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
             ? new BackupRestore(settings, new BackupFile(path))
             : null;
 
+    /// <summary>
+    /// A founder's log begins after the backup, so it cannot tell that its members are the first ones. The cluster's ID proves it.
+    /// A founder that was not told so would have no vote until there is a leader.
+    /// </summary>
+    public BootstrapMessage Recognize(BootstrapMessage heard) =>
+        heard is BootstrapMessage.Founded founded && founded.ClusterId == Bootstrap.ClusterId(ClusterName, founded.Configuration)
+            ? founded with { IsFirst = true }
+            : heard;
+
     /// <summary>Writes the snapshot.</summary>
     /// <param name="founding">The first events of a journal without a backup.</param>
     /// <returns>The first events of this journal; null if the others have founded the cluster without this backup.</returns>
@@ -27,7 +36,7 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
         var members = ClusterBootstrap.FirstOf(state.Log);
         if (members == Configuration.None)
         {
-            // Another founder was faster, and its log begins after the backup. The leader sends its snapshot.
+            // The members have changed since the founding, so there is a leader. It sends its snapshot.
             return founding;
         }
 

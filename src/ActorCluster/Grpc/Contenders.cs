@@ -16,7 +16,8 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
     public KeyQueue QueueOf(ByteString name) => new(node, node.View.KeyFeed, TimeProvider.System, name);
 
     /// <summary>Returns once the caller is first. A caller that gives up leaves the queue; one whose node stops keeps its place.</summary>
-    public async Task<(KeyValue Key, ResponseHeader Header)> WinAsync(ByteString name, long lease, ByteString value, ServerCallContext context)
+    public async Task<(KeyValue Key, ResponseHeader Header)> WinAsync(
+        ByteString name, long lease, ByteString value, ServerCallContext context)
     {
         lease = lease != 0 ? lease : (await node.Leases.GrantAsync(0, DefaultTtlSeconds, context.CancellationToken)).Lease.Id;
         var queue = QueueOf(name);
@@ -28,9 +29,11 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
         }
         finally
         {
-            if (context.CancellationToken.IsCancellationRequested && (await queue.LeaveAsync(own)).Failure is { } failure)
+            // A key that this call has not created may be that of a call which holds the lock.
+            var leaves = context.CancellationToken.IsCancellationRequested && own.Version == 1;
+            if (leaves && (await queue.LeaveAsync(own)).Failure is { } failure)
             {
-                node.System.Log.Info("A client that gave up waiting keeps its place until lease {0} ends: {1}", $"{lease:x}", failure.Message);
+                node.System.Log.Info("A waiter that gave up keeps its place until lease {0} ends: {1}", $"{lease:x}", failure.Message);
             }
         }
 

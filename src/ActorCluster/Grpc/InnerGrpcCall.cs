@@ -28,7 +28,8 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
         var request = _context.Request;
         foreach (var (name, values) in outer.Request.Headers)
         {
-            request.Headers[name.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase) ? name[MetadataPrefix.Length..] : name] = values;
+            request.Headers[name.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase) ? name[MetadataPrefix.Length..] : name] =
+                values;
         }
 
         (request.Method, request.Protocol, request.Scheme, request.Path) = ("POST", "HTTP/2", outer.Request.Scheme, method);

@@ -73,6 +73,7 @@ internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.Le
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         var answer = await node.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
-        return new LeaseLeasesResponse { Header = node.Header(answer), Leases = { node.Leases.Ids().Select(id => new LeaseStatus { ID = id }) } };
+        var leases = node.Leases.Ids().Select(id => new LeaseStatus { ID = id });
+        return new LeaseLeasesResponse { Header = node.Header(answer), Leases = { leases } };
     }
 }

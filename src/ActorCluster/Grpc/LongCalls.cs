@@ -4,22 +4,26 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>Runs calls that last as long as their clients like, and ends them with UNAVAILABLE when another node would serve better.</summary>
+/// <summary>
+/// Runs calls that last as long as their clients like, and ends them with UNAVAILABLE when another node would serve better.
+/// </summary>
 internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifetime)
 {
     /// <summary>Longer than an election takes.</summary>
     private const int SecondsWithoutLeader = 3;
 
-    /// <summary>Ends the call when the node stops; with etcd's metadata <c>hasleader: true</c> also when it has lost its leader.</summary>
+    /// <summary>Whether the call has the metadata of etcd's <c>WithRequireLeader</c>.</summary>
+    public static bool NeedsLeader(ServerCallContext context) => context.GetHttpContext().Request.Headers["hasleader"] == "true";
+
+    /// <summary>Ends the call when the node stops, or has lost a leader that the call needs.</summary>
     /// <param name="context">The call.</param>
     /// <param name="parts">They run side by side. When one fails the others are canceled, and all have ended before this returns.</param>
     public async Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
-        var needsLeader = context.GetHttpContext().Request.Headers["hasleader"] == "true";
         var guard = Task.WhenAll(
             RunPartAsync(cancellationToken => node.Gate.GuardStreamAsync(context.GetHttpContext(), cancellationToken)),
-            needsLeader ? RunPartAsync(RequireLeaderAsync) : Task.CompletedTask);
+            NeedsLeader(context) ? RunPartAsync(RequireLeaderAsync) : Task.CompletedTask);
         var work = Task.WhenAll(parts.Select(RunPartAsync));
         await Task.WhenAny(work);
         await ended.CancelAsync();

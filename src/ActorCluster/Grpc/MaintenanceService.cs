@@ -19,6 +19,9 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
 {
     private const int MaxBlobBytes = 1 << 20;
 
+    /// <summary>Compactions free no memory while a backup is under way, so a client that stops reading is given up.</summary>
+    private static readonly TimeSpan LongestStall = TimeSpan.FromMinutes(1);
+
     public override async Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
     {
         if (request.Action == AlarmAction.Get)
@@ -97,13 +100,17 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     public override async Task Snapshot(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
-        await node.CatchUpAsync(context.CancellationToken);
+        using var stalled = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        await (LongCalls.NeedsLeader(context)
+            ? node.CatchUpAsync(Consistency.Linearizable, stalled.Token)
+            : node.CatchUpAsync(stalled.Token));
         await BackupWriter.WriteAsync(node, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)
             {
                 var blob = UnsafeByteOperations.UnsafeWrap(bytes[at..Math.Min(bytes.Length, at + MaxBlobBytes)]);
-                await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion }, context.CancellationToken);
+                stalled.CancelAfter(LongestStall);
+                await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion }, stalled.Token);
             }
         });
     }

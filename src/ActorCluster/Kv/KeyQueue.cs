@@ -63,7 +63,9 @@ internal sealed class KeyQueue(IReplica replica, KeyFeed feed, TimeProvider time
     });
 
     /// <summary>The first contender's key; null if the queue is empty.</summary>
-    /// <param name="at">A revision that this node has applied. If it is compacted or 0, the read is a linearizable one of the newest.</param>
+    /// <param name="at">
+    /// A revision that this node has applied. If it is compacted or 0, the read is a linearizable one of the newest.
+    /// </param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     public async Task<(KeyValue? First, long Revision)> FirstAsync(Revision at, CancellationToken cancellationToken)
     {

@@ -18,5 +18,5 @@ internal static class LeaseTranslation
     };
 
     public static LeaseRecords ToWire(IEnumerable<KeyLease> leases) =>
-        new() { Leases = { leases.Select(lease => new LeaseRecord { Id = lease.Id, TtlSeconds = lease.TtlSeconds, Stamp = lease.Stamp }) } };
+        new() { Leases = { leases.Select(each => new LeaseRecord { Id = each.Id, TtlSeconds = each.TtlSeconds, Stamp = each.Stamp }) } };
 }

@@ -85,7 +85,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 Take(_bootstrap.Hear(greeting));
                 break;
             case BootstrapMessage heard when _isMeeting:
-                Take(_bootstrap.Hear(heard));
+                Take(_bootstrap.Hear(_restore?.Recognize(heard) ?? heard));
                 break;
             case BootstrapMessage or GreetTime:
                 // The configuration is found already, or an existing cluster is being asked.

@@ -36,6 +36,25 @@ public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluste
     }
 
     [Fact]
+    public async Task A_repeated_call_that_is_given_up_leaves_the_key_of_the_first()
+    {
+        var holder = await _one.Locks.LockAsync(new() { Name = Bytes("twice") });
+        var request = new V3Lockpb.LockRequest { Name = Bytes("twice"), Lease = await _one.GrantAsync() };
+        using var watch = await _one.WatchAsync(new() { Key = Bytes($"twice/{request.Lease:x}") });
+        using var first = _one.Locks.LockAsync(request, deadline: Deadline);
+        await NextAsync(watch.ResponseStream);
+        using (_other.Locks.LockAsync(request))
+        {
+            await NextAsync(watch.ResponseStream);
+        }
+
+        await _other.PutAsync("after the cancellation");
+        await _other.Locks.UnlockAsync(new() { Key = holder.Key });
+        await first;
+        Assert.Equal(1, await _one.CountAsync("twice/"));
+    }
+
+    [Fact]
     public async Task An_observer_sees_every_leader_and_every_value()
     {
         var name = Bytes("chief");

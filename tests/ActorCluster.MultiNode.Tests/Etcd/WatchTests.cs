@@ -45,7 +45,8 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
     public async Task A_large_revision_comes_in_fragments()
     {
         await Task.WhenAll(Enumerable.Range(0, 3).Select(i => _calls.PutAsync($"large/{i}", new string('x', 1_000_000))));
-        using var call = await _calls.WatchAsync(new() { Key = Bytes("large/"), RangeEnd = Bytes("large0"), PrevKv = true, Fragment = true });
+        using var call =
+            await _calls.WatchAsync(new() { Key = Bytes("large/"), RangeEnd = Bytes("large0"), PrevKv = true, Fragment = true });
         await _calls.Kv.DeleteRangeAsync(new() { Key = Bytes("large/"), RangeEnd = Bytes("large0") });
         foreach (var isFragment in new[] { true, true, false })
         {

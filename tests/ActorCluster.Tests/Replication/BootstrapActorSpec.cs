@@ -1,3 +1,4 @@
+using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
@@ -63,6 +64,25 @@ public sealed class BootstrapActorSpec : TestKit
         Assert.Equal(N3, other.ExpectMsg<FounderMessage>().To);
         var configuration = PersistedState.Of(_journal.ExpectMsg<JournalBegun>().Events).Log.Configuration;
         Assert.Equal([Data, DataOf(N2), DataOf(N3)], configuration.Members.Select(member => member.DataId));
+    }
+
+    [Fact]
+    public async Task A_founder_that_hears_of_a_founding_from_its_backup_begins_as_a_voter()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-restore-").FullName;
+        var replica = new FakeReplica(Sys);
+        await replica.ExecuteAsync(Command(), CancellationToken.None);
+        await replica.ExecuteAsync(Command(), CancellationToken.None);
+        await BackupWriter.WriteAsync(replica, bytes => File.AppendAllBytesAsync(Path.Combine(folder, BackupFile.RestoreName), bytes));
+        var settings = Given.Settings(N1, N2) with { DataDirectory = Path.Combine(folder, "n1") };
+        var members = new Configuration([settings.Self.Info with { DataId = Data }, GreetingOf(N2).Self]);
+        var id = Bootstrap.ClusterId(BackupRestore.Find(settings)!.ClusterName, members);
+
+        Start(settings).Tell(new BootstrapMessage.Founded(N2, id, members, IsFirst: false));
+
+        var begun = await _journal.ExpectMsgAsync<JournalBegun>(TimeSpan.FromSeconds(30));
+        Assert.Equal([N1, N2], PersistedState.Of(begun.Events).Log.Configuration.Voters);
+        Directory.Delete(folder, recursive: true);
     }
 
     [Fact]

@@ -8,7 +8,9 @@ using Xunit;
 
 namespace ActorCluster.Tests.Seeded;
 
-/// <summary>Clients take a lock, write with its token and abandon their leases, while faults strike and a watch moves between nodes.</summary>
+/// <summary>
+/// Clients take a lock, write with its token and abandon their leases, while faults strike and a watch moves between nodes.
+/// </summary>
 public sealed class SeededLocksTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
