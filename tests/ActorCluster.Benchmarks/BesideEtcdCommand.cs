@@ -12,7 +12,7 @@ internal static class BesideEtcdCommand
     {
         ["put"] = loads => loads.KeysAsync("put", keys: 1000),
         ["get"] = loads => loads.KeysAsync("get", keys: 1000),
-        ["one-key"] = loads => loads.WatchAsync(keys: 1, puts: 1000),
+        ["one-key"] = loads => loads.WatchAsync(keys: 1, puts: 4000),
         ["many-keys"] = loads => loads.WatchAsync(keys: 1000, puts: 20_000),
         ["leases"] = loads => loads.KeepAliveAsync(),
         ["million"] = loads => loads.MillionAsync(),

@@ -20,9 +20,9 @@ internal sealed class BatchedWriter
         return new BatchedWriter(context.GetHttpContext().Response.BodyWriter);
     }
 
-    public ValueTask WriteAsync(IMessage message, CancellationToken cancellationToken)
+    public ValueTask WriteAsync(IMessage message, CancellationToken cancellationToken, ReadOnlySpan<byte> encodedFields = default)
     {
-        GrpcFrame.Write(_body, message);
+        GrpcFrame.Write(_body, message, encodedFields);
         return _body.UnflushedBytes < MaxUnflushedBytes ? ValueTask.CompletedTask : FlushAsync(cancellationToken);
     }
 

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
-using ActorCluster.Kv.Wire;
+using Google.Protobuf;
 using static ActorCluster.Grpc.Wire.WatchCreateRequest.Types;
 
 namespace ActorCluster.Grpc;
@@ -33,26 +33,29 @@ internal sealed class ClientWatch : KeyWatch
     public static KeyRange KeysOf(WatchCreateRequest request) =>
         new(request.Key.IsEmpty ? new byte[1] : request.Key.Memory, request.RangeEnd.Memory);
 
-    /// <summary>One response; or, if the client takes fragments, as many as keep each below a size.</summary>
-    public IEnumerable<WatchResponse> Responses(List<KeyChange> changes, ResponseHeader header, int maxFragmentBytes)
+    /// <summary>Whether the same changes give both watches the same events.</summary>
+    public bool HasFormOf(ClientWatch other) =>
+        (Request.PrevKv, Request.Fragment, _compacted) == (other.Request.PrevKv, other.Request.Fragment, other._compacted);
+
+    /// <summary>One encoded response without header and ID; if the client takes fragments, as many as keep each below a size.</summary>
+    public IEnumerable<byte[]> Encode(List<KeyChange> changes, int maxFragmentBytes)
     {
-        var (response, bytes) = (new WatchResponse { Header = header, WatchId = Id }, 0L);
-        foreach (var change in changes)
+        var (response, bytes) = (new WatchResponse(), 0L);
+        foreach (var next in changes.Select(ToWire))
         {
-            var next = ToWire(change);
             var size = Request.Fragment ? next.CalculateSize() : 0;
             if (bytes > 0 && bytes + size > maxFragmentBytes)
             {
                 response.Fragment = true;
-                yield return response;
-                (response, bytes) = (new WatchResponse { Header = header, WatchId = Id }, 0);
+                yield return response.ToByteArray();
+                (response, bytes) = (new WatchResponse(), 0);
             }
 
             response.Events.Add(next);
             bytes += size;
         }
 
-        yield return response;
+        yield return response.ToByteArray();
     }
 
     private WatchEvent ToWire(KeyChange change) => new()

@@ -27,15 +27,16 @@ internal static class GrpcFrame
         }
     }
 
-    /// <summary>Writes one message with its header.</summary>
-    public static void Write(IBufferWriter<byte> writer, IMessage message)
+    /// <summary>Writes one message with its header; <paramref name="fields"/> are further fields of it, encoded already.</summary>
+    public static void Write(IBufferWriter<byte> writer, IMessage message, ReadOnlySpan<byte> fields = default)
     {
         var size = message.CalculateSize();
         var span = writer.GetSpan(HeaderSize + size);
         span[0] = 0;
-        BinaryPrimitives.WriteInt32BigEndian(span[1..], size);
+        BinaryPrimitives.WriteInt32BigEndian(span[1..], size + fields.Length);
         message.WriteTo(span.Slice(HeaderSize, size));
         writer.Advance(HeaderSize + size);
+        if (!fields.IsEmpty) writer.Write(fields);
     }
 
     /// <summary>The refusal of a message that is larger than a node takes.</summary>

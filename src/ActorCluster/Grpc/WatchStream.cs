@@ -19,6 +19,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     private readonly Channel<KeyWatch> _woken = Channel.CreateUnbounded<KeyWatch>(new UnboundedChannelOptions { SingleReader = true });
     private readonly SemaphoreSlim _turn = new(1);
     private long _nextId;
+    private (ClientWatch Watch, List<KeyChange> Changes, byte[][] Encoded)? _last;
 
     public async Task AnswerAsync(WatchRequest request, string? denial, CancellationToken cancellationToken)
     {
@@ -108,6 +109,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         }
         finally
         {
+            _last = null;
             _turn.Release();
         }
     }
@@ -212,13 +214,31 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         {
             // Some clients resume after the header's revision, so it must not be ahead of what they were sent.
             watch.HadEvents = true;
-            foreach (var response in watch.Responses(changes, node.Header(watch.Next.Value - 1), node.Settings.Requests.MaxBytes))
+            var head = new WatchResponse { Header = node.Header(watch.Next.Value - 1), WatchId = watch.Id };
+            foreach (var events in Encode(watch, changes))
             {
-                await writer.WriteAsync(response, cancellationToken);
+                await writer.WriteAsync(head, cancellationToken, events);
             }
         }
 
         return true;
+    }
+
+    /// <summary>Watches of the same keys are woken one after the other, and share one encoding.</summary>
+    private IEnumerable<byte[]> Encode(ClientWatch watch, List<KeyChange> changes)
+    {
+        if (watch.Request.Fragment)
+        {
+            // A revision may be far larger than a response: only one fragment at a time is in memory.
+            return watch.Encode(changes, node.Settings.Requests.MaxBytes);
+        }
+
+        if (_last is not { } last || !last.Watch.HasFormOf(watch) || !last.Changes.SequenceEqual(changes))
+        {
+            _last = (watch, changes, [.. watch.Encode(changes, int.MaxValue)]);
+        }
+
+        return _last.Value.Encoded;
     }
 
     private WatchResponse Response(long id, ChangeView view) => new() { Header = node.Header(view.Revision.Value), WatchId = id };
