@@ -17,7 +17,7 @@ public enum SagaStatus
     /// <summary>What was done is undone.</summary>
     Compensated,
 
-    /// <summary>It cannot undo a step: somebody has to look.</summary>
+    /// <summary>It cannot undo a step, or cannot go on from its pivot: somebody has to look.</summary>
     Stuck,
 }
 
@@ -41,6 +41,16 @@ public sealed class Saga
             each.GetProperty("compensating").GetBoolean(),
             each.GetProperty("outcome").GetString()!,
             each.GetProperty("error").GetString()))];
+        Version = json.TryGetProperty("version", out var version) ? version.GetInt32() : 1;
+        Parent = json.TryGetProperty("parent", out var parent) ? parent.GetString() : null;
+        Children = json.TryGetProperty("children", out var ids) ? [.. ids.EnumerateArray().Select(id => id.GetString()!)] : [];
+        Next = !json.TryGetProperty("next", out var next) ? [] : [.. next.EnumerateArray().Select(each => new SagaNext(
+            each.GetProperty("step").GetString()!,
+            each.GetProperty("attempt").GetInt32(),
+            each.GetProperty("compensating").GetBoolean(),
+            each.GetProperty("dueUnixMs").GetInt64() is > 0 and var due ? DateTimeOffset.FromUnixTimeMilliseconds(due) : null,
+            each.GetProperty("waiting").GetString(),
+            each.GetProperty("subject").GetString()))];
     }
 
     /// <summary>Its ID.</summary>
@@ -73,8 +83,29 @@ public sealed class Saga
     /// <summary>All attempts at its steps, the first one first.</summary>
     public IReadOnlyList<SagaAttempt> History { get; }
 
+    /// <summary>The version of the definition that it began with.</summary>
+    public int Version { get; }
+
+    /// <summary>The saga that has started it as a step; null for none.</summary>
+    public string? Parent { get; }
+
+    /// <summary>The IDs of the sagas that its steps have started.</summary>
+    public IReadOnlyList<string> Children { get; }
+
+    /// <summary>The steps that it is at; none if it has ended or is stuck.</summary>
+    public IReadOnlyList<SagaNext> Next { get; }
+
     internal static SagaStatus StatusOf(JsonElement json) => Enum.Parse<SagaStatus>(json.GetProperty("status").GetString()!, ignoreCase: true);
 }
+
+/// <summary>A step that a saga is at.</summary>
+/// <param name="Step">The step's name.</param>
+/// <param name="Attempt">The attempt that is due, from 1.</param>
+/// <param name="IsCompensation">Whether it is to undo the step.</param>
+/// <param name="Due">When the attempt is made or the wait ends; null: the attempt is made now, or the wait has no limit.</param>
+/// <param name="Waiting">"start", "limit", "timer", "signal", "event", "child" or "person"; null for a call.</param>
+/// <param name="Subject">The signal's name, the event's topic/type/key, or the child's ID.</param>
+public sealed record SagaNext(string Step, int Attempt, bool IsCompensation, DateTimeOffset? Due, string? Waiting, string? Subject);
 
 /// <summary>One attempt at a step of a saga.</summary>
 /// <param name="At">When it ended.</param>

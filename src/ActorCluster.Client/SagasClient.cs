@@ -22,13 +22,29 @@ public sealed class SagasClient
     /// <returns>The saga's ID.</returns>
     /// <exception cref="OutcomeUnknownException">It may or may not begin. Start it again with the same ID.</exception>
     /// <exception cref="ActorClusterException">It was refused.</exception>
-    public async Task<string> StartAsync(
-        string definition, object? input = null, string? id = null, CancellationToken cancellationToken = default)
+    public Task<string> StartAsync(
+        string definition, object? input = null, string? id = null, CancellationToken cancellationToken = default) =>
+        StartWithAsync(definition, input, new SagaOptions { Id = id }, cancellationToken);
+
+    /// <summary>Starts a saga later, or on a given version of its definition. Otherwise as <see cref="StartAsync"/>.</summary>
+    /// <returns>The saga's ID.</returns>
+    public async Task<string> StartWithAsync(
+        string definition, object? input, SagaOptions options, CancellationToken cancellationToken = default)
     {
-        id ??= Guid.CreateVersion7().ToString("N");
+        var id = options.Id ?? Guid.CreateVersion7().ToString("N");
         var body = Json.Write(writer =>
         {
             writer.WriteText("id", id);
+            if (options.StartAt is { } time)
+            {
+                writer.WriteString("startAt", time);
+            }
+
+            if (options.Version is { } version)
+            {
+                writer.WriteNumber("version", version);
+            }
+
             if (definition.AsSpan().TrimStart().StartsWith('{'))
             {
                 writer.WriteJson("definition", definition);
@@ -70,13 +86,18 @@ public sealed class SagasClient
     /// <param name="status">Only those with this status; null: all.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="ActorClusterException">No node can answer.</exception>
-    public async IAsyncEnumerable<Saga> ListAsync(
-        SagaStatus? status = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<Saga> ListAsync(SagaStatus? status = null, CancellationToken cancellationToken = default) =>
+        SearchAsync(new SagaFilter { Status = status }, cancellationToken);
+
+    /// <summary>Reads the sagas that pass a filter, the newest first, page by page.</summary>
+    /// <exception cref="ActorClusterException">The filter is wrong, or no node can answer.</exception>
+    public async IAsyncEnumerable<Saga> SearchAsync(
+        SagaFilter filter, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var after = "";
         do
         {
-            var request = new ApiRequest(HttpMethod.Get, $"{Route}?status={status}&after={Uri.EscapeDataString(after)}");
+            var request = new ApiRequest(HttpMethod.Get, $"{Route}?{filter.Query(after)}");
             var page = await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
             foreach (var saga in page.GetProperty("sagas").EnumerateArray())
             {
@@ -161,6 +182,53 @@ public sealed class SagasClient
     /// <exception cref="ActorClusterException">The saga does not exist or is completed.</exception>
     public Task<SagaStatus> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>
         MoveAsync(id, reason is null ? "cancel" : $"cancel?reason={Uri.EscapeDataString(reason)}", null, cancellationToken);
+
+    /// <summary>Gives a signal to the step that waits for it, or will. Repeating it does no harm.</summary>
+    /// <param name="id">The saga's ID.</param>
+    /// <param name="name">The signal's name.</param>
+    /// <param name="data">The step's output: an object, or JSON as <see cref="Bytes"/>; null: nothing.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>The saga's status after it.</returns>
+    /// <exception cref="ActorClusterException">The saga has no such signal, has it with other data, or no longer waits.</exception>
+    public Task<SagaStatus> SignalAsync(string id, string name, object? data = null, CancellationToken cancellationToken = default) =>
+        MoveAsync(id, $"signal?name={Uri.EscapeDataString(name)}", data is null ? (Bytes?)null : Json.Of(data), cancellationToken);
+
+    /// <summary>Changes a URL or the input of one saga, and has its failed steps tried again. Repeating it does no harm.</summary>
+    /// <param name="id">Its ID.</param>
+    /// <param name="step">The step whose call gets the URL; null: none.</param>
+    /// <param name="url">The new URL of its action; of its compensation if the saga is being undone.</param>
+    /// <param name="input">The whole new input: an object, or JSON as <see cref="Bytes"/>; null: the same.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>The saga's status after it.</returns>
+    /// <exception cref="ActorClusterException">The saga does not exist, has ended, or could not go on with the change.</exception>
+    public Task<SagaStatus> MendAsync(
+        string id, string? step = null, string? url = null, object? input = null, CancellationToken cancellationToken = default)
+    {
+        var body = Json.Write(writer =>
+        {
+            writer.WriteString("step", step);
+            writer.WriteString("url", url);
+            writer.WriteJson("input", Json.Of(input));
+        });
+        return MoveAsync(id, "mend", (Bytes)body.ToArray(), cancellationToken);
+    }
+
+    /// <summary>Deletes a completed or compensated saga with its children. A start with its ID is a new saga from then on.</summary>
+    /// <returns>False if it was not there, or no longer.</returns>
+    /// <exception cref="ActorClusterException">The saga has not ended, or is a step of another one.</exception>
+    public async Task<bool> DeleteAsync(string id, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var request = new ApiRequest(HttpMethod.Delete, PathOf(id));
+            await _calls.SendAsync(request, Repetition.Idempotent, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
+        {
+            return false;
+        }
+    }
 
     private async Task<SagaStatus> MoveAsync(string id, string move, Bytes? body, CancellationToken cancellationToken)
     {

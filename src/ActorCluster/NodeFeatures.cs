@@ -39,7 +39,7 @@ internal sealed class NodeFeatures
 
         Registers = new NodeRegisters(settings.Requests);
         http = HttpSteps.NewClient();
-        registry = new SagaRegistry(new HttpSteps(http, Breakers));
+        registry = new SagaRegistry(new HttpSteps(http, Breakers) { Secrets = new SagaSecrets(settings.Sagas.Secrets) });
         foreach (var definition in definitions)
             registry.Register(definition);
         registry.AddFiles(settings.Sagas);

@@ -69,6 +69,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Users and roles.</summary>
     public AuthView Auth { get; } = new();
 
+    /// <summary>Where the state keeps ended sagas; null: in memory. Used by the state machine's actor alone.</summary>
+    public Core.Sagas.ISagaArchive? SagaArchive { get; init; }
+
     /// <summary>How long the journal takes to have a batch on disk.</summary>
     public DurationHistogram Writes { get; } = new();
 

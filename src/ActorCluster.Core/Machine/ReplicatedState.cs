@@ -61,6 +61,9 @@ public sealed class ReplicatedState
     /// <summary>The clock: the latest time stamped on any command applied, in milliseconds since 1970 (UTC).</summary>
     public long NowUnixMs { get; private set; }
 
+    /// <summary>Keeps ended sagas in an archive instead of the memory. It changes no answer.</summary>
+    public void Use(ISagaArchive archive) => sagas.Use(archive);
+
     /// <summary>Applies an entry that says nothing to the state: a leader's first one.</summary>
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
     public void ApplyNothing(EntryId id)
@@ -153,6 +156,8 @@ public sealed class ReplicatedState
         {
             if (Prepare(operations[i], out prepared[i]) is { } refused)
                 return (prepared, refused);
+            if (i > 0 && prepared[i - 1] is AdvanceSaga { NeedsTxn: true } && prepared[i] is DecidedTxn { Succeeded: false })
+                return (prepared, SagaRules.TxnFailed);
         }
 
         return (prepared, null);
@@ -172,7 +177,7 @@ public sealed class ReplicatedState
             case EventOperation ofEvents:
                 return events.Check(ofEvents);
             case SagaOperation ofSagas:
-                return sagas.Check(ofSagas);
+                return sagas.Check(ofSagas, Applied.Term);
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "no part of the state knows it");
         }
@@ -182,7 +187,6 @@ public sealed class ReplicatedState
     {
         var results = new OperationResult[prepared.Length];
         List<TopicInfo>? topics = null;
-        List<string>? touched = null;
         for (var i = 0; i < results.Length; i++)
         {
             switch (prepared[i])
@@ -198,17 +202,17 @@ public sealed class ReplicatedState
                     results[i] = events.Apply(ofEvents, NowUnixMs);
                     if (ofEvents is Publish publish)
                         Advanced(topics ??= [], publish.Topic);
+                    if (ofEvents is Publish heard)
+                        sagas.Hear(heard);
                     break;
                 case SagaOperation ofSagas:
-                    var (result, changed) = sagas.Apply(ofSagas, NowUnixMs);
-                    results[i] = result;
-                    if (changed)
-                        (touched ??= []).Add(ofSagas.Id);
+                    results[i] = sagas.Apply(ofSagas, NowUnixMs, Applied.Index);
                     break;
             }
         }
 
         kv.Seal();
+        var touched = sagas.Seal(NowUnixMs);
         var changes = topics is null && touched is null ? Changes.None : new Changes(topics ?? [], touched ?? []);
         return new ApplyResult(results, null, changes);
     }

@@ -4,48 +4,81 @@ namespace ActorCluster.Core.Sagas;
 /// Writes sagas out as they were at this cursor's making: each is a record that never changes.
 /// <code>
 /// record := id definition definition-json input count step-name… status step attempt due
-///           count output… count (at step attempt compensating outcome error)… started changed
+///           count output… count (at step attempt compensating outcome error)… started changed flow?
 /// </code>
+/// The highest bit of the status says that a <see cref="FlowCoding">flow</see> follows.
 /// </summary>
-internal sealed class SagaCursor(TraceRecords traces, IReadOnlyList<SagaState> sagas) : IRecordSource
+internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sagas) : IRecordSource
 {
-    private int next;
+    private const int HasFlow = 0x80;
+
+    private readonly IEnumerator<SagaState> _rest = sagas.GetEnumerator();
+    private bool _hasCurrent;
 
     /// <inheritdoc/>
     public bool Write(RecordWriter block, int size)
     {
-        for (; next < sagas.Count; next++)
+        while (_hasCurrent || _rest.MoveNext())
         {
-            if (block.Length >= size)
+            _hasCurrent = block.Length >= size;
+            if (_hasCurrent)
+            {
                 return true;
-            Write(block, sagas[next]);
-            if (sagas[next].Trace is { } trace)
-                traces.Add(sagas[next].Id, trace);
+            }
+
+            Write(block, _rest.Current);
+            if (_rest.Current.Trace is { } trace)
+            {
+                traces.Add(_rest.Current.Id, trace);
+            }
         }
 
         return false;
     }
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => _rest.Dispose();
+
+    /// <summary>One saga with its trace, for an <see cref="ISagaArchive"/>.</summary>
+    internal static ReadOnlyMemory<byte> Pack(SagaState saga)
     {
+        var record = new RecordWriter();
+        record.Begin(saga.DefinitionJson.Length + saga.Input.Length + 512, 0);
+        Write(record, saga);
+        if (saga.Trace is { } trace)
+        {
+            record.Text(trace.Parent);
+            record.Text(trace.State);
+        }
+
+        return record.Take();
     }
 
-    /// <summary>Reads one record.</summary>
+    internal static SagaState Unpack(ReadOnlyMemory<byte> record)
+    {
+        var reader = new CompactReader(record);
+        var saga = Read(ref reader);
+        return reader.IsAtEnd ? saga : saga with { Trace = TraceContext.Parse(reader.Text(), reader.Text()) };
+    }
+
+    /// <summary>Reads one record. Input and outputs are copied, so that one running saga does not keep a whole block in memory.</summary>
     internal static SagaState Read(ref CompactReader reader) => new(
         reader.Text(),
         reader.Text(),
         reader.Bytes(),
-        reader.Bytes(),
+        reader.Bytes().ToArray(),
         ReadMany(ref reader, static (ref CompactReader each) => each.Text()),
-        ReadStatus(ref reader),
+        ReadStatus(reader.Octet(), out var hasFlow),
         (int)reader.Number(),
         (int)reader.Number(),
         reader.Number(),
-        ReadMany(ref reader, static (ref CompactReader each) => each.Bytes()),
+        ReadMany(ref reader, static (ref CompactReader each) => new ReadOnlyMemory<byte>(each.Bytes().ToArray())),
         ReadMany(ref reader, ReadHistory),
         reader.Number(),
-        reader.Number());
+        reader.Number())
+    {
+        Flow = hasFlow ? FlowCoding.Read(ref reader) : null,
+    };
 
     private static void Write(RecordWriter block, SagaState saga)
     {
@@ -56,7 +89,7 @@ internal sealed class SagaCursor(TraceRecords traces, IReadOnlyList<SagaState> s
         block.Number(saga.Steps.Count);
         foreach (var step in saga.Steps)
             block.Text(step);
-        block.Octet((byte)saga.Status);
+        block.Octet((byte)((int)saga.Status | (saga.Flow is null ? 0 : HasFlow)));
         block.Number(saga.Step);
         block.Number(saga.Attempt);
         block.Number(saga.DueUnixMs);
@@ -68,6 +101,10 @@ internal sealed class SagaCursor(TraceRecords traces, IReadOnlyList<SagaState> s
             Write(block, entry);
         block.Number(saga.StartedUnixMs);
         block.Number(saga.ChangedUnixMs);
+        if (saga.Flow is { } flow)
+        {
+            FlowCoding.Write(block, flow);
+        }
     }
 
     private static void Write(RecordWriter block, SagaHistoryEntry entry)
@@ -83,10 +120,14 @@ internal sealed class SagaCursor(TraceRecords traces, IReadOnlyList<SagaState> s
     private static SagaHistoryEntry ReadHistory(ref CompactReader reader) =>
         new(reader.Number(), (int)reader.Number(), (int)reader.Number(), reader.Flag(), reader.Text(), reader.Text());
 
-    private static SagaStatus ReadStatus(ref CompactReader reader) =>
-        (SagaStatus)reader.Octet() is var status && Enum.IsDefined(status) ? status : throw new FormatException($"a saga has status {status}");
+    private static SagaStatus ReadStatus(byte octet, out bool hasFlow)
+    {
+        hasFlow = (octet & HasFlow) != 0;
+        var status = (SagaStatus)(octet & ~HasFlow);
+        return Enum.IsDefined(status) ? status : throw new FormatException($"a saga has status {octet}");
+    }
 
-    private static T[] ReadMany<T>(ref CompactReader reader, ReadOne<T> read)
+    internal static T[] ReadMany<T>(ref CompactReader reader, ReadOne<T> read)
     {
         var many = new T[reader.Count()];
         for (var i = 0; i < many.Length; i++)
@@ -94,5 +135,5 @@ internal sealed class SagaCursor(TraceRecords traces, IReadOnlyList<SagaState> s
         return many;
     }
 
-    private delegate T ReadOne<T>(ref CompactReader reader);
+    internal delegate T ReadOne<T>(ref CompactReader reader);
 }

@@ -24,6 +24,9 @@ public sealed record StartSaga(
 {
     /// <summary>The trace in which it is started; null for none. The same start in another trace is the same.</summary>
     public TraceContext? Trace { get; init; }
+
+    /// <summary>Null for a plain row of calls. The same start with another plan is the same.</summary>
+    public SagaPlan? Plan { get; init; }
 }
 
 /// <summary>One attempt at a step ended. It must be the attempt that the saga is at: a late or repeated one is a conflict.</summary>
@@ -32,7 +35,28 @@ public sealed record StartSaga(
 /// <param name="Attempt">Which attempt at it, from 1.</param>
 /// <param name="Compensating">It was the step's compensation.</param>
 /// <param name="Outcome">How it ended.</param>
-public sealed record AdvanceSaga(string Id, int Step, int Attempt, bool Compensating, StepOutcome Outcome) : SagaOperation(Id);
+public sealed record AdvanceSaga(string Id, int Step, int Attempt, bool Compensating, StepOutcome Outcome) : SagaOperation(Id)
+{
+    /// <summary>The length of the history on which the move was decided; any other length is a conflict. Null: any.</summary>
+    public int? Seen { get; init; }
+
+    /// <summary>The term of the leader that decided it; an entry of a later term is a conflict. 0: a person decided it.</summary>
+    public long Term { get; init; }
+
+    /// <summary>The command is refused if the comparisons of the transaction right after this operation do not hold.</summary>
+    public bool NeedsTxn { get; init; }
+}
+
+/// <summary>Gives a signal to the step that waits for it, or will. The same again changes nothing.</summary>
+/// <param name="Id">The saga.</param>
+/// <param name="Name">The signal's name.</param>
+/// <param name="Data">JSON, or empty: the step's output.</param>
+public sealed record SignalSaga(string Id, string Name, ReadOnlyMemory<byte> Data) : SagaOperation(Id);
+
+/// <summary>Deletes a completed or compensated saga with its ended children. Its id is free again.</summary>
+/// <param name="Id">The saga.</param>
+/// <param name="EndedBeforeUnixMs">A saga that ended at this time or later is a conflict; 0: any.</param>
+public sealed record DeleteSaga(string Id, long EndedBeforeUnixMs = 0) : SagaOperation(Id);
 
 /// <summary>How an attempt ended.</summary>
 public abstract record StepOutcome
@@ -47,7 +71,7 @@ public abstract record StepOutcome
         /// <summary>What could not be kept of the output; empty where all of it was.</summary>
         public string Note { get; init; } = "";
 
-        /// <summary>The step has no compensation: there was nothing to do.</summary>
+        /// <summary>There was nothing to do: the step has no compensation, or its action is passed over.</summary>
         public bool IsSkipped { get; init; }
     }
 
@@ -66,7 +90,10 @@ public abstract record StepOutcome
         /// <summary>The action may have been done all the same: its own compensation runs too, before those of the earlier steps.</summary>
         public bool MayHaveHappened { get; init; }
 
-        /// <summary>The compensations of the earlier steps do not wait for this one: the saga is stuck here once they are done.</summary>
+        /// <summary>
+        /// The compensations of the earlier steps do not wait for this one: the saga is stuck here once they are done. Of a pivot's action:
+        /// the saga is stuck instead of undone.
+        /// </summary>
         public bool IsPutOff { get; init; }
     }
 
@@ -76,6 +103,24 @@ public abstract record StepOutcome
         /// <summary>Somebody has undone the step by hand: the saga goes on with what is left.</summary>
         public bool IsUndone { get; init; }
     }
+
+    /// <summary>The time of a delayed start has come.</summary>
+    public sealed record Begun : StepOutcome;
+
+    /// <summary>The step begins to wait.</summary>
+    /// <param name="For">A timer, a signal, an event or a child.</param>
+    /// <param name="Name">The child's id; otherwise empty.</param>
+    /// <param name="UntilUnixMs">When the wait ends; 0: never.</param>
+    public sealed record Waiting(SagaWait For, string Name, long UntilUnixMs) : StepOutcome;
+
+    /// <summary>A saga with a plan is undone once its open actions have ended.</summary>
+    public sealed record Canceled(string Reason) : StepOutcome;
+
+    /// <summary>A person has changed the saga.</summary>
+    /// <param name="Note">What was changed.</param>
+    /// <param name="Input">The new input; empty: the same.</param>
+    /// <param name="DefinitionJson">The new definition, with the same steps; empty: the same.</param>
+    public sealed record Mended(string Note, ReadOnlyMemory<byte> Input, ReadOnlyMemory<byte> DefinitionJson) : StepOutcome;
 }
 
 /// <summary>What operations on sagas give.</summary>
@@ -93,10 +138,18 @@ public sealed record SagaStarted(string Id) : SagaResult;
 public sealed record SagaAdvanced(string Id, SagaStatus Status) : SagaResult;
 
 /// <summary>Asks for one saga; <see cref="RejectionReason.NotFound"/> where there is none.</summary>
-public sealed record SagaQuery(string Id) : Query;
+public sealed record SagaQuery(string Id) : Query
+{
+    /// <summary>Asks for its child sagas too.</summary>
+    public bool WithChildren { get; init; }
+}
 
 /// <summary>The answer to a <see cref="SagaQuery"/>.</summary>
-public sealed record SagaQueryResult(SagaState Saga) : QueryResult;
+public sealed record SagaQueryResult(SagaState Saga) : QueryResult
+{
+    /// <summary>Its child sagas, if they were asked for.</summary>
+    public IReadOnlyList<SagaState> Children { get; init; } = [];
+}
 
 /// <summary>Asks for sagas.</summary>
 /// <param name="Status">Only those; null: all.</param>
@@ -111,6 +164,30 @@ public sealed record SagasQuery(SagaStatus? Status, int Limit) : Query
 
     /// <summary>With the newest first: only those that come after the saga with this id. Null: from the beginning.</summary>
     public string? After { get; init; }
+
+    /// <summary>Only those of this version of their definition.</summary>
+    public int? Version { get; init; }
+
+    /// <summary>Only those whose id begins with this text.</summary>
+    public string? IdPrefix { get; init; }
+
+    /// <summary>Only those that this saga has started.</summary>
+    public string? Parent { get; init; }
+
+    /// <summary>Only those that wait for this.</summary>
+    public SagaWait? Waiting { get; init; }
+
+    /// <summary>Only those started at this time or later, in milliseconds since 1970 (UTC).</summary>
+    public long? SinceUnixMs { get; init; }
+
+    /// <summary>Only those started before this time.</summary>
+    public long? UntilUnixMs { get; init; }
+
+    /// <summary>Only those that are running or compensating.</summary>
+    public bool IsUnderWay { get; init; }
+
+    /// <summary>Only those that can be deleted and ended before this time.</summary>
+    public long? DeletableBeforeUnixMs { get; init; }
 }
 
 /// <param name="Sagas">In the order that was asked for.</param>

@@ -13,6 +13,9 @@ namespace ActorCluster.Core.Sagas;
 /// </summary>
 public static class SagaRules
 {
+    /// <summary>The answer to a move that <see cref="AdvanceSaga.NeedsTxn"/> if the comparisons do not hold.</summary>
+    internal static readonly Rejection TxnFailed = new(RejectionReason.Invalid, "a condition on the keys does not hold");
+
     /// <summary>
     /// The same for every attempt at a step's action, and the same for every attempt at its compensation: by it the receiver knows
     /// that it was asked before.
@@ -20,7 +23,7 @@ public static class SagaRules
     public static string IdempotencyKey(string id, int step, bool compensating) =>
         $"{id}/{step}/{(compensating ? "compensation" : "action")}";
 
-    /// <summary>What is to be done next.</summary>
+    /// <summary>What a saga without a plan does next; <see cref="FlowRules.OpenSteps"/> answers for any saga.</summary>
     /// <param name="saga">The saga.</param>
     /// <param name="nowUnixMs">The clock of whoever runs it, in milliseconds since 1970 (UTC).</param>
     public static NextMove Next(SagaState saga, long nowUnixMs)
@@ -42,6 +45,10 @@ public static class SagaRules
             return new(RejectionReason.Invalid, $"saga '{start.Id}': name its definition");
         if (start.Steps.Count == 0 || start.Steps.Any(step => step.Length == 0) || start.Steps.Distinct().Count() < start.Steps.Count)
             return new(RejectionReason.Invalid, $"saga '{start.Id}': it needs steps, each with a name of its own");
+        if (start.Plan is { } plan && !FlowRules.IsValid(plan, start.Steps.Count))
+            return new(RejectionReason.Invalid, $"saga '{start.Id}': its plan does not fit its steps");
+        if (existing is not null && start.Plan?.Parent is not null)
+            return new(RejectionReason.Invalid, $"another saga has the id '{start.Id}', which the child saga needs");
         if (existing is null || (IsSame(start, existing) && !start.MustBeNew))
             return null;
         if (IsSame(start, existing))
@@ -49,20 +56,34 @@ public static class SagaRules
         return new(RejectionReason.Conflict, $"saga '{start.Id}' exists already, with another definition or input: take another id");
     }
 
-    internal static SagaState Begin(StartSaga start, long nowUnixMs) => new(
-        start.Id, start.Definition, start.DefinitionJson, start.Input, start.Steps,
-        SagaStatus.Running, Step: 0, Attempt: 1, DueUnixMs: 0, Outputs: [], History: [], nowUnixMs, nowUnixMs)
+    internal static SagaState Begin(StartSaga start, long nowUnixMs)
     {
-        Trace = start.Trace,
-    };
+        var saga = new SagaState(
+            start.Id, start.Definition, start.DefinitionJson, start.Input, start.Steps,
+            SagaStatus.Running, Step: 0, Attempt: 1, start.Plan?.StartAtUnixMs ?? 0, Outputs: [], History: [], nowUnixMs, nowUnixMs)
+        {
+            Trace = start.Trace,
+            Flow = start.Plan is { } plan ? new SagaFlow(plan) { Gate = SagaWait.Start } : null,
+        };
+        return start.Plan is { StartAtUnixMs: 0 } ? FlowRules.Arrive(saga) : saga;
+    }
 
-    internal static Rejection? Check(AdvanceSaga advance, SagaState? saga)
+    internal static Rejection? Check(AdvanceSaga advance, SagaState saga)
     {
-        if (saga is null)
-            return NotFound(advance.Id);
+        if (advance.Seen is { } seen && seen != saga.History.Count)
+            return new(RejectionReason.Conflict, $"saga '{advance.Id}' has moved meanwhile");
         var expected = (saga.Step, saga.Attempt, saga.Status is SagaStatus.Compensating or SagaStatus.Stuck);
-        var canMove = advance.Outcome is StepOutcome.Resumed ? saga.Status == SagaStatus.Stuck : !saga.IsEnded;
-        if (canMove && expected == (advance.Step, advance.Attempt, advance.Compensating))
+        var isThere = expected == (advance.Step, advance.Attempt, advance.Compensating) && saga.Flow is not { Open.Count: > 0 };
+        var canMove = advance.Outcome switch
+        {
+            _ when advance.Step < 0 || advance.Step >= saga.Steps.Count => false,
+            StepOutcome.Mended => !saga.IsFinal && !advance.Compensating,
+            _ when saga.Flow is not null && !advance.Compensating => FlowRules.Allows(saga, advance),
+            StepOutcome.Resumed => isThere && saga.Status == SagaStatus.Stuck,
+            StepOutcome.Succeeded or StepOutcome.Retry or StepOutcome.Failed => isThere && !saga.IsEnded,
+            _ => false,
+        };
+        if (canMove)
             return null;
         var asked = $"{(advance.Compensating ? "compensation" : "action")} of step {advance.Step}, attempt {advance.Attempt}";
         return new(RejectionReason.Conflict,
@@ -76,14 +97,25 @@ public static class SagaRules
         {
             StepOutcome.Succeeded done => (done.IsSkipped ? "skipped" : "succeeded", done.Note),
             StepOutcome.Retry retry => (retry.IsRefused ? "refused" : "retry", retry.Error),
+            StepOutcome.Failed failed when FlowRules.Sticks(saga, advance) => ("stuck", failed.Error),
+            StepOutcome.Failed failed when saga.Status == SagaStatus.Compensating && !advance.Compensating => ("stopped", failed.Error),
             StepOutcome.Failed failed => ("failed", failed.Error),
+            StepOutcome.Begun => ("due", ""),
+            StepOutcome.Waiting => ("waiting", ""),
+            StepOutcome.Canceled canceled => ("canceled", canceled.Reason),
+            StepOutcome.Mended mended => ("mended", mended.Note),
             StepOutcome.Resumed resumed => (resumed.IsUndone ? "undone" : "resumed", ""),
             _ => throw new ArgumentOutOfRangeException(nameof(advance), advance.Outcome, "not an outcome"),
         };
-        var ended = new SagaHistoryEntry(nowUnixMs, advance.Step, advance.Attempt, advance.Compensating, outcome, error);
-        saga = saga with { History = [.. saga.History, ended], ChangedUnixMs = nowUnixMs };
+        saga = Note(saga, new SagaHistoryEntry(nowUnixMs, advance.Step, advance.Attempt, advance.Compensating, outcome, error));
         return advance.Outcome switch
         {
+            StepOutcome.Mended mended => saga with
+            {
+                Input = mended.Input.IsEmpty ? saga.Input : mended.Input,
+                DefinitionJson = mended.DefinitionJson.IsEmpty ? saga.DefinitionJson : mended.DefinitionJson,
+            },
+            _ when saga.Flow is not null && !advance.Compensating => FlowRules.Advance(saga, advance),
             StepOutcome.Retry retry => saga with { Attempt = saga.Attempt + 1, DueUnixMs = retry.DueUnixMs },
             StepOutcome.Succeeded done when !advance.Compensating => AfterAction(saga with { Outputs = [.. saga.Outputs, done.Output] }),
             StepOutcome.Succeeded => Undo(saga, saga.Step - 1),
@@ -102,14 +134,21 @@ public static class SagaRules
 
     internal static Rejection NotFound(string id) => new(RejectionReason.NotFound, $"saga '{id}' does not exist");
 
+    /// <summary>Every change of a saga adds to its history, whose length therefore tells its states apart.</summary>
+    internal static SagaState Note(SagaState saga, SagaHistoryEntry entry) =>
+        saga with { History = [.. saga.History, entry], ChangedUnixMs = entry.AtUnixMs };
+
     private static SagaState AfterAction(SagaState saga) =>
         saga.Step == saga.Steps.Count - 1
             ? saga with { Status = SagaStatus.Completed, DueUnixMs = 0 }
             : saga with { Step = saga.Step + 1, Attempt = 1, DueUnixMs = 0 };
 
     /// <summary>Goes on at this step or at the next one before it whose compensation has not run; at last come those that were put off.</summary>
-    private static SagaState Undo(SagaState saga, int step)
+    internal static SagaState Undo(SagaState saga, int step)
     {
+        // With a plan, steps can be passed over and can end in any order.
+        if (saga.Flow is { } flow)
+            step = flow.Done.LastOrDefault(done => LastCompensation(saga, done) is null, -1);
         while (step >= 0 && LastCompensation(saga, step) is not null)
             step--;
         if (step >= 0)

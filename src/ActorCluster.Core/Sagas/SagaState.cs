@@ -15,7 +15,7 @@ public enum SagaStatus
     /// <summary>All that was done is undone.</summary>
     Compensated,
 
-    /// <summary>A compensation failed for good: somebody must look.</summary>
+    /// <summary>A compensation, or an action from the pivot on, failed for good: somebody must look.</summary>
     Stuck,
 }
 
@@ -51,6 +51,15 @@ public sealed record SagaState(
     /// <summary>The trace in which it was started and goes on; null for none, and where a member of an earlier release has lost it.</summary>
     public TraceContext? Trace { get; init; }
 
+    /// <summary>Its further state if it has a plan; null for a plain row of calls.</summary>
+    public SagaFlow? Flow { get; init; }
+
+    /// <summary>The version of the definition that it began with.</summary>
+    public int Version => Flow?.Plan.Version ?? 1;
+
+    /// <summary>It is completed or compensated.</summary>
+    public bool IsFinal => Status is SagaStatus.Completed or SagaStatus.Compensated;
+
     public bool IsEnded => Status is SagaStatus.Completed or SagaStatus.Compensated or SagaStatus.Stuck;
 }
 
@@ -62,6 +71,7 @@ public sealed record SagaState(
 /// <param name="Outcome">
 /// "succeeded"; "skipped": there was nothing to do; "retry": it is tried again and may have been done; "refused": it is tried again and was
 /// surely not done; "failed"; "resumed": somebody had a stuck saga go on; "undone": somebody has undone the step by hand.
+/// The page on sagas explains "due", "admitted", "waiting", "received", "canceled", "stopped", "stuck" and "mended".
 /// </param>
 /// <param name="Error">What went wrong, or what could not be kept of an output; empty where nothing did.</param>
 public sealed record SagaHistoryEntry(long AtUnixMs, int Step, int Attempt, bool Compensating, string Outcome, string Error);

@@ -1,98 +1,199 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Raft;
+
 namespace ActorCluster.Core.Sagas;
 
-/// <summary>All sagas.</summary>
+/// <summary>All sagas, and what one saga's move means for others: its parent hears of its end, and a queued one takes its place.</summary>
 public sealed class SagaStore
 {
-    private readonly SortedDictionary<string, SagaState> sagas = new(StringComparer.Ordinal);
-    private readonly int[] counts = new int[Enum.GetValues<SagaStatus>().Length];
+    private readonly SagaTable _table = new();
+    private readonly SagaInbox _inbox = new();
+    private readonly Dictionary<string, SagaLimits> _limits = [];
+
+    /// <summary>The definitions of which a queued saga may be able to begin at the end of this command.</summary>
+    private readonly SortedSet<string> _unsettled = new(StringComparer.Ordinal);
+    private readonly List<Publish> _published = [];
+    private readonly Queue<SagaState> _deleted = [];
+    private List<string>? _touched;
 
     /// <summary>How many sagas are stuck.</summary>
     public int Stuck => CountOf(SagaStatus.Stuck);
 
     /// <summary>How many sagas have a status. Any thread may ask, while the store changes.</summary>
-    public int CountOf(SagaStatus status) => counts[(int)status];
+    public int CountOf(SagaStatus status) => _table.CountOf(status);
 
     /// <summary>What is wrong with an operation in the present state, or null.</summary>
-    public Rejection? Check(SagaOperation operation) => operation switch
-    {
-        StartSaga start => SagaRules.Check(start, Find(start.Id)),
-        AdvanceSaga advance => SagaRules.Check(advance, Find(advance.Id)),
-        _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on sagas"),
-    };
+    public Rejection? Check(SagaOperation operation) => Check(operation, default);
 
-    /// <summary>Applies a checked operation.</summary>
+    /// <summary>Applies a checked operation as a command of its own.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="nowUnixMs">The state machine's clock.</param>
     /// <returns>Its result, and whether the saga changed.</returns>
-    public (SagaResult Result, bool Changed) Apply(SagaOperation operation, long nowUnixMs)
+    public (SagaResult Result, bool Changed) Apply(SagaOperation operation, long nowUnixMs) =>
+        (Apply(operation, nowUnixMs, default), Seal(nowUnixMs) is not null);
+
+    /// <summary>Finds one saga.</summary>
+    public (SagaQueryResult? Result, Rejection? Rejection) Ask(SagaQuery query) => _table.Find(query.Id) is { } saga
+        ? (new SagaQueryResult(saga) { Children = query.WithChildren ? ChildrenOf(saga) : [] }, null)
+        : (null, SagaRules.NotFound(query.Id));
+
+    /// <summary>Lists sagas.</summary>
+    public (SagasQueryResult? Result, Rejection? Rejection) Ask(SagasQuery query) => query switch
     {
-        switch (operation)
+        { Limit: < 1 } => (null, new(RejectionReason.Invalid, $"limit is {query.Limit}: ask for at least one saga")),
+        { IsNewestFirst: true, After: { } after } when !_table.Contains(after) => (null, SagaRules.NotFound(after)),
+        _ => (new SagasQueryResult(_table.List(query)), null),
+    };
+
+    /// <summary>What is wrong with an operation in an entry of this term, or null.</summary>
+    internal Rejection? Check(SagaOperation operation, Term term) => (operation, _table.Find(operation.Id)) switch
+    {
+        (StartSaga start, var existing) => SagaRules.Check(start, existing),
+        (_, null) => SagaRules.NotFound(operation.Id),
+        (AdvanceSaga { Term: > 0 } move, _) when move.Term < term.Value =>
+            new(RejectionReason.Conflict, $"saga '{move.Id}' is no longer run by the leader of term {move.Term}"),
+        (AdvanceSaga move, var saga) => SagaRules.Check(move, saga),
+        (SignalSaga signal, var saga) => SagaInbox.Check(signal, saga),
+        (DeleteSaga, { IsFinal: false }) =>
+            new(RejectionReason.Conflict, $"saga '{operation.Id}' is neither completed nor compensated: bring it to its end first"),
+        (DeleteSaga, { Flow.Plan.Parent: { } parent }) when _table.Contains(parent) =>
+            new(RejectionReason.Conflict, $"saga '{operation.Id}' is a step of saga '{parent}', and is deleted with it"),
+        (DeleteSaga { EndedBeforeUnixMs: > 0 } delete, var saga) when saga.ChangedUnixMs >= delete.EndedBeforeUnixMs =>
+            new(RejectionReason.Conflict, $"saga '{operation.Id}' has ended too recently to be deleted"),
+        (DeleteSaga, _) => null,
+        _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on sagas"),
+    };
+
+    /// <summary>Applies a checked operation of a command. It changes no other saga before <see cref="Seal"/>.</summary>
+    internal SagaResult Apply(SagaOperation operation, long nowUnixMs, LogIndex index)
+    {
+        var before = _table.Find(operation.Id);
+        var after = operation switch
         {
-            case StartSaga start:
-                var begun = SagaRules.Begin(start, nowUnixMs);
-                var isNew = sagas.TryAdd(start.Id, begun);
-                if (isNew)
-                    counts[(int)begun.Status]++;
-                return (new SagaStarted(start.Id), isNew);
-            case AdvanceSaga advance:
-                var before = sagas[advance.Id];
-                var moved = SagaRules.Advance(before, advance, nowUnixMs);
-                sagas[advance.Id] = moved;
-                counts[(int)before.Status]--;
-                counts[(int)moved.Status]++;
-                return (new SagaAdvanced(advance.Id, moved.Status), true);
-            default:
-                throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on sagas");
+            StartSaga start => before ?? SagaRules.Begin(start, nowUnixMs),
+            AdvanceSaga move => SagaRules.Advance(before!, move, nowUnixMs),
+            SignalSaga signal => SagaInbox.Receive(before!, ("", signal.Name, ""), signal.Data, nowUnixMs),
+            DeleteSaga => before!,
+            _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on sagas"),
+        };
+        if (operation is DeleteSaga)
+        {
+            _deleted.Enqueue(after);
         }
+        else if (!ReferenceEquals(before, after))
+        {
+            var isQueuedNow = after is { Flow.Gate: SagaWait.Limit } && before is not { Flow.Gate: SagaWait.Limit };
+            Move(before, isQueuedNow ? after with { Flow = after.Flow! with { Ticket = index.Value } } : after);
+        }
+
+        return operation is StartSaga ? new SagaStarted(after.Id) : new SagaAdvanced(after.Id, after.Status);
     }
 
-    public (SagaQueryResult? Result, Rejection? Rejection) Ask(SagaQuery query) =>
-        Find(query.Id) is { } saga ? (new SagaQueryResult(saga), null) : (null, SagaRules.NotFound(query.Id));
+    /// <summary>Notes events that the command has published.</summary>
+    internal void Hear(Publish publish) => _published.Add(publish);
 
-    public (SagasQueryResult? Result, Rejection? Rejection) Ask(SagasQuery query)
+    /// <summary>Ends a command: delivers its events, deletes, and lets queued sagas begin.</summary>
+    /// <returns>The ids of the sagas that the command concerns; null for none.</returns>
+    internal List<string>? Seal(long nowUnixMs)
     {
-        if (query.Limit < 1)
-            return (null, new(RejectionReason.Invalid, $"limit is {query.Limit}: ask for at least one saga"));
-        var wanted = sagas.Values.Where(saga =>
-            (query.Status is null || saga.Status == query.Status) && (query.Definition is null || saga.Definition == query.Definition));
-        if (query.IsNewestFirst)
+        for (var i = 0; i < _published.Count && _inbox.HasListeners; i++)
         {
-            if (query.After is { } after)
-            {
-                if (Find(after) is not { } last)
-                    return (null, SagaRules.NotFound(after));
-                wanted = wanted.Where(saga => IsAfter(saga, last));
-            }
-
-            wanted = wanted.OrderByDescending(saga => saga.StartedUnixMs).ThenByDescending(saga => saga.Id, StringComparer.Ordinal);
+            Deliver(_published[i], nowUnixMs);
         }
 
-        return (new SagasQueryResult([.. wanted.Take(query.Limit)]), null);
+        _published.Clear();
+        while (_deleted.TryDequeue(out var saga))
+        {
+            _table.Remove(saga.Id);
+            (_touched ??= []).Add(saga.Id);
+            ChildrenOf(saga).FindAll(child => child.IsFinal).ForEach(_deleted.Enqueue);
+        }
+
+        while (_unsettled.Min is { } definition)
+        {
+            Admit(definition, nowUnixMs);
+            _unsettled.Remove(definition);
+        }
+
+        (var touched, _touched) = (_touched, null);
+        return touched;
     }
 
-    /// <summary>The ids of sagas that are new or have moved: each move adds to the history.</summary>
-    internal IEnumerable<string> ChangedSince(SagaStore earlier) =>
-        sagas.Values.Where(saga => earlier.Find(saga.Id)?.History.Count != saga.History.Count).Select(saga => saga.Id);
+    /// <summary>Moves ended sagas to an archive, now and from now on.</summary>
+    internal void Use(ISagaArchive archive) => _table.Use(archive);
+
+    internal IEnumerable<string> ChangedSince(SagaStore earlier) => _table.ChangedSince(earlier._table);
 
     /// <summary>Begins to write the store out as it is now.</summary>
     /// <param name="traces">Takes the sagas' traces.</param>
-    internal SagaCursor BeginSnapshot(TraceRecords traces) => new(traces, [.. sagas.Values]);
+    internal SagaCursor BeginSnapshot(TraceRecords traces) => new(traces, _table.Capture());
 
     /// <summary>A saga, from a snapshot.</summary>
-    internal void Restore(SagaState saga)
-    {
-        sagas[saga.Id] = saga;
-        counts[(int)saga.Status]++;
-    }
+    internal void Restore(SagaState saga) => Replace(null, saga);
 
     /// <summary>The trace of a saga that is there, from a snapshot.</summary>
     /// <exception cref="FormatException">It is not there.</exception>
     internal void Restore(string id, TraceContext? trace) =>
-        sagas[id] = (Find(id) ?? throw new FormatException($"there is no saga '{id}', but a trace of it")) with { Trace = trace };
+        _table.Set((_table.Find(id) ?? throw new FormatException($"there is no saga '{id}', but a trace of it")) with { Trace = trace });
 
-    private static bool IsAfter(SagaState saga, SagaState last) =>
-        saga.StartedUnixMs < last.StartedUnixMs
-        || (saga.StartedUnixMs == last.StartedUnixMs && string.CompareOrdinal(saga.Id, last.Id) < 0);
+    private List<SagaState> ChildrenOf(SagaState saga) =>
+        [.. (saga.Flow?.Children ?? []).Select(_table.Find).OfType<SagaState>().Where(child => child.Flow?.Plan.Parent == saga.Id)];
 
-    private SagaState? Find(string id) => sagas.GetValueOrDefault(id);
+    private void Deliver(Publish publish, long nowUnixMs)
+    {
+        foreach (var each in publish.Events)
+        {
+            var subject = (publish.Topic, each.Type, each.Key);
+            foreach (var id in _inbox.ListenersOf(subject))
+            {
+                var saga = _table.Find(id)!;
+                Move(saga, SagaInbox.Receive(saga, subject, each.Data, nowUnixMs));
+            }
+        }
+    }
+
+    private void Admit(string definition, long nowUnixMs)
+    {
+        while (_limits.GetValueOrDefault(definition)?.Next is { } next)
+        {
+            var saga = _table.Find(next.Id)!;
+            Move(saga, FlowRules.OpenStage(SagaRules.Note(saga, new SagaHistoryEntry(nowUnixMs, 0, 1, false, "admitted", "")), 0));
+        }
+    }
+
+    private void Move(SagaState? before, SagaState after)
+    {
+        Replace(before, after);
+        (_touched ??= []).Add(after.Id);
+        if (after.Flow?.Plan.Parent is { } parent && (after.IsEnded || (before is not null && FlowRules.IsAtPivot(before))))
+        {
+            _touched.Add(parent);
+        }
+
+        if (SagaLimits.AppliesTo(after))
+        {
+            _unsettled.Add(after.Definition);
+        }
+    }
+
+    private void Replace(SagaState? before, SagaState after)
+    {
+        _table.Set(after);
+        _inbox.Replace(before, after);
+        if (!SagaLimits.AppliesTo(after))
+        {
+            return;
+        }
+
+        if (!_limits.TryGetValue(after.Definition, out var limits))
+        {
+            _limits[after.Definition] = limits = new SagaLimits();
+        }
+
+        limits.Replace(before, after);
+        if (limits.IsEmpty)
+        {
+            _limits.Remove(after.Definition);
+        }
+    }
 }

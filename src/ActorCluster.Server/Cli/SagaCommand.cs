@@ -12,13 +12,18 @@ internal static class SagaCommand
 {
     /// <summary>A node lists no more at once.</summary>
     private const int LargestPage = 10_000;
+    private const int LongestAnswer = 100;
 
     private static readonly string[] Ended = ["completed", "compensated", "stuck"];
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     internal static readonly Option<string?> Endpoints = CommandRun.EndpointsOption();
     internal static readonly Option<string> Output = CommandRun.OutputOption();
 
-    public static Command Create() => new("saga", "Starts sagas, shows where they stand, and moves them by hand") { Start(), Again(), Show(), List(), SagaMoves.Retry(), SagaMoves.Skip(), SagaMoves.Cancel() };
+    public static Command Create() => new("saga", "Starts sagas, shows where they stand, and moves them by hand")
+    {
+        Start(), Again(), Show(), List(),
+        SagaMoves.Retry(), SagaMoves.Skip(), SagaMoves.Cancel(), SagaMoves.Signal(), SagaMoves.Mend(), SagaMoves.Delete(),
+    };
 
     private static Command Start()
     {
@@ -26,11 +31,16 @@ internal static class SagaCommand
         var input = new Argument<string>("input") { Description = "The input, JSON", DefaultValueFactory = _ => "{}" };
         var id = new Option<string?>("--id") { Description = "The saga's id: the same again is the same saga" };
         var wait = new Option<bool>("--wait") { Description = "Wait for the end; exit code 1 unless it is completed" };
-        var command = new Command("start", "Starts a saga and prints its id") { definition, input, id, wait, Output };
+        var delay = new Option<string?>("--delay") { Description = "Begin after this time, such as 30s, 12h or 7d" };
+        var at = new Option<string?>("--at") { Description = "Begin at this time, such as 2030-01-31T12:00:00Z" };
+        var version = new Option<int?>("--definition-version") { Description = "This version of the definition, not the highest" };
+        var command = new Command("start", "Starts a saga and prints its id") { definition, input, id, wait, delay, at, version, Output };
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var body = $"{{\"definition\":{Definition(parsed.GetValue(definition)!)},\"input\":{Json(parsed.GetValue(input)!, "the input")}";
             if (parsed.GetValue(id) is { } given) body += $",\"id\":{JsonSerializer.Serialize(SubscribeCommand.NameOf("--id", given))}";
+            var options = new { delay = parsed.GetValue(delay), startAt = parsed.GetValue(at), version = parsed.GetValue(version) };
+            body += $",{JsonSerializer.Serialize(options)[1..^1]}";
             var saga = await StartAsync(client, body + "}", parsed.GetValue(definition)!, cancellation);
             return await FollowAsync(client, parsed, wait, saga, cancellation);
         });
@@ -93,10 +103,17 @@ internal static class SagaCommand
     private static Command Show()
     {
         var id = new Argument<string>("id") { Description = "The saga" };
-        var command = new Command("show", "Shows one saga with its history") { id, Output };
+        var wait = new Option<bool>("--wait") { Description = "Wait for the end; exit code 1 unless it is completed" };
+        var command = new Command("show", "Shows one saga with its history") { id, wait, Output };
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
-            Print(parsed, await GetAsync(client, parsed.GetValue(id)!, cancellation));
+            var saga = await GetAsync(client, parsed.GetValue(id)!, cancellation);
+            if (parsed.GetValue(wait))
+            {
+                return await FollowAsync(client, parsed, wait, saga, cancellation);
+            }
+
+            Print(parsed, saga);
             return ExitCodes.Ok;
         });
         return command;
@@ -109,12 +126,24 @@ internal static class SagaCommand
         var after = new Option<string?>("--after") { Description = "Those that come after the saga with this id: the next page" };
         var definition = new Option<string?>("--definition") { Description = "Only those of the definition with this name" };
         var command = new Command("list", "Lists sagas, the newest first") { status, definition, limit, after, Output };
+        Dictionary<string, Option<string?>> filters = new()
+        {
+            ["version"] = new("--definition-version") { Description = "Only those of this version of their definition" },
+            ["waiting"] = new("--waiting") { Description = "Only those that wait for: start, limit, timer, signal, event, child, person" },
+            ["prefix"] = new("--prefix") { Description = "Only those whose id begins with this text" },
+            ["parent"] = new("--parent") { Description = "Only the children of this saga" },
+            ["since"] = new("--since") { Description = "Only those started since: a time such as 2030-01-31T12:00:00Z, or an age like 2h" },
+            ["until"] = new("--until") { Description = "Only those started before this time or age" },
+        };
+        filters.Values.ToList().ForEach(command.Add);
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var query = $"?limit={parsed.GetValue(limit)}";
             if (parsed.GetValue(status) is { } s) query += "&status=" + Uri.EscapeDataString(s);
             if (parsed.GetValue(definition) is { } name) query += "&definition=" + Uri.EscapeDataString(name);
             if (parsed.GetValue(after) is { } last) query += "&after=" + Uri.EscapeDataString(last);
+            query += string.Concat(filters.Select(filter =>
+                parsed.GetValue(filter.Value) is { } value ? $"&{filter.Key}={Uri.EscapeDataString(value)}" : ""));
             var answer = await client.CallAsync(HttpMethod.Get, "/v1/sagas" + query, null, cancellation);
             if (parsed.GetValue(Output) == "json")
             {
@@ -176,18 +205,36 @@ internal static class SagaCommand
 
     private static DateTimeOffset TimeOf(JsonElement entry) => DateTimeOffset.FromUnixTimeMilliseconds(entry.GetProperty("atUnixMs").GetInt64());
 
-    /// <summary>What a saga that has not ended does next; null for one that has.</summary>
-    internal static string? NextOf(JsonElement saga, DateTimeOffset now)
+    /// <summary>One of the steps that a saga is at, as a line.</summary>
+    private static string NextOf(JsonElement next, DateTimeOffset now)
     {
-        var status = saga.GetProperty("status").GetString();
-        if (Ended.Contains(status))
+        var due = DateTimeOffset.FromUnixTimeMilliseconds(next.GetProperty("dueUnixMs").GetInt64());
+        var (step, time) = (Text(next, "step"), $"{Time(due, due, now)} UTC");
+        var call = $"{DirectionOf(next)} of {step}, attempt {Text(next, "attempt")}";
+        return Text(next, "waiting") switch
         {
-            return null;
+            "" => due > now ? $"next: {call}, at {time}" : $"now: {call}",
+            "start" => $"next: it begins at {time}",
+            "limit" => "next: it begins when its definition's limits allow",
+            "timer" => $"next: {step} sleeps until {time}",
+            "person" => $"next: {step} is stuck",
+            var kind => $"next: {step} waits for {kind} {Text(next, "subject")}{(due > DateTimeOffset.UnixEpoch ? $", until {time}" : "")}",
+        };
+    }
+
+    private static string DirectionOf(JsonElement entry) => entry.GetProperty("compensating").GetBoolean() ? "compensation" : "action";
+
+    /// <summary>What went wrong in an attempt, or else the beginning of its output.</summary>
+    private static string AnswerOf(JsonElement saga, JsonElement entry)
+    {
+        if ((Text(entry, "error"), Text(entry, "outcome"), DirectionOf(entry)) is not ("", "succeeded", "action"))
+        {
+            return Text(entry, "error");
         }
 
-        var due = DateTimeOffset.FromUnixTimeMilliseconds(saga.GetProperty("dueUnixMs").GetInt64());
-        var what = $"{(status == "running" ? "action" : "compensation")} of {Text(saga, "step")}, attempt {Text(saga, "attempt")}";
-        return due > now ? $"next: {what}, at {Time(due, now, now)} UTC" : $"now: {what}";
+        var output = Text(saga.GetProperty("outputs"), entry.GetProperty("step").GetString()!);
+        var shown = string.Concat(output.EnumerateRunes().Take(LongestAnswer));
+        return shown.Length < output.Length ? $"{shown}…" : output;
     }
 
     private static void Print(ParseResult parsed, JsonElement saga)
@@ -200,8 +247,22 @@ internal static class SagaCommand
 
         Console.WriteLine($"{Text(saga, "id")}  {Text(saga, "definition")}  {Text(saga, "status")}");
         if (saga.TryGetProperty("stuck", out _)) Console.WriteLine($"stuck at {Text(saga, "stuck")}");
-        if (NextOf(saga, DateTimeOffset.UtcNow) is { } next) Console.WriteLine(next);
-        var table = Tables.Of("at", "step", "direction", "attempt", "outcome", "error");
+        if (saga.TryGetProperty("version", out var version) && version.GetInt32() > 1)
+        {
+            Console.WriteLine($"version {version}");
+        }
+
+        if (saga.TryGetProperty("parent", out _))
+        {
+            Console.WriteLine($"child of {Text(saga, "parent")}");
+        }
+
+        foreach (var next in saga.TryGetProperty("next", out var all) ? all.EnumerateArray().ToArray() : [])
+        {
+            Console.WriteLine(NextOf(next, DateTimeOffset.UtcNow));
+        }
+
+        var table = Tables.Of("at", "step", "direction", "attempt", "outcome", "answer");
         table.Columns[^1].NoWrap = false; // What services answer can be long, and would leave the others no room.
         JsonElement[] history = [.. saga.GetProperty("history").EnumerateArray()];
         foreach (var entry in history)
@@ -209,10 +270,10 @@ internal static class SagaCommand
             table.AddTexts(
                 Time(TimeOf(entry), TimeOf(history[0]), DateTimeOffset.UtcNow),
                 Text(entry, "step"),
-                entry.GetProperty("compensating").GetBoolean() ? "compensation" : "action",
+                DirectionOf(entry),
                 Text(entry, "attempt"),
                 Text(entry, "outcome"),
-                Text(entry, "error"));
+                AnswerOf(saga, entry));
         }
 
         Tables.Print(table);

@@ -1,8 +1,9 @@
 using System.CommandLine;
+using System.Text.Json;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster saga retry|skip|cancel</c>: what a person does to a saga. To do it twice does no harm.</summary>
+/// <summary><c>actorcluster saga retry|skip|cancel|signal|mend|delete</c>: what a person does to a saga.</summary>
 internal static class SagaMoves
 {
     private static readonly Argument<string> s_id = new("id") { Description = "The saga" };
@@ -36,6 +37,44 @@ internal static class SagaMoves
         var reason = new Option<string?>("--reason") { Description = "Why, for its history" };
         return Of("cancel", "Has a running saga undone", [s_id, reason], parsed =>
             new Move("cancel", parsed.GetValue(reason) is { } why ? $"?reason={Uri.EscapeDataString(why)}" : ""));
+    }
+
+    public static Command Signal()
+    {
+        var name = new Argument<string>("name") { Description = "The signal" };
+        var data = new Argument<string?>("data") { Description = "The output of its step, JSON", DefaultValueFactory = _ => null };
+        return Of("signal", "Gives a signal to the step that waits for it, or will", [s_id, name, data], parsed =>
+            new Move(
+                "signal",
+                $"?name={Uri.EscapeDataString(parsed.GetValue(name)!)}",
+                parsed.GetValue(data) is { } json ? SagaCommand.Json(json, "the data") : null));
+    }
+
+    public static Command Mend()
+    {
+        var step = new Option<string?>("--step") { Description = "The step whose call gets --url" };
+        var url = new Option<string?>("--url") { Description = "The URL of its action; of its compensation if the saga is being undone" };
+        var input = new Option<string?>("--input") { Description = "The whole new input, JSON" };
+        return Of("mend", "Changes a URL or the input of one saga, and tries its failed steps again", [s_id, step, url, input], parsed =>
+        {
+            var (name, address) = (JsonSerializer.Serialize(parsed.GetValue(step)), JsonSerializer.Serialize(parsed.GetValue(url)));
+            var json = parsed.GetValue(input) is { } given ? SagaCommand.Json(given, "--input") : "null";
+            return new Move("mend", "", $"{{\"step\":{name},\"url\":{address},\"input\":{json}}}");
+        });
+    }
+
+    public static Command Delete()
+    {
+        var command = new Command("delete", "Deletes a completed or compensated saga with its children") { s_id, SagaCommand.Output };
+        command.OnCluster(SagaCommand.Endpoints, async (client, parsed, cancellation) =>
+        {
+            var path = $"/v1/sagas/{Uri.EscapeDataString(parsed.GetValue(s_id)!)}";
+            var saga = await client.CallAsync(HttpMethod.Delete, path, null, cancellation);
+            var isJson = parsed.GetValue(SagaCommand.Output) == "json";
+            Console.WriteLine(isJson ? saga.GetRawText() : $"{SagaCommand.Text(saga, "id")}  deleted");
+            return ExitCodes.Ok;
+        });
+        return command;
     }
 
     private static Command Of(string name, string description, IReadOnlyList<Symbol> arguments, Func<ParseResult, Move> moveOf)

@@ -71,6 +71,9 @@ internal static class AccessTable
         ["POST /v1/sagas/{id}/retry"] = OfSaga(Write),
         ["POST /v1/sagas/{id}/skip"] = OfSaga(Write),
         ["POST /v1/sagas/{id}/cancel"] = OfSaga(Write),
+        ["POST /v1/sagas/{id}/signal"] = OfSaga(Write),
+        ["POST /v1/sagas/{id}/mend"] = Root,
+        ["DELETE /v1/sagas/{id}"] = Root,
 
         ["GET /v1/breakers"] = Local(AnyUser),
         ["POST /v1/breakers/{name}/isolate"] = Local(Root),

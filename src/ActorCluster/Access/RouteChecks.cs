@@ -48,7 +48,8 @@ internal static class RouteChecks
     {
         var body = await PeekAsync(context, JsonBodies.ReadAsync);
         if (JsonBodies.Optional(body, "definition") is { ValueKind: JsonValueKind.String }
-            && body.EnumerateObject().All(field => JsonBodies.NameOf(field) is "id" or "definition" or "input"))
+            && body.EnumerateObject().All(field =>
+                JsonBodies.NameOf(field) is "id" or "definition" or "input" or "version" or "delay" or "startAt"))
         {
             caller.Require(context.Request.Query.ContainsKey("wait") ? ReadWrite : Write, SagasOf(JsonBodies.Text(body, "definition")));
         }

@@ -48,6 +48,14 @@ public sealed class ActorClusterOptions
         return this;
     }
 
+    /// <summary>A saga with typed state, whose steps can use the host's services. The same at every node.</summary>
+    public ActorClusterOptions AddSaga<TState>(SagaDefinition<TState> definition)
+        where TState : class
+    {
+        _sagas.Add(services => definition.Build(new SagaServices(services)));
+        return this;
+    }
+
     /// <summary>
     /// A saga whose steps are methods of a class. Each call gets an instance of its own, with the services of a scope of its own.
     /// </summary>

@@ -22,7 +22,7 @@ internal static class HostSettings
         """;
 
     /// <summary>What stands directly in these is named by users.</summary>
-    private static readonly HashSet<string> NamedByUsers = ["members", "read-models", "columns", "breakers"];
+    private static readonly HashSet<string> NamedByUsers = ["members", "read-models", "columns", "breakers", "secrets"];
 
     public static Config ToHocon(IConfigurationSection? section)
     {

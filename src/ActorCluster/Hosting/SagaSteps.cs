@@ -1,5 +1,4 @@
 using ActorCluster.Sagas;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Hosting;
 
@@ -14,7 +13,6 @@ namespace ActorCluster.Hosting;
 public sealed class SagaSteps<T>
     where T : class
 {
-    private readonly List<(string Name, Func<T, SagaStepAction> Action, Func<T, SagaStepAction>? Compensation)> _steps = [];
     private SagaDefinition _definition;
 
     internal SagaSteps(string name) => _definition = SagaDefinition.Named(name);
@@ -25,11 +23,11 @@ public sealed class SagaSteps<T>
     /// <param name="compensation">Which method undoes it; null where there is nothing to undo.</param>
     public SagaSteps<T> Step(string name, Func<T, SagaStepAction> action, Func<T, SagaStepAction>? compensation = null)
     {
-        _steps.Add((name, action, compensation));
+        _definition = _definition.Step(name, InScope(action), compensation is null ? null : InScope(compensation));
         return this;
     }
 
-    /// <summary>Sets what else a definition has: attempts, time limits, its topic.</summary>
+    /// <summary>Sets what else a definition has: its topic, a condition on the last step, a step that waits.</summary>
     /// <param name="change">For example <c>saga => saga.PublishingTo("orders")</c>.</param>
     public SagaSteps<T> With(Func<SagaDefinition, SagaDefinition> change)
     {
@@ -37,14 +35,19 @@ public sealed class SagaSteps<T>
         return this;
     }
 
+    /// <summary>The steps that <paramref name="steps"/> adds run at the same time.</summary>
+    public SagaSteps<T> Parallel(Action<SagaSteps<T>> steps) => With(before => before.Parallel(_ =>
+    {
+        steps(this);
+        return _definition;
+    }));
+
     internal SagaDefinition Build(IServiceProvider services)
     {
         ScopedInstance.EnsureServicesOf<T>(services);
-        var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        return _steps.Aggregate(_definition, (saga, step) => saga.Step(
-            step.Name, InScope(step.Action), step.Compensation is null ? null : InScope(step.Compensation)));
-
-        SagaStepAction InScope(Func<T, SagaStepAction> method) => (context, cancellationToken) =>
-            ScopedInstance.UseAsync<T, string>(scopes, steps => method(steps)(context, cancellationToken));
+        return _definition with { Services = new SagaServices(services) };
     }
+
+    private static SagaStepAction InScope(Func<T, SagaStepAction> method) => (context, cancellationToken) =>
+        context.Definition!.Services!.UseAsync((T steps) => method(steps)(context, cancellationToken));
 }

@@ -53,14 +53,7 @@ internal static class HttpApi
         web.MapPost("/v1/topics/{topic}/groups/{group}/fetch", events.FetchAsync);
         web.MapPost("/v1/topics/{topic}/groups/{group}/ack", events.AcknowledgeAsync);
         web.MapGet("/v1/topics/{topic}/groups/{group}", events.GroupAsync);
-        var sagas = new SagasApi(node);
-        web.MapPost("/v1/sagas", sagas.StartAsync);
-        web.MapGet("/v1/sagas", sagas.ListAsync);
-        web.MapGet("/v1/sagas/{id}", sagas.ShowAsync);
-        web.MapPost("/v1/sagas/{id}/retry", sagas.RetryAsync);
-        web.MapPost("/v1/sagas/{id}/skip", sagas.SkipAsync);
-        web.MapPost("/v1/sagas/{id}/cancel", sagas.CancelAsync);
-        web.MapGet("/v1/schemas/saga.json", SagasApi.SchemaAsync);
+        new SagasApi(node).Map(web);
         var registers = new RegistersApi(node);
         web.MapGet("/v1/registers/{key}", registers.GetAsync);
         web.MapPut("/v1/registers/{key}", registers.SetAsync);

@@ -4,7 +4,9 @@ using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 
 namespace ActorCluster.Http;
 
@@ -18,8 +20,25 @@ internal sealed class SagasApi(ClusterNode node)
 
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
 
+    private DateTimeOffset Now => node.System.Scheduler.Now;
+
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.MapPost("/v1/sagas", StartAsync);
+        web.MapGet("/v1/sagas", ListAsync);
+        web.MapGet("/v1/sagas/{id}", ShowAsync);
+        web.MapDelete("/v1/sagas/{id}", DeleteAsync);
+        web.MapPost("/v1/sagas/{id}/retry", RetryAsync);
+        web.MapPost("/v1/sagas/{id}/skip", SkipAsync);
+        web.MapPost("/v1/sagas/{id}/cancel", CancelAsync);
+        web.MapPost("/v1/sagas/{id}/signal", SignalAsync);
+        web.MapPost("/v1/sagas/{id}/mend", MendAsync);
+        web.MapGet("/v1/schemas/saga.json", SchemaAsync);
+    }
+
     /// <summary>
     /// <c>POST /v1/sagas?wait=</c>: {"id"?, "definition": a name or a definition, "input"?}, or {"id"?, "like": an earlier saga, "input"?}.
+    /// Both can have "version", and "delay" or "startAt".
     /// </summary>
     public async Task StartAsync(HttpContext context)
     {
@@ -34,7 +53,8 @@ internal sealed class SagasApi(ClusterNode node)
         {
             await HttpReplies.FailAsync(context, failure);
         }
-        else if (wait is { } time && await WaitAsync(context, id, time) is { Result: SagaQueryResult { Saga: { } saga } } found)
+        else if (wait is { } time
+            && await WaitAsync(context, id, time, isHere: true) is { Result: SagaQueryResult { Saga: { } saga } } found)
         {
             context.Response.StatusCode = StatusCodes.Status201Created;
             await HttpReads.WriteAsync(context, found, SagaJson.Of(saga));
@@ -47,18 +67,22 @@ internal sealed class SagasApi(ClusterNode node)
 
     private Task<Answer> StartLikeAsync(HttpContext context, JsonElement body, string id, string? input) =>
         JsonBodies.Optional(body, "definition") is null
-            ? node.Sagas.StartLikeAsync(id, JsonBodies.Text(body, "like"), input, context.RequestAborted)
+            ? node.Sagas.StartLikeAsync(
+                id, JsonBodies.Text(body, "like"), input, SagaRequests.StartOptions(body, Now), context.RequestAborted)
             : throw new BadRequestException("the body has \"like\" and \"definition\": a saga like an earlier one has its definition");
 
-    private async Task<Answer> StartAsync(HttpContext context, JsonElement body, string id, string input) =>
-        JsonBodies.Optional(body, "definition") switch
+    private Task<Answer> StartAsync(HttpContext context, JsonElement body, string id, string input)
+    {
+        // A text is always a name, whatever it holds: a definition of the caller's own needs other permissions.
+        var (registry, options) = (node.Sagas.Registry, SagaRequests.StartOptions(body, Now));
+        var definition = JsonBodies.Optional(body, "definition") switch
         {
-            { ValueKind: JsonValueKind.String } name =>
-                await node.Sagas.StartAsync(id, JsonBodies.TextOf(name, "definition"), input, context.RequestAborted),
-            { ValueKind: JsonValueKind.Object } json =>
-                await node.Sagas.StartAsync(id, Encoding.UTF8.GetBytes(json.GetRawText()), input, context.RequestAborted),
+            { ValueKind: JsonValueKind.String } name => registry.ForNew(JsonBodies.TextOf(name, "definition"), options.Version),
+            { ValueKind: JsonValueKind.Object } json => registry.ForNew(id, Encoding.UTF8.GetBytes(json.GetRawText())),
             _ => throw new BadRequestException("the body needs \"definition\": the name of one, or one itself"),
         };
+        return node.Sagas.StartAsync(id, definition, input, options, context.RequestAborted);
+    }
 
     /// <summary>A name for a saga that has none. Fields that are not known are ignored, but a mistyped id would start a new saga at each retry.</summary>
     private static string NewId(JsonElement body)
@@ -91,9 +115,8 @@ internal sealed class SagasApi(ClusterNode node)
         {
             IsNewestFirst = true,
             After = after.Length == 0 ? null : after,
-            Definition = context.Request.Query["definition"].ToString() is { Length: > 0 } definition ? definition : null,
         };
-        var answer = await node.ReadAsync(context, query);
+        var answer = await node.ReadAsync(context, SagaRequests.Filtered(query, context, Now));
         if (answer.Result is not SagasQueryResult { Sagas: { } sagas })
         {
             await HttpReplies.FailAsync(context, answer.Rejection!);
@@ -140,6 +163,41 @@ internal sealed class SagasApi(ClusterNode node)
         await MovedAsync(context, await node.Sagas.CancelAsync(IdOf(context), context.Request.Query["reason"], context.RequestAborted));
     }
 
+    /// <summary><c>POST /v1/sagas/{id}/signal?name=</c>: the body is the signal's data, JSON or nothing.</summary>
+    public async Task SignalAsync(HttpContext context)
+    {
+        QueryParameters.AllowOnly(context, "name");
+        var name = context.Request.Query["name"].ToString();
+        if (name.Length == 0)
+        {
+            throw new BadRequestException("name the signal: ?name=NAME");
+        }
+
+        var data = await JsonBodies.TextAsync(context);
+        await MovedAsync(context, await node.Sagas.SignalAsync(IdOf(context), name, data, context.RequestAborted));
+    }
+
+    /// <summary><c>POST /v1/sagas/{id}/mend</c>: {"step" and "url", or "input", or all three}.</summary>
+    public async Task MendAsync(HttpContext context)
+    {
+        QueryParameters.AllowOnly(context);
+        var body = await JsonBodies.ReadObjectAsync(context, "step", "url", "input");
+        var mend = new SagaMend
+        {
+            Step = SagaRequests.OptionalText(body, "step"),
+            Url = SagaRequests.OptionalText(body, "url"),
+            Input = JsonBodies.Optional(body, "input")?.GetRawText(),
+        };
+        await MovedAsync(context, await node.Sagas.MendAsync(IdOf(context), mend, context.RequestAborted));
+    }
+
+    /// <summary><c>DELETE /v1/sagas/{id}</c>: a completed or compensated saga is forgotten.</summary>
+    public async Task DeleteAsync(HttpContext context)
+    {
+        QueryParameters.AllowOnly(context);
+        await MovedAsync(context, await node.Sagas.DeleteAsync(IdOf(context), context.RequestAborted));
+    }
+
     /// <summary><c>GET /v1/sagas/{id}?wait=</c>: with a duration, once it has ended or that time is over.</summary>
     public async Task ShowAsync(HttpContext context)
     {
@@ -179,7 +237,7 @@ internal sealed class SagasApi(ClusterNode node)
     }
 
     /// <summary>The saga once it has ended or the time is over; null where nobody can say: then it is as if nobody had waited.</summary>
-    private async Task<ReadAnswer?> WaitAsync(HttpContext context, string id, TimeSpan wait)
+    private async Task<ReadAnswer?> WaitAsync(HttpContext context, string id, TimeSpan wait, bool isHere = false)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         over.CancelAfter(wait);
@@ -187,7 +245,7 @@ internal sealed class SagasApi(ClusterNode node)
         {
             try
             {
-                await node.Sagas.WhenEndedAsync(id, over.Token);
+                await (isHere ? node.Sagas.WhenEndedHereAsync(id, over.Token) : node.Sagas.WhenEndedAsync(id, over.Token));
             }
             catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
             {

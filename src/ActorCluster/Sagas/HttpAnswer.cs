@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
@@ -13,9 +14,11 @@ internal static class HttpAnswer
     private static readonly UTF8Encoding s_strictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>The output that a successful answer gives; the report says what could not be kept.</summary>
-    public static async Task<string> OutputAsync(HttpContent content, SagaStepReport? report, CancellationToken cancellationToken)
+    public static async Task<string> OutputAsync(
+        HttpContent content, SagaStepReport? report, IReadOnlyList<UsedSecret> secrets, CancellationToken cancellationToken)
     {
         var (text, problem) = await ReadAsync(content, MaxBytes, cancellationToken);
+        text = SagaSecrets.Hide(text, secrets);
         if (problem is null)
         {
             return text;
@@ -28,8 +31,13 @@ internal static class HttpAnswer
     }
 
     /// <summary>The beginning of a body, on one line.</summary>
-    public static async Task<string> BeginningAsync(HttpContent content, int maxLength, CancellationToken cancellationToken) =>
-        SagaText.Short((await ReadAsync(content, 4 * (maxLength + 1), cancellationToken)).Text, maxLength);
+    public static async Task<string> BeginningAsync(
+        HttpContent content, int maxLength, IReadOnlyList<UsedSecret> secrets, CancellationToken cancellationToken)
+    {
+        // A secret that is cut in two would not be found.
+        var (text, _) = await ReadAsync(content, secrets.Count > 0 ? MaxBytes : 4 * (maxLength + 1), cancellationToken);
+        return SagaText.Short(SagaSecrets.Hide(text, secrets), maxLength);
+    }
 
     /// <summary>The text of a body, and why it is not whole.</summary>
     private static async Task<(string Text, string? Problem)> ReadAsync(
@@ -65,10 +73,10 @@ internal static class HttpAnswer
         try
         {
             using var body = await opening;
-            var buffer = new byte[16 << 10];
-            while (read.Length <= maxBytes && await body.ReadAsync(buffer, cancellationToken) is > 0 and var count)
+            using var buffer = MemoryPool<byte>.Shared.Rent(16 << 10);
+            while (read.Length <= maxBytes && await body.ReadAsync(buffer.Memory, cancellationToken) is > 0 and var count)
             {
-                read.Write(buffer, 0, count);
+                read.Write(buffer.Memory.Span[..count]);
             }
 
             if (read.Length > maxBytes)

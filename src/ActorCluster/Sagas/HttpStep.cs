@@ -37,6 +37,8 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
     private const int MaxErrorText = 300;
     private const int MaxRedirects = 10;
 
+    public SagaSecrets Secrets { get; init; } = SagaSecrets.None;
+
     /// <summary>A client that keeps nothing of one call for the next, and leaves redirects to this class.</summary>
     public static HttpClient NewClient() => new(new SocketsHttpHandler
     {
@@ -73,7 +75,7 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
         if (answer.IsSuccessStatusCode)
         {
             context.Report?.Done();
-            return await HttpAnswer.OutputAsync(answer.Content, context.Report, cancellationToken);
+            return await HttpAnswer.OutputAsync(answer.Content, context.Report, call.Secrets, cancellationToken);
         }
 
         var told = await TellAsync(call, answer, cancellationToken);
@@ -94,7 +96,7 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
             };
     }
 
-    private static FilledCall Fill(HttpStepRequest request, SagaStepContext context)
+    private FilledCall Fill(HttpStepRequest request, SagaStepContext context)
     {
         var url = SagaTemplate.FillUrl(request.Url, context);
         if (!SagaTemplate.IsHttpUrl(url, out var target))
@@ -103,10 +105,11 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
         }
 
         List<(string Name, string Value)> headers = [];
-        foreach (var (name, template) in request.Headers)
+        List<UsedSecret> secrets = [];
+        foreach (var name in request.Headers.Keys)
         {
-            var value = SagaTemplate.FillText(template, context);
-            if (HttpStepHeader.ValueProblem(value) is { } problem)
+            var value = Secrets.Fill(request, name, target, context, secrets);
+            if (HttpStepHeader.ValueProblem(SagaSecrets.Hide(value, secrets)) is { } problem)
             {
                 throw SagaStepFailedException.Uncallable($"{name}: {problem}");
             }
@@ -114,7 +117,10 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
             headers.Add((name, value));
         }
 
-        return new FilledCall(request.Method, target, FillBody(request, headers, context), headers, context.IdempotencyKey, context.Trace);
+        return new FilledCall(request.Method, target, FillBody(request, headers, context), headers, context.IdempotencyKey, context.Trace)
+        {
+            Secrets = secrets,
+        };
     }
 
     /// <summary>JSON; but a text is sent as it is where the headers name a type that is not JSON.</summary>
@@ -163,11 +169,12 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
         catch (OperationCanceledException cause) when (context.Report?.TimeLimit.IsCancellationRequested == true)
         {
             // For the breaker this is a failure, and not a caller who gave up.
-            throw new TimeoutException($"{call.Method} {call.Url} was not answered in time", cause);
+            throw new TimeoutException(call.Hide($"{call.Method} {call.Url} was not answered in time"), cause);
         }
         catch (HttpRequestException cause) when (cause.StatusCode is null)
         {
-            throw new HttpRequestException(cause.HttpRequestError, $"{call.Method} {call.Url.OriginalString} failed: {ReasonOf(cause)}", cause);
+            throw new HttpRequestException(
+                cause.HttpRequestError, call.Hide($"{call.Method} {call.Url.OriginalString} failed: {ReasonOf(cause)}"), cause);
         }
     }
 
@@ -178,8 +185,8 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
             : (cause.InnerException ?? cause).Message;
 
     private static async Task<string> TellAsync(FilledCall call, HttpResponseMessage answer, CancellationToken cancellationToken) =>
-        $"{call.Method} {call.Url.OriginalString} answered {(int)answer.StatusCode} {answer.StatusCode}: "
-        + await HttpAnswer.BeginningAsync(answer.Content, MaxErrorText, cancellationToken);
+        $"{call.Method} {call.Hide(call.Url.OriginalString)} answered {(int)answer.StatusCode} {answer.StatusCode}: "
+        + await HttpAnswer.BeginningAsync(answer.Content, MaxErrorText, call.Secrets, cancellationToken);
 
     private static HttpRequestException Later(string told, HttpResponseMessage answer) =>
         answer.Headers.RetryAfter is { } after
@@ -191,6 +198,10 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
         HttpMethod Method, Uri Url, string? Body, IReadOnlyList<(string Name, string Value)> Headers, string IdempotencyKey, TraceContext? Trace)
     {
         private static readonly string[] s_secrets = ["Authorization", "Cookie", "Proxy-Authorization"];
+
+        public IReadOnlyList<UsedSecret> Secrets { get; init; } = [];
+
+        public string Hide(string text) => SagaSecrets.Hide(text, Secrets);
 
         public HttpRequestMessage ToMessage()
         {
@@ -236,7 +247,9 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
                 return null;
             }
 
-            return this with { Url = target, Headers = [.. Headers.Where(header => target.Host == Url.Host || !IsSecret(header.Name))] };
+            var kept = Headers.Where(header => (target.Host == Url.Host || !IsSecret(header.Name))
+                && Secrets.All(used => used.Header != header.Name || SagaSecrets.Allows(used.Secret, target)));
+            return this with { Url = target, Headers = [.. kept] };
         }
 
         private static bool IsSecret(string header) => s_secrets.Contains(header, StringComparer.OrdinalIgnoreCase);

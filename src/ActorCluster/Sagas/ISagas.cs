@@ -49,6 +49,41 @@ public interface ISagas
     Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Starts a saga later, or on a given version of its definition.</summary>
+    /// <param name="id">A name of the caller's own.</param>
+    /// <param name="definition">The name of a definition that this node knows, or a definition in JSON.</param>
+    /// <param name="input">JSON.</param>
+    /// <param name="options">The time and the version.</param>
+    /// <param name="cancellationToken">Gives up waiting; the saga may start all the same.</param>
+    Task<Answer> StartWithAsync(
+        string id, string definition, string input, SagaStartOptions options, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>
+    /// Gives a signal to the step that waits for it, or will. The same again is answered the same; other data, or a signal that comes too
+    /// late, is a conflict.
+    /// </summary>
+    /// <param name="id">The saga.</param>
+    /// <param name="name">The signal's name.</param>
+    /// <param name="data">The step's output: JSON or an empty text.</param>
+    /// <param name="cancellationToken">Gives up waiting; the signal may arrive all the same.</param>
+    /// <exception cref="ReadUnavailableException">No leader confirmed in time where the saga stands.</exception>
+    Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Changes a URL or the input of one saga, and has its failed steps tried again at once.</summary>
+    /// <exception cref="ReadUnavailableException">No leader confirmed in time where the saga stands.</exception>
+    Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Deletes a completed or compensated saga with its children. A start with its id is a new saga from then on.</summary>
+    Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>One page of the sagas that fit a query.</summary>
+    /// <exception cref="ArgumentException">The limit is less than 1, or the saga after which the page begins does not exist.</exception>
+    /// <exception cref="ReadUnavailableException">No leader confirmed a linearizable read in time.</exception>
+    Task<IReadOnlyList<SagaState>> SearchAsync(SagasQuery query, ReadDemand level, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <inheritdoc cref="SagaClient.FindAsync"/>
     Task<SagaState?> FindAsync(string id, ReadDemand level, CancellationToken cancellationToken = default);
 

@@ -1,8 +1,7 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
+using static ActorCluster.Sagas.SagaFields;
 
 namespace ActorCluster.Sagas;
 
@@ -15,17 +14,14 @@ namespace ActorCluster.Sagas;
 ///                                  "headers": { "X-Customer": "{input.customer}" }, "breaker": "stock" },
 ///                "compensation": { "method": "DELETE", "url": "http://stock/reservations/{saga.id}", "breaker": "stock" } } ] }
 /// </code>
-/// Only name, steps, a step's name and action, and a call's url are needed.
+/// Only name, steps, a step's name and action, and a call's url are needed. <see cref="JsonSagaStep"/> reads the steps.
 /// </summary>
-internal static partial class JsonSagaDefinition
+internal static class JsonSagaDefinition
 {
     /// <summary>Where the schema is by which editors complete a definition: nothing that a saga needs.</summary>
     private const string Schema = "$schema";
 
-    private static readonly string[] TopFields = ["name", "topic", "maxAttempts", "backoff", "stepTimeout", "steps"];
-    private static readonly string[] BackoffFields = ["min", "max"];
-    private static readonly string[] StepFields = ["name", "action", "compensation"];
-    private static readonly string[] CallFields = ["method", "url", "body", "headers", "breaker"];
+    private static readonly string[] TopFields = ["name", "topic", "maxAttempts", "backoff", "stepTimeout", "steps", "version", "limits"];
 
     /// <summary>Reads a definition.</summary>
     /// <param name="json">The text; kept.</param>
@@ -57,26 +53,12 @@ internal static partial class JsonSagaDefinition
             var definition = SagaDefinition.Named(Text(root, "name", "the definition")) with { Json = json };
             if (root["topic"] is not null)
                 definition = definition.PublishingTo(Text(root, "topic", "the definition"));
-            if (root["maxAttempts"] is { } maxAttempts)
-                definition = definition.WithMaxAttempts(
-                    maxAttempts is JsonValue number && number.TryGetValue(out int attempts) && attempts > 0
-                        ? attempts
-                        : throw new FormatException("the definition: 'maxAttempts' must be a whole number from 1"));
-            if (root["backoff"] is { } backoff)
-            {
-                var bounds = Object(backoff, "backoff", BackoffFields);
-                var (min, max) = (Duration(bounds, "min", "backoff"), Duration(bounds, "max", "backoff"));
-                definition = min <= max
-                    ? definition.WithBackoff(min, max)
-                    : throw new FormatException("backoff: 'max' is shorter than 'min'");
-            }
-
-            if (root["stepTimeout"] is not null)
-                definition = definition.WithStepTimeout(Duration(root, "stepTimeout", "the definition"));
-            if (root["steps"] is not JsonArray { Count: > 0 } steps)
-                throw new FormatException("steps: a list with at least one step is needed");
-            for (var i = 0; i < steps.Count; i++)
-                definition = AddStep(definition, steps[i], $"steps[{i}]", http);
+            definition = WithRetries(definition, Retries(root, "the definition", "backoff", "stepTimeout"))
+                .WithVersion(Count(root, "version", "the definition") ?? 1);
+            if (root["limits"] is { } limits)
+                definition = WithLimits(definition, Object(limits, "limits", ["running", "perKey", "key"]));
+            foreach (var (step, place) in Items(root["steps"], "steps", "step"))
+                definition = AddStage(definition, Object(step, place, null), place, http);
             return definition;
         }
         catch (JsonException cause)
@@ -108,64 +90,43 @@ internal static partial class JsonSagaDefinition
         return Encoding.UTF8.GetBytes($"{{{string.Join(',', fields)}}}");
     }
 
-    private static SagaDefinition AddStep(SagaDefinition definition, JsonNode? node, string place, HttpSteps http)
+    private static SagaDefinition WithRetries(SagaDefinition definition, SagaRetries retries)
     {
-        var step = Object(node, place, StepFields);
-        var action = Call(step["action"], $"{place}.action");
-        var compensation = step["compensation"] is { } undo ? Call(undo, $"{place}.compensation") : null;
-        List<string> done = [.. definition.Steps.Select(each => each.Name)];
-        List<HttpStepCall> calls = [.. definition.Calls, new($"{place}.action", action, done)];
-        definition = definition.Step(
-            Text(step, "name", place), http.ActionOf(action), compensation is null ? null : http.CompensationOf(compensation));
-        if (compensation is not null)
-            calls.Add(new($"{place}.compensation", compensation, [.. definition.Steps.Select(each => each.Name)]) { Undoes = action });
-        return definition with { Calls = calls };
+        definition = retries.MaxAttempts is { } attempts ? definition.WithMaxAttempts(attempts) : definition;
+        definition = retries.Backoff is var (min, max) ? definition.WithBackoff(min, max).WithJitter(retries.Jitter ?? 0) : definition;
+        return retries.Timeout is { } timeout ? definition.WithStepTimeout(timeout) : definition;
     }
 
-    private static HttpStepRequest Call(JsonNode? node, string place)
+    private static SagaDefinition WithLimits(SagaDefinition definition, JsonObject limits)
     {
-        var call = Object(node, place, CallFields);
-        var headers = call["headers"] is { } given ? Object(given, $"{place}.headers", null) : [];
-        return new HttpStepRequest(
-            Method(call, place),
-            Text(call, "url", place),
-            call["body"],
-            headers.ToDictionary(header => header.Key, header => Text(headers, header.Key, $"{place}.headers")),
-            call["breaker"] is null ? null : Text(call, "breaker", place));
+        definition = Count(limits, "running", "limits") is { } running ? definition.WithLimit(running) : definition;
+        if (limits["key"] is null && limits["perKey"] is null)
+        {
+            return definition;
+        }
+
+        var key = Text(limits, "key", "limits");
+        if (!SagaTemplate.Placeholder().IsMatch(key))
+        {
+            throw new FormatException("limits: 'key' needs a placeholder, such as {input.customer}");
+        }
+
+        return definition.WithLimitPerKey(Count(limits, "perKey", "limits") ?? 1, context => SagaTemplate.FillText(key, context)) with
+        {
+            Checks = [.. definition.Checks, input => SagaCallCheck.Problem(key, "limits.key", [], input)],
+        };
     }
 
-    private static HttpMethod Method(JsonObject call, string place)
+    private static SagaDefinition AddStage(SagaDefinition definition, JsonObject stage, string place, HttpSteps http)
     {
-        var method = call["method"] is null ? "POST" : Text(call, "method", place);
-        return method.All(char.IsAsciiLetter)
-            ? HttpMethod.Parse(method)
-            : throw new FormatException($"{place}.method: '{method}' is no HTTP method");
+        string[] done = [.. definition.Steps.Select(step => step.Name)];
+        if (!stage.ContainsKey("parallel"))
+        {
+            return new JsonSagaStep(stage, place, done, http).AddTo(definition);
+        }
+
+        var steps = Items(Object(stage, place, ["parallel"])["parallel"], $"{place}.parallel", "step")
+            .Select(step => new JsonSagaStep(Object(step.Item, step.Place, null), step.Place, done, http));
+        return definition.Parallel(before => steps.Aggregate(before, (all, step) => step.AddTo(all)));
     }
-
-    private static JsonObject Object(JsonNode? node, string place, string[]? fields)
-    {
-        if (node is not JsonObject found)
-            throw new FormatException($"{place}: an object is needed");
-        var unknown = fields is null ? null : found.Select(field => field.Key).FirstOrDefault(name => !fields.Contains(name));
-        return unknown is null
-            ? found
-            : throw new FormatException($"{place}: '{unknown}' is not known; there are {string.Join(", ", fields!)}");
-    }
-
-    private static string Text(JsonObject parent, string name, string place) =>
-        parent[name] is JsonValue value && value.TryGetValue(out string? text) && text.Length > 0
-            ? text
-            : throw new FormatException($"{place}: '{name}' must be a text, and not empty");
-
-    private static TimeSpan Duration(JsonObject parent, string name, string place)
-    {
-        var match = DurationPattern().Match(Text(parent, name, place));
-        if (!match.Success)
-            throw new FormatException($"{place}: '{name}' must be a duration such as 200ms or 5s");
-        var number = long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture);
-        return TimeSpan.FromMilliseconds(number * match.Groups[2].Value switch { "ms" => 1, "s" => 1000, _ => 60_000 });
-    }
-
-    [GeneratedRegex("^([0-9]{1,9})(ms|s|m)$")]
-    private static partial Regex DurationPattern();
 }

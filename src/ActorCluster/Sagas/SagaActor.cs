@@ -1,6 +1,6 @@
+using ActorCluster.Breakers;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 using Failure = ActorCluster.Machine.Wire.Failure;
@@ -8,266 +8,215 @@ using Failure = ActorCluster.Machine.Wire.Failure;
 namespace ActorCluster.Sagas;
 
 /// <summary>
-/// /user/sagas/ID, on the leader: does what <see cref="SagaRules.Next"/> says, one step at a time, and has each step's outcome committed
-/// before the next. It keeps nothing that the log does not have: another one can take over at any moment, and repeats at most the step
-/// that was under way, with the same idempotency key.
+/// One saga that has work to do, on the leader: does the tasks of a <see cref="SagaRun"/>. It stops when the saga ends or has long to wait.
+/// Another one can take over at any moment, and repeats at most the calls that were under way, with the same idempotency keys.
 /// </summary>
-internal sealed class SagaActor : ReceiveActor, IWithTimers
+internal sealed class SagaActor(IReplica replica, SagaLeader leader, SagaQueryResult first, IReadOnlyList<OpenStep> doubts)
+    : UntypedActor, IWithTimers
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
-    private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
+    /// <summary>A saga that waits for longer has no actor meanwhile.</summary>
+    public const long RestAfterMs = 1000;
 
-    private readonly string id;
-    private readonly IReplica replica;
-    private readonly SagaRegistry registry;
-    private readonly SagaSettings settings;
-    private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly CancellationTokenSource stopping = new();
-    private readonly TimeProvider time = new SchedulerTime(Context.System.Scheduler);
-    private SagaState? saga;
-    private SagaDefinition definition = null!;
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Nobody else has run this saga, if it has not moved yet.</summary>
-    private bool isFirst;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly SagaRun _run = new(leader, doubts);
 
-    /// <summary>The call that is due may have been made already, by another leader or before this actor was restarted.</summary>
-    private bool isRepeated;
+    /// <summary>A commit or a read is under way, or the pause before a read.</summary>
+    private bool _isBusy;
+    private bool _mayHaveMoved;
+    private int _breakerClosings;
+    private int? _refusedAt;
 
-    /// <summary>No call is under way: a timer will say when the next one is due.</summary>
-    private bool isWaiting;
-
-    /// <summary>What an action gave after the saga had been canceled: its compensation may need it.</summary>
-    private (int Step, ReadOnlyMemory<byte> Output)? lateOutput;
-
-    public SagaActor(string id, IReplica replica, SagaRegistry registry, SagaSettings settings, bool isOfThisTerm)
+    internal enum Hint
     {
-        isFirst = isOfThisTerm;
-        this.id = id;
-        this.replica = replica;
-        this.registry = registry;
-        this.settings = settings;
-        Receive<Load>(load => Read(load.Level));
-        Receive<Loaded>(loaded => Take(loaded.Answer));
-        Receive<NotLoaded>(not => Again(new Load(Consistency.Linearizable), not.Cause.Message));
-        Receive<Continue>(_ => Next());
-        Receive<Moved>(_ => Look());
-        Receive<Looked>(looked => Follow(looked.Answer));
-        Receive<NotLooked>(not => Again(Moved.Instance, not.Cause.Message, "look"));
-        Receive<Ended>(Propose);
-        Receive<Refused>(Wait);
-        Receive<Proposed>(Answered);
+        /// <summary>The saga or a child has moved; perhaps by this actor.</summary>
+        Moved,
+        Due,
+        ReadAgain,
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="id">The saga.</param>
-    /// <param name="replica">The replicated state.</param>
-    /// <param name="registry">The definitions that this node knows.</param>
-    /// <param name="settings">Attempts and times.</param>
-    /// <param name="isOfThisTerm">The saga's last move was made in the term in which this node leads.</param>
-    public static Props Props(string id, IReplica replica, SagaRegistry registry, SagaSettings settings, bool isOfThisTerm) =>
-        Akka.Actor.Props.Create(() => new SagaActor(id, replica, registry, settings, isOfThisTerm));
+    /// <summary>The time until a deadline, but a minute at most: the wall clock may be set meanwhile.</summary>
+    public static TimeSpan TimeUntil(long unixMs, SagaLeader leader) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(unixMs - leader.NowUnixMs, 1, 60_000));
 
-    // Whoever starts this actor has seen the saga in this node's own state.
-    protected override void PreStart() => Read(Consistency.Local);
-
-    // What went wrong may go wrong again: no call is repeated without a pause.
-    protected override void PostRestart(Exception reason)
-    {
-        isFirst = false;
-        Again(new Load(Consistency.Linearizable), reason.Message);
-    }
+    protected override void PreStart() => Take(first);
 
     protected override void PostStop()
     {
-        stopping.Cancel();
-        stopping.Dispose();
+        _stopping.Cancel();
+        _stopping.Dispose();
     }
 
-    private void Read(Consistency level) =>
-        replica.ReadAsync(new SagaQuery(id), level, stopping.Token)
-            .PipeTo(Self, useConfigureAwait: true, success: answer => new Loaded(answer), failure: cause => new NotLoaded(cause));
-
-    private void Take(ReadAnswer answer)
+    protected override void OnReceive(object message)
     {
-        if (answer.Result is not SagaQueryResult found)
+        switch (message)
         {
-            log.Warning("Saga {0} cannot be run: {1}", id, answer.Rejection?.Message);
-            Context.Stop(Self);
-            return;
-        }
-
-        saga = found.Saga;
-        var (its, problem) = saga.IsEnded ? (null, null) : registry.For(saga);
-        if (problem is not null)
-        {
-            log.Error("Saga {0} cannot go on at this node: {1}", id, problem);
-            Context.Stop(Self);
-            return;
-        }
-
-        definition = its!;
-        isRepeated = !isFirst || saga.History.Count > 0;
-        isFirst = false;
-        Next();
-    }
-
-    /// <summary>
-    /// The saga has moved, and not by a call that is under way: that one's end would be refused, and have the state read anyway.
-    /// </summary>
-    private void Look()
-    {
-        if (isWaiting)
-        {
-            replica.ReadAsync(new SagaQuery(id), Consistency.Local, stopping.Token)
-                .PipeTo(Self, useConfigureAwait: true, success: answer => new Looked(answer), failure: cause => new NotLooked(cause));
-        }
-    }
-
-    /// <summary>Goes on from where somebody has moved the saga by hand. Its next call was not made before.</summary>
-    private void Follow(ReadAnswer answer)
-    {
-        if (isWaiting && answer.Result is SagaQueryResult { Saga: var found } && found.History.Count > saga!.History.Count)
-        {
-            saga = found;
-            isRepeated = false;
-            Next();
-        }
-    }
-
-    private void Next()
-    {
-        isWaiting = false;
-        Timers.Cancel("due");
-        switch (SagaRules.Next(saga!, time.GetUtcNow().ToUnixTimeMilliseconds()))
-        {
-            case NextMove.Ended:
-                Context.Stop(Self);
+            case Hint.Moved:
+                _mayHaveMoved = true;
                 break;
-            case NextMove.Wait wait:
-                ContinueAt(DateTimeOffset.FromUnixTimeMilliseconds(wait.DueUnixMs));
+            case Hint.Due:
                 break;
-            case NextMove.RunAction:
-                Run(compensating: false);
+            case Hint.ReadAgain:
+                Read(Consistency.Linearizable);
                 break;
-            case NextMove.RunCompensation:
-                Run(compensating: true);
+            case ReadAnswer answer:
+                Take(answer.Term.Value > leader.Term ? null : answer.Result as SagaQueryResult);
+                return;
+            case Status.Failure failure:
+                ReadLater(failure.Cause.Message);
                 break;
-        }
-    }
-
-    private void Run(bool compensating)
-    {
-        var known = compensating && lateOutput is { } late && late.Step == saga!.Step && saga.Outputs.Count == late.Step
-            ? saga with { Outputs = [.. saga.Outputs, late.Output] }
-            : saga!;
-        var attempt = new SagaAttempt(known, definition, settings, compensating, isRepeated, time);
-        var (step, number) = (saga!.Step, saga.Attempt);
-        attempt.RunAsync(stopping.Token).PipeTo(
-            Self,
-            useConfigureAwait: true,
-            success: outcome => new Ended(new AdvanceSaga(id, step, number, compensating, outcome)),
-            failure: cause => cause is BreakerOpenException open
-                ? new Refused(attempt.DueAfter(open, time.GetUtcNow()), open.Message)
-                : new Ended(new AdvanceSaga(id, step, number, compensating, attempt.OutcomeOf(cause, time.GetUtcNow()))));
-    }
-
-    private void Wait(Refused refused)
-    {
-        log.Debug("Saga {0} waits: {1}", id, refused.Why);
-        ContinueAt(refused.Due);
-    }
-
-    private void ContinueAt(DateTimeOffset due)
-    {
-        isWaiting = true;
-
-        // A timer takes no longer time than this; what is due later is looked at again.
-        var left = due - time.GetUtcNow();
-        Timers.StartSingleTimer("due", new Continue(), left < TimeSpan.Zero ? TimeSpan.Zero : left < LongestTimer ? left : LongestTimer);
-    }
-
-    private void Propose(Ended ended)
-    {
-        // An attempt made before a restart of this actor, at a place where the saga no longer is.
-        if (saga is null || (saga.Step, saga.Attempt) != (ended.Move.Step, ended.Move.Attempt))
-            return;
-        var now = time.GetUtcNow();
-        var after = SagaRules.Advance(saga, ended.Move, now.ToUnixTimeMilliseconds());
-        replica.ExecuteAsync(SagaCommands.Advance(now, ended.Move, after, definition.Topic, ended.TellsOutputs), stopping.Token).PipeTo(
-            Self,
-            useConfigureAwait: true,
-            success: answer => new Proposed(ended, after, answer),
-            failure: cause => new NotLoaded(cause));
-    }
-
-    private void Answered(Proposed proposed)
-    {
-        switch (proposed.Answer.Failure?.Code)
-        {
-            case null:
-                saga = proposed.After;
-                isRepeated = false;
-                SagaLog.Write(log, saga, proposed.Move.Move);
-                Next();
+            case CallSucceeded ended:
+                _run.Succeeded(ended.Call, ended.Outcome);
                 break;
-            case Failure.Types.Code.Conflict or Failure.Types.Code.NotFound or Failure.Types.Code.OutcomeUnknown:
-                // It has moved, or may have: the state says what is next.
-                if (proposed.Move.Move is { Compensating: false, Outcome: StepOutcome.Succeeded { Output.IsEmpty: false } done } move)
-                    lateOutput = (move.Step, done.Output);
-                Again(new Load(Consistency.Linearizable), proposed.Answer.Failure.Message);
+            case CallFailed ended:
+                _run.Failed(ended.Call, ended.Cause);
+
+                // The news that the breaker is closed may have overtaken its refusal.
+                if (ended.Cause is BreakerOpenException open && ended.BreakerClosings != _breakerClosings)
+                {
+                    _run.BreakerClosed(open.Dependency);
+                }
+
                 break;
-            case Failure.Types.Code.Invalid or Failure.Types.Code.TooLarge when Shorter(proposed) is { } shorter:
-                Propose(shorter);
+            case BreakerStateChanged closed:
+                _breakerClosings++;
+                _run.BreakerClosed(closed.Dependency);
+                break;
+            case Committed committed:
+                Answered(committed);
                 break;
             default:
-                Again(proposed.Move, proposed.Answer.Failure.Message);
-                break;
+                Unhandled(message);
+                return;
+        }
+
+        Work();
+    }
+
+    private void Take(SagaQueryResult? found)
+    {
+        if (found is null)
+        {
+            Rest(null);
+        }
+        else if (_run.Take(found) is { } problem)
+        {
+            _log.Error("Saga {0} cannot go on at this node: {1}", found.Saga.Id, problem);
+            Rest(null);
+        }
+        else
+        {
+            _isBusy = false;
+            Work();
         }
     }
 
-    /// <summary>The same end of an attempt in a smaller command: first without the outputs in the event, then without this output.</summary>
-    private Ended? Shorter(Proposed proposed)
+    private void Work()
     {
-        var ended = proposed.Move;
-        if (ended.TellsOutputs && proposed.After.IsEnded && definition.Topic is not null)
-            return ended with { TellsOutputs = false };
-        return ended.Move.Outcome is StepOutcome.Succeeded { Output.IsEmpty: false } done
-            ? ended with { Move = ended.Move with { Outcome = WithoutOutput(done, proposed.Answer.Failure.Message) } }
-            : null;
+        while (!_isBusy)
+        {
+            switch (_run.Next())
+            {
+                case SagaTask.Call call:
+                    var closings = _breakerClosings;
+                    call.Attempt.RunAsync(_stopping.Token).PipeTo(
+                        Self,
+                        useConfigureAwait: true,
+                        success: outcome => new CallSucceeded(call, outcome),
+                        failure: cause => new CallFailed(call, cause, closings));
+                    break;
+                case SagaTask.Commit commit:
+                    _isBusy = true;
+                    var (command, after) = _run.Prepare(commit);
+                    replica.ExecuteAsync(command, _stopping.Token)
+                        .PipeTo(Self, useConfigureAwait: true, success: answer => new Committed(commit, after, answer));
+                    break;
+                case SagaTask.Wait wait:
+                    Wait(wait.UntilUnixMs);
+                    return;
+            }
+        }
     }
 
-    private static StepOutcome.Succeeded WithoutOutput(StepOutcome.Succeeded done, string why) =>
-        done with { Output = default, Note = $"the output is not kept: {why}" };
-
-    private void Again(object message, string why, string timer = "again")
+    private void Wait(long untilUnixMs)
     {
-        log.Info("Saga {0} waits {1} ms: {2}", id, Pause.TotalMilliseconds, why);
-        Timers.StartSingleTimer(timer, message, Pause);
+        if (_run.CanRest && _run.Saga.IsEnded)
+        {
+            Rest(null);
+        }
+        else if (_mayHaveMoved && !_run.IsInOnlyCall)
+        {
+            Read(Consistency.Local);
+        }
+        else if (_run.CanRest && untilUnixMs - leader.NowUnixMs > RestAfterMs)
+        {
+            Rest(untilUnixMs);
+        }
+        else if (untilUnixMs < long.MaxValue)
+        {
+            Timers.StartSingleTimer(Hint.Due, Hint.Due, TimeUntil(untilUnixMs, leader));
+        }
     }
 
-    /// <summary>The saga has moved; perhaps by this actor.</summary>
-    internal sealed record Moved
+    private void Answered(Committed committed)
     {
-        public static readonly Moved Instance = new();
+        var (commit, failure) = (committed.Commit, committed.Answer.Failure);
+        if (failure is null)
+        {
+            SagaLog.Write(_log, committed.After, commit.Move);
+        }
+
+        if (_run.Answered(commit, committed.After, failure))
+        {
+            _isBusy = false;
+        }
+        else if (failure is null)
+        {
+            Read(Consistency.Local);
+        }
+        else if (failure.Code == Failure.Types.Code.Conflict && _refusedAt != commit.Saga.History.Count)
+        {
+            // A signal or a person was faster. Only a second refusal at the same place needs a pause.
+            _refusedAt = commit.Saga.History.Count;
+            Read(Consistency.Local);
+        }
+        else
+        {
+            ReadLater(failure.Message);
+        }
     }
 
-    private sealed record Looked(ReadAnswer Answer);
+    private void Read(Consistency level)
+    {
+        (_isBusy, _mayHaveMoved) = (true, false);
+        replica.ReadAsync(new SagaQuery(first.Saga.Id) { WithChildren = true }, level, _stopping.Token)
+            .PipeTo(Self, useConfigureAwait: true);
+    }
 
-    private sealed record NotLooked(Exception Cause);
+    private void ReadLater(string why)
+    {
+        _log.Info("Saga {0} waits {1} ms: {2}", first.Saga.Id, Pause.TotalMilliseconds, why);
+        Timers.StartSingleTimer(Hint.ReadAgain, Hint.ReadAgain, Pause);
+    }
 
-    private sealed record Load(Consistency Level);
+    private void Rest(long? untilUnixMs)
+    {
+        Context.Parent.Tell(new Resting(first.Saga.Id, untilUnixMs, [.. _run.Doubts]));
 
-    private sealed record Loaded(ReadAnswer Answer);
+        // The parent stops it: hints that are on their way are no dead letters then, and the parent looks at the saga again for them.
+        Become(_ => { });
+    }
 
-    private sealed record NotLoaded(Exception Cause);
+    /// <summary>To the parent: there is nothing to do before this time. Without a time: this run is over.</summary>
+    internal sealed record Resting(string Id, long? UntilUnixMs, OpenStep[] Doubts);
 
-    private sealed record Continue;
+    private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome);
 
-    private sealed record Ended(AdvanceSaga Move, bool TellsOutputs = true);
+    private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings);
 
-    /// <summary>The breaker was open: no call was made, and this was no attempt.</summary>
-    private sealed record Refused(DateTimeOffset Due, string Why);
-
-    private sealed record Proposed(Ended Move, SagaState After, Answer Answer);
+    private sealed record Committed(SagaTask.Commit Commit, SagaState After, Answer Answer);
 }

@@ -18,7 +18,7 @@ namespace ActorCluster.Sagas;
 internal sealed class SagaAttempt(
     SagaState saga, SagaDefinition definition, SagaSettings settings, bool compensating, bool isRepeated, TimeProvider time)
 {
-    private const int MaxErrorText = 1000;
+    public const int MaxErrorText = 1000;
 
     /// <summary>The longest wait that a Retry-After header can ask for.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
@@ -27,6 +27,9 @@ internal sealed class SagaAttempt(
     private static readonly TimeSpan s_longestTimeout = TimeSpan.FromMilliseconds(int.MaxValue);
 
     private readonly SagaStep step = definition.Steps[saga.Step];
+
+    /// <summary>A call before this attempt may have taken effect.</summary>
+    public bool IsInDoubt => isRepeated || MayHaveHappenedBefore();
 
     /// <summary>Runs the step; throws what the step throws, and a <see cref="TimeoutException"/> where it takes too long.</summary>
     public async Task<StepOutcome> RunAsync(CancellationToken cancellationToken)
@@ -52,7 +55,7 @@ internal sealed class SagaAttempt(
 
     private async Task<StepOutcome> RunAsync(SagaStepAction action, Activity? span, CancellationToken cancellationToken)
     {
-        var timeout = definition.StepTimeout ?? settings.StepTimeout;
+        var timeout = step.Retries?.Timeout ?? definition.StepTimeout ?? settings.StepTimeout;
         timeout = timeout < s_longestTimeout ? timeout : s_longestTimeout;
         using var over = new CancellationTokenSource(timeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
@@ -81,19 +84,25 @@ internal sealed class SagaAttempt(
         var failed = cause as SagaStepFailedException;
         var isRefused = !isRepeated && (failed is null ? IsRefused(cause) : !failed.MayHaveHappened);
         var (attempts, since) = Earlier();
-        if (failed is not null
-            || (compensating ? now - since >= settings.CompensateFor : saga.Attempt >= (definition.MaxAttempts ?? settings.MaxAttempts)))
+
+        // Where there is no way back, time ends the attempts instead of their number.
+        var isByTime = compensating || (FlowRules.IsPastPivot(saga) && step.Retries?.MaxAttempts is null);
+        var maxAttempts = step.Retries?.MaxAttempts ?? definition.MaxAttempts ?? settings.MaxAttempts;
+        if (failed is not null || (isByTime ? now - since >= settings.CompensateFor : attempts + 1 >= maxAttempts))
         {
+            // One attempt whose end nobody knows is enough, however the others ended.
+            var isUnknown = !compensating && (!isRefused || MayHaveHappenedBefore());
             return new StepOutcome.Failed(error)
             {
-                // One attempt whose end nobody knows is enough, however the others ended.
-                MayHaveHappened = !compensating && step.Compensation is not null && (!isRefused || MayHaveHappenedBefore()),
-                IsPutOff = compensating && failed is { IsUncallable: true },
+                MayHaveHappened = isUnknown && step.Compensation is not null,
+                IsPutOff = compensating
+                    ? failed is { IsUncallable: true }
+                    : isUnknown && step.Compensation is null && FlowRules.IsAtPivot(saga),
             };
         }
 
         var due = After(now, BackoffAfter(attempts + 1));
-        if (compensating)
+        if (isByTime)
             due = Earliest(Latest(due, now + ((now - since) / 50)), After(since, settings.CompensateFor));
         if (cause is HttpRetryException asked)
             due = Latest(due, Earliest(asked.RetryAt(now), now + s_longestWait));
@@ -107,7 +116,7 @@ internal sealed class SagaAttempt(
     /// Whether it is sure that nothing was done: the request never went out, or was turned away. It is not after 408, which a proxy may say
     /// that has waited for the service, nor after 409, which a service says while it is at work on an earlier call.
     /// </summary>
-    private static bool IsRefused(Exception cause) => cause is HttpRequestException
+    private static bool IsRefused(Exception cause) => cause is SecretUnavailableException or HttpRequestException
     {
         StatusCode: >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError
             and not (HttpStatusCode.RequestTimeout or HttpStatusCode.Conflict),
@@ -129,35 +138,49 @@ internal sealed class SagaAttempt(
     /// <summary>How many attempts at the same were made before this one, and when the first was due.</summary>
     private (int Attempts, DateTimeOffset Since) Earlier()
     {
-        var first = saga.History.Count;
-        while (first > 0 && IsAttempt(saga.History[first - 1]))
-            first--;
+        var (attempts, first) = (0, saga.History.Count);
+        for (var at = first - 1; at >= 0 && !(IsOwn(saga.History[at]) && saga.History[at].Outcome == "resumed"); at--)
+        {
+            if (IsOwn(saga.History[at]) && saga.History[at].Outcome is "retry" or "refused")
+                (attempts, first) = (attempts + 1, at);
+        }
+
         var since = first > 0 ? saga.History[first - 1].AtUnixMs : saga.StartedUnixMs;
-        return (saga.History.Count - first, DateTimeOffset.FromUnixTimeMilliseconds(since));
+        return (attempts, DateTimeOffset.FromUnixTimeMilliseconds(since));
     }
 
-    private bool IsAttempt(SagaHistoryEntry entry) =>
-        entry.Step == saga.Step && entry.Compensating == compensating && entry.Outcome is "retry" or "refused";
+    private bool IsOwn(SagaHistoryEntry entry) => entry.Step == saga.Step && entry.Compensating == compensating;
 
-    private bool MayHaveHappenedBefore() => saga.History.Any(entry => IsAttempt(entry) && entry.Outcome == "retry");
+    /// <summary>The history has an attempt whose end is not known. A pivot is stuck only after such a one.</summary>
+    public bool MayHaveHappenedBefore() =>
+        saga.History.Any(entry => IsOwn(entry) && (entry.Outcome == "retry" || (entry.Outcome == "stuck" && FlowRules.IsAtPivot(saga))));
 
     private TimeSpan BackoffAfter(int attempt)
     {
-        var (min, max) = definition.Backoff ?? (settings.BackoffMin, settings.BackoffMax);
+        var (min, max) = step.Retries?.Backoff ?? definition.Backoff ?? (settings.BackoffMin, settings.BackoffMax);
         var factor = Math.Pow(2, Math.Min(attempt - 1, 1000));
-        return factor < max / min ? min * factor : max;
+        var wait = factor < max / min ? min * factor : max;
+
+        // A hash spreads sagas as well as chance does, and a seeded run stays the same.
+        var chance = StableId.Of(Encoding.UTF8.GetBytes($"{saga.Attempt}/{saga.Id}/{saga.Step}")) % 1009 / 1009.0;
+        return wait - (wait * (chance * (step.Retries?.Jitter ?? definition.Jitter)));
     }
 
-    private SagaStepContext Context(SagaStepReport report) => new(
+    public SagaStepContext Context(SagaStepReport? report = null) => ContextOf(saga, compensating) with
+    {
+        Definition = definition,
+        Report = report,
+        IsRepeated = isRepeated || saga.Attempt > 1,
+        Trace = report?.Span is { } span ? TraceContext.Parse(span.Id, span.TraceStateString) : saga.Trace,
+    };
+
+    /// <summary>An action sees no output of the steps beside it, so that each attempt makes the same call.</summary>
+    public static SagaStepContext ContextOf(SagaState saga, bool compensating) => new(
         saga.Id,
-        step.Name,
+        saga.Steps[saga.Step],
         saga.Attempt,
         SagaRules.IdempotencyKey(saga.Id, saga.Step, compensating),
         Encoding.UTF8.GetString(SagaJson.Readable(saga.Input).Span),
-        SagaJson.Outputs(saga).ToDictionary(output => output.Step, output => Encoding.UTF8.GetString(SagaJson.Readable(output.Json).Span)))
-    {
-        Report = report,
-        IsRepeated = isRepeated || saga.Attempt > 1,
-        Trace = report.Span is { } span ? TraceContext.Parse(span.Id, span.TraceStateString) : saga.Trace,
-    };
+        SagaJson.Outputs(saga, compensating ? int.MaxValue : FlowRules.StageOf(saga, saga.Step))
+            .ToDictionary(output => output.Step, output => Encoding.UTF8.GetString(SagaJson.Readable(output.Json).Span)));
 }

@@ -45,7 +45,8 @@ internal static partial class SagaCallCheck
             return $"{call.Place}.breaker: the name of a breaker cannot have a placeholder, as '{breaker}' has";
         }
 
-        var headers = request.Headers.Select(header => (Place: $"headers.{header.Key}", header.Value));
+        var headers =
+            request.Headers.Select(header => (Place: $"headers.{header.Key}", SagaSecrets.Placeholder().Replace(header.Value, "*")));
         foreach (var (place, text) in headers.Concat(Texts(request.Body, "body")).Prepend(("url", request.Url)))
         {
             if ((Unknown(text, place == "url") ?? Missing(text, call.Done, input)) is { } problem)
@@ -63,6 +64,11 @@ internal static partial class SagaCallCheck
                     + "compensation for the same call again, and not undo anything; give it another one"
             : null;
     }
+
+    /// <summary>What is wrong with the placeholders in any other part of a step, with its place; null where nothing is.</summary>
+    public static string? Problem(JsonNode? template, string place, IReadOnlyList<string> done, string? input) => Texts(template, place)
+        .Select(each => (Unknown(each.Text, isUrl: false) ?? Missing(each.Text, done, input)) is { } why ? $"{each.Place}: {why}" : null)
+        .FirstOrDefault(problem => problem is not null) ?? FieldProblem(template, place);
 
     private static string? KeyOf(HttpStepRequest request) =>
         request.Headers.FirstOrDefault(header => HttpStepHeader.IsIdempotencyKey(header.Key)).Value;
@@ -96,6 +102,11 @@ internal static partial class SagaCallCheck
     /// </summary>
     private static string? Unknown(string text, bool isUrl)
     {
+        if (SagaSecrets.Placeholder().Match(text) is { Success: true } secret)
+        {
+            return $"{secret.Value} can stand only in the value of a header";
+        }
+
         var rest = SagaTemplate.Placeholder().Replace(text, match => new string(Filled, match.Length));
         var unknown = (isUrl ? AnyBraces() : MeantAsPlaceholder()).Match(rest);
         if (!unknown.Success && !isUrl)

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 
 namespace ActorCluster.Sagas;
@@ -34,10 +35,17 @@ public sealed class SagaClient : ISagas
     /// <param name="definition">The name of a definition that this node knows.</param>
     /// <param name="input">JSON.</param>
     /// <param name="cancellationToken">Gives up waiting; the saga may start all the same.</param>
-    public async Task<Answer> StartAsync(string id, string definition, string input, CancellationToken cancellationToken = default)
+    public Task<Answer> StartAsync(string id, string definition, string input, CancellationToken cancellationToken = default) =>
+        StartAsync(id, Registry.ForNew(definition), input, null, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<Answer> StartWithAsync(
+        string id, string definition, string input, SagaStartOptions options, CancellationToken cancellationToken = default)
     {
-        var (found, refusal) = Registry.ForNew(definition);
-        return found is null ? refusal! : await starter.StartAsync(id, found, input, cancellationToken);
+        var found = definition.AsSpan().TrimStart().StartsWith('{')
+            ? Registry.ForNew(id, Encoding.UTF8.GetBytes(definition))
+            : Registry.ForNew(definition, options.Version);
+        return StartAsync(id, found, input, options, cancellationToken);
     }
 
     /// <summary>Starts a saga by a definition of its own, which it carries with it.</summary>
@@ -45,12 +53,9 @@ public sealed class SagaClient : ISagas
     /// <param name="definitionJson">The definition: JSON with HTTP steps.</param>
     /// <param name="input">JSON.</param>
     /// <param name="cancellationToken">Gives up waiting; the saga may start all the same.</param>
-    public async Task<Answer> StartAsync(
-        string id, ReadOnlyMemory<byte> definitionJson, string input, CancellationToken cancellationToken = default)
-    {
-        var (found, refusal) = Registry.ForNew(id, definitionJson);
-        return found is null ? refusal! : await starter.StartAsync(id, found, input, cancellationToken);
-    }
+    public Task<Answer> StartAsync(
+        string id, ReadOnlyMemory<byte> definitionJson, string input, CancellationToken cancellationToken = default) =>
+        StartAsync(id, Registry.ForNew(id, definitionJson), input, null, cancellationToken);
 
     /// <summary>
     /// Executes operations as one command. Sagas that they start are checked as <see cref="StartAsync(string, string, string,
@@ -92,7 +97,23 @@ public sealed class SagaClient : ISagas
         interventions.CancelAsync(id, reason, cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default)
+    public Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default) =>
+        interventions.SignalAsync(id, name, data, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default) =>
+        interventions.MendAsync(id, mend, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default) =>
+        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), SagaCommands.Delete(id)), cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>
+        StartLikeAsync(id, earlier, input, null, cancellationToken);
+
+    internal async Task<Answer> StartLikeAsync(
+        string id, string earlier, string? input, SagaStartOptions? options, CancellationToken cancellationToken)
     {
         if (await FindAsync(earlier, Consistency.Linearizable, cancellationToken) is not { } saga)
         {
@@ -100,9 +121,10 @@ public sealed class SagaClient : ISagas
         }
 
         input ??= Encoding.UTF8.GetString(saga.Input.Span);
-        return saga.DefinitionJson.IsEmpty
-            ? await StartAsync(id, saga.Definition, input, cancellationToken)
-            : await StartAsync(id, saga.DefinitionJson, input, cancellationToken);
+        var found = saga.DefinitionJson.IsEmpty
+            ? Registry.ForNew(saga.Definition, options?.Version)
+            : Registry.ForNew(id, saga.DefinitionJson);
+        return await StartAsync(id, found, input, options, cancellationToken);
     }
 
     /// <summary>A saga; null where there is none.</summary>
@@ -128,20 +150,48 @@ public sealed class SagaClient : ISagas
         return ((SagasQueryResult)answer.Result!).Sagas;
     }
 
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<SagaState>> SearchAsync(
+        SagasQuery query, ReadDemand level, CancellationToken cancellationToken = default)
+    {
+        var answer = await replica.ReadAsync(query, level, cancellationToken);
+        return (answer.Result as SagasQueryResult)?.Sagas ?? throw new ArgumentException(answer.Rejection!.Message, nameof(query));
+    }
+
     /// <summary>Waits until a saga has ended: completed, compensated or stuck. Null where there is no such saga.</summary>
     /// <exception cref="ReadUnavailableException">No leader confirmed that there is such a saga; or the node has stopped.</exception>
     public async Task<SagaState?> WhenEndedAsync(string id, CancellationToken cancellationToken = default)
     {
         // This node may not yet have applied what the caller knows to be there.
-        if (await FindAsync(id, Consistency.Linearizable, cancellationToken) is null)
-            return null;
+        var saga = await FindAsync(id, Consistency.Linearizable, cancellationToken);
+        return saga is { IsEnded: false } ? await WhenEndedHereAsync(id, cancellationToken) : saga;
+    }
+
+    /// <summary>Waits for the end of a saga whose start this node has applied.</summary>
+    internal async Task<SagaState?> WhenEndedHereAsync(string id, CancellationToken cancellationToken)
+    {
         while (true)
         {
             var news = signals.Next(id);
             var saga = await FindAsync(id, Consistency.Local, cancellationToken);
-            if (saga is { IsEnded: true })
+            if (saga is null or { IsEnded: true })
+            {
+                // No further move would take the signal out of memory.
+                signals.Raise(id);
                 return saga;
+            }
+
             await news.WaitAsync(Timeout.InfiniteTimeSpan, time, cancellationToken);
         }
     }
+
+    internal async Task<Answer> StartAsync(
+        string id, (SagaDefinition? Definition, Answer? Refusal) found, string input, SagaStartOptions? options,
+        CancellationToken cancellationToken) => found.Definition switch
+        {
+            null => found.Refusal!,
+            var its when options?.Version is { } version && version != its.Version =>
+                Failures.Invalid($"saga '{id}': its definition has version {its.Version}, and not {version}"),
+            var its => await starter.StartAsync(id, its, input, options?.StartAt, cancellationToken),
+        };
 }

@@ -17,16 +17,24 @@ internal static class SagaCommands
         CommandBytes.Of(at, new Operation { StartSaga = SagasTranslation.ToWire(start) });
 
     /// <summary>Starts a saga that must be new, and tells of it.</summary>
-    public static ReadOnlyMemory<byte> StartAndTell(DateTimeOffset at, StartSaga start, string topic)
+    public static ReadOnlyMemory<byte> StartAndTell(DateTimeOffset at, StartSaga start, string topic) =>
+        CommandBytes.Of(at, StartNew(start, topic));
+
+    /// <summary>The operations that start a saga that must be new, and tell of it if there is a topic.</summary>
+    public static Operation[] StartNew(StartSaga start, string? topic)
     {
         var begun = new SagaState(
             start.Id, start.Definition, start.DefinitionJson, start.Input, start.Steps, SagaStatus.Running, 0, 1, 0, [], [], 0, 0)
         {
             Trace = start.Trace,
+            Flow = start.Plan is null ? null : new SagaFlow(start.Plan),
         };
-        return CommandBytes.Of(
-            at, new Operation { StartSaga = SagasTranslation.ToWire(start with { MustBeNew = true }) }, Event(topic, "saga.started", begun));
+        var operation = new Operation { StartSaga = SagasTranslation.ToWire(start with { MustBeNew = true }) };
+        return topic is null ? [operation] : [operation, Event(topic, "saga.started", begun)];
     }
+
+    public static Operation Delete(string id, long endedBeforeUnixMs = 0) =>
+        new() { DeleteSaga = new Wire.DeleteSaga { Id = id, EndedBeforeUnixMs = endedBeforeUnixMs } };
 
     /// <summary>Moves a saga, and tells of its end where that is it.</summary>
     /// <param name="at">The time.</param>
@@ -34,13 +42,15 @@ internal static class SagaCommands
     /// <param name="after">The saga after it.</param>
     /// <param name="topic">Where to tell; null for nowhere.</param>
     /// <param name="withOutputs">False where the outputs together are too large for a command: the event comes without them.</param>
+    /// <param name="effects">What else happens with the move.</param>
     public static ReadOnlyMemory<byte> Advance(
-        DateTimeOffset at, AdvanceSaga advance, SagaState after, string? topic, bool withOutputs = true)
+        DateTimeOffset at, AdvanceSaga advance, SagaState after, string? topic, bool withOutputs = true,
+        IReadOnlyList<Operation>? effects = null)
     {
-        var operation = new Operation { AdvanceSaga = SagasTranslation.ToWire(advance) };
-        return topic is null || !after.IsEnded
-            ? CommandBytes.Of(at, operation)
-            : CommandBytes.Of(at, operation, Event(topic, $"saga.{SagaJson.StatusWord(after.Status)}", after, withOutputs));
+        Operation[] operations = [new Operation { AdvanceSaga = SagasTranslation.ToWire(advance) }, .. effects ?? []];
+        return topic is null || !after.IsEnded || advance.Outcome is StepOutcome.Mended
+            ? CommandBytes.Of(at, operations)
+            : CommandBytes.Of(at, [.. operations, Event(topic, $"saga.{SagaJson.StatusWord(after.Status)}", after, withOutputs)]);
     }
 
     private static Operation Event(string topic, string type, SagaState saga, bool withOutputs = true) => new()

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Core;
 
 namespace ActorCluster.Sagas;
@@ -34,6 +35,23 @@ public sealed record SagaStepContext(
 
     /// <summary>What a call says of its trace: the attempt's span, or what the saga was started with where there is none; null for no trace.</summary>
     internal TraceContext? Trace { get; init; }
+
+    internal SagaDefinition? Definition { get; init; }
+
+    /// <summary>
+    /// Runs a function of the definition that makes no call. It would throw the same again, so an exception fails the step.
+    /// </summary>
+    internal T Evaluate<T>(Func<SagaStepContext, T> function)
+    {
+        try
+        {
+            return function(this);
+        }
+        catch (Exception cause) when (cause is not SagaStepFailedException)
+        {
+            throw new SagaStepFailedException(cause.Message, cause);
+        }
+    }
 }
 
 /// <summary>A step failed, and trying again is no use: an action's saga is undone, a compensation's saga is stuck.</summary>
@@ -48,12 +66,6 @@ public sealed class SagaStepFailedException(string message, Exception? cause = n
     internal static SagaStepFailedException Uncallable(string why) => new(why) { IsUncallable = true };
 }
 
-/// <summary>One step of a saga.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Action">What it does.</param>
-/// <param name="Compensation">What undoes it; null where there is nothing to undo.</param>
-public sealed record SagaStep(string Name, SagaStepAction Action, SagaStepAction? Compensation);
-
 /// <summary>
 /// What a kind of saga does. Written in C#, and registered by the same name at every node before it starts:
 /// <code>
@@ -63,7 +75,7 @@ public sealed record SagaStep(string Name, SagaStepAction Action, SagaStepAction
 /// </code>
 /// or read from JSON with HTTP steps. What is not set here stands in the settings under <c>actorcluster.sagas</c>.
 /// </summary>
-public sealed record SagaDefinition
+public sealed partial record SagaDefinition
 {
     private SagaDefinition(string name)
     {
@@ -87,8 +99,8 @@ public sealed record SagaDefinition
     /// <summary>How long one attempt may take.</summary>
     public TimeSpan? StepTimeout { get; private init; }
 
-    /// <summary>Its HTTP calls where it was read from JSON, each with its place there.</summary>
-    internal IReadOnlyList<HttpStepCall> Calls { get; init; } = [];
+    /// <summary>The parts of <see cref="ProblemWith"/>.</summary>
+    internal IReadOnlyList<Func<string?, string?>> Checks { get; init; } = [];
 
     /// <summary>The definition's own text where it was read from JSON; a saga keeps it to its end.</summary>
     public ReadOnlyMemory<byte> Json { get; internal init; }
@@ -98,6 +110,13 @@ public sealed record SagaDefinition
         Names.Check("saga definition", name) is { } rejection
             ? throw new ArgumentException(rejection.Message, nameof(name))
             : new SagaDefinition(name);
+
+    /// <summary>Begins a definition whose steps work on typed state.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="json">How the state is written; null: as for the web, with names in camelCase.</param>
+    /// <exception cref="ArgumentException">It is no <see cref="Names">name</see>.</exception>
+    public static SagaDefinition<TState> Named<TState>(string name, JsonSerializerOptions? json = null)
+        where TState : class => new(Named(name), json ?? JsonSerializerOptions.Web);
 
     /// <exception cref="ArgumentException">There is a step of this name already, or it is empty.</exception>
     public SagaDefinition Step(string name, SagaStepAction action, SagaStepAction? compensation = null)
@@ -120,7 +139,7 @@ public sealed record SagaDefinition
     /// <summary>Why a saga with this input could not be done to its end, with the place; null where nothing is known to be wrong.</summary>
     /// <param name="input">JSON; null where it is not known yet.</param>
     internal string? ProblemWith(string? input) =>
-        Calls.Select(call => SagaCallCheck.Problem(call, input)).FirstOrDefault(problem => problem is not null);
+        Checks.Select(check => check(input)).FirstOrDefault(problem => problem is not null);
 
     public SagaDefinition WithMaxAttempts(int maxAttempts)
     {

@@ -1,29 +1,21 @@
 using System.Text;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using Google.Protobuf;
 
 namespace ActorCluster.Sagas;
 
 /// <summary>
 /// What a person does to a saga. Each looks where the saga stands and moves it from there, or looks again if it has moved meanwhile. To say
-/// the same twice does no harm. The moves are those that steps make, so that nodes of earlier releases apply them too.
+/// the same twice does no harm.
 /// </summary>
 internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry, TimeProvider time)
 {
     private const int MaxReasonLength = 1000;
 
-    /// <summary>A stuck saga tries its compensation again; one that waits for its next attempt makes it now.</summary>
-    public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken) => MoveAsync(
-        id,
-        saga => saga.Status switch
-        {
-            SagaStatus.Completed => Refused(saga, "there is nothing to try again"),
-            SagaStatus.Stuck => Move(saga, new StepOutcome.Resumed()),
-            SagaStatus.Running or SagaStatus.Compensating when saga.DueUnixMs > Now() =>
-                Move(saga, new StepOutcome.Retry("not waited for: somebody asked for the next attempt", Now()) { IsRefused = true }),
-            _ => Already(saga),
-        },
-        cancellationToken);
+    /// <summary>Each stuck step is tried again, and each that waits for its next attempt makes it now. A delayed saga starts now.</summary>
+    public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken) => RetryAsync(id, isMended: false, cancellationToken);
 
     /// <summary>Somebody has done a step by hand, or undone it where the saga is being undone.</summary>
     public Task<Answer> SkipAsync(string id, string step, string output, CancellationToken cancellationToken)
@@ -34,14 +26,53 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             saga => WhereIs(saga, step) switch
             {
                 (_, { } problem) => problem,
-                (var at, _) when saga.Status == SagaStatus.Running && at > saga.Step => NotYetAt(saga, step),
-                (var at, _) when saga.Status == SagaStatus.Running && at == saga.Step =>
-                    Move(saga, new StepOutcome.Succeeded(json) { Note = "done by hand" }),
-                (var at, _) when saga.Status is SagaStatus.Compensating or SagaStatus.Stuck && !IsUndone(saga, at) =>
-                    Undone(saga, at, step),
+                (var at, _) when FlowRules.IsBeingUndone(saga) => IsUndone(saga, at) ? Already(saga) : Undone(saga, at, step),
+                (var at, _) when FlowRules.OpenSteps(saga).FirstOrDefault(each => each.Step == at) is { } open =>
+                    Unfit(saga, at, json) is { } unfit
+                        ? Refusal(unfit)
+                        : Move(saga, open, new StepOutcome.Succeeded(json) { Note = "done by hand" }),
+                (var at, _) when !saga.IsFinal && (FlowRules.StageOf(saga, at) > saga.Step || saga.Flow is { Gate: not SagaWait.None }) =>
+                    NotYetAt(saga, step),
                 _ => Already(saga),
             },
             cancellationToken);
+    }
+
+    /// <summary>Changes a URL or the input, and has the steps that failed tried again.</summary>
+    public async Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken)
+    {
+        var answer = await MoveAsync(id, saga => Mend(saga, mend), cancellationToken);
+        return answer.Failure is null ? await RetryAsync(id, isMended: true, cancellationToken) : answer;
+    }
+
+    public async Task<Answer> SignalAsync(string id, string name, string data, CancellationToken cancellationToken)
+    {
+        ReadOnlyMemory<byte> json = Encoding.UTF8.GetBytes(data.Trim());
+        if (!json.IsEmpty && !SagaJson.IsJson(json))
+        {
+            return Failures.Invalid(
+                $"the data of signal '{name}' is not JSON: {JsonText.ProblemIn(json.Span) ?? "it is nested too deeply"}");
+        }
+
+        json = SagaText.Mend(json);
+        var found = await replica.ReadAsync(new SagaQuery(id), Consistency.Linearizable, cancellationToken);
+        if (found.Result is SagaQueryResult { Saga: { Flow: { } flow } saga }
+            && flow.Plan.Subscriptions.FirstOrDefault(each => each.Topic.Length == 0 && each.Name == name) is { } wanted)
+        {
+            if (flow.MessageOf(wanted.Step) is { } earlier && SagaJson.MeanTheSame(earlier.Data, json))
+            {
+                return Already(saga).Answer!;
+            }
+
+            // Before its step is reached, the state may still lack what the signal's function reads.
+            if (flow.Open.Any(open => open.Step == wanted.Step) && Unfit(saga, wanted.Step, json) is { } unfit)
+            {
+                return unfit;
+            }
+        }
+
+        var signal = new Wire.SignalSaga { Id = id, Name = name, Data = UnsafeByteOperations.UnsafeWrap(json) };
+        return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), new Operation { SignalSaga = signal }), cancellationToken);
     }
 
     /// <summary>Somebody has undone by hand the step at which a saga is stuck.</summary>
@@ -51,6 +82,8 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         {
             (_, { } problem) => problem,
             (var at, _) when saga.Status == SagaStatus.Compensated || IsUndone(saga, at) => Already(saga),
+            _ when saga.Status == SagaStatus.Stuck && !FlowRules.IsBeingUndone(saga) =>
+                Refused(saga, "nothing is undone; retry or skip it"),
             (var at, _) when saga.Status == SagaStatus.Stuck && saga.Step == at => Undone(saga, at, step),
             _ => Conflict($"saga '{id}' is {Place(saga)}: it is not stuck at step '{step}'"),
         },
@@ -65,6 +98,10 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             saga => saga.Status switch
             {
                 SagaStatus.Completed => Refused(saga, "start a saga that takes it back"),
+                _ when FlowRules.IsPastPivot(saga) => Refused(saga, "it is past its pivot, and only goes forward"),
+                SagaStatus.Running when FlowRules.IsAtPivot(saga) => Refused(saga, "its pivot has begun, and may take effect"),
+                _ when saga is { Flow: not null, IsFinal: false } && !FlowRules.IsBeingUndone(saga) =>
+                    Move(saga, new StepOutcome.Canceled(error)),
 
                 // A call may be under way, and nobody here knows: its own compensation runs too.
                 SagaStatus.Running => Move(saga, new StepOutcome.Failed(error) { MayHaveHappened = true }),
@@ -83,7 +120,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
 
     private static Decision Undone(SagaState saga, int at, string step) => saga switch
     {
-        _ when saga.Step != at => NotYetAt(saga, step),
+        _ when saga.Step != at || saga.Flow is { Open.Count: > 0 } => NotYetAt(saga, step),
         { Status: SagaStatus.Stuck } => Move(saga, new StepOutcome.Resumed { IsUndone = true }),
         _ => Move(saga, new StepOutcome.Succeeded(default) { Note = "undone by hand" }),
     };
@@ -107,7 +144,64 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     }
 
     private static Decision Move(SagaState saga, StepOutcome outcome) =>
-        new(null, new AdvanceSaga(saga.Id, saga.Step, saga.Attempt, saga.Status != SagaStatus.Running, outcome));
+        Move(saga, new OpenStep(saga.Step, saga.Attempt, Compensating: FlowRules.IsBeingUndone(saga)), outcome);
+
+    private static Decision Move(SagaState saga, OpenStep open, StepOutcome outcome) =>
+        new(null, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome) { Seen = saga.History.Count });
+
+    private Answer? Unfit(SagaState saga, int step, ReadOnlyMemory<byte> output) =>
+        registry.For(saga).Definition?.ProblemWithOutput(saga, step, output) is { } problem ? Failures.Invalid(problem) : null;
+
+    private Decision Mend(SagaState saga, SagaMend mend)
+    {
+        try
+        {
+            return mend.ChangeOf(saga, registry) switch
+            {
+                null => Already(saga),
+                _ when saga.IsFinal => Refused(saga, "start it again as a new one"),
+
+                // A new input could turn the condition of a step that is being called, which would then never be undone.
+                { Input.IsEmpty: false } when SagaRun.DoubtsOf(saga).Any(open => open is { Compensating: false, Attempt: 1 }) =>
+                    Refused(saga, "its input can be changed once its steps wait or have failed"),
+                var change => Move(saga, new OpenStep(mend.Step is null ? saga.Step : WhereIs(saga, mend.Step).At, saga.Attempt), change),
+            };
+        }
+        catch (FormatException cause)
+        {
+            return Refusal(Failures.Invalid($"saga '{saga.Id}' cannot be mended so: {cause.Message}"));
+        }
+    }
+
+    private async Task<Answer> RetryAsync(string id, bool isMended, CancellationToken cancellationToken)
+    {
+        // Each of the steps that waited at the first look is moved once, however soon it fails again.
+        List<OpenStep>? waiting = null;
+        Answer answer;
+        var left = 0;
+        do
+        {
+            answer = await MoveAsync(id, Decide, cancellationToken);
+        }
+        while (answer.Failure is null && left > 1);
+        return answer;
+
+        Decision Decide(SagaState saga)
+        {
+            var (open, isAsked) = (FlowRules.OpenSteps(saga), waiting is null && !isMended);
+            waiting ??= [.. open.Where(each => each.Wait == SagaWait.Person || (each.Wait == SagaWait.None && each.DueUnixMs > Now()))];
+            left = waiting.Count(open.Contains);
+            return waiting.Find(open.Contains) switch
+            {
+                { Wait: SagaWait.Person } stuck => Move(saga, stuck, new StepOutcome.Resumed()),
+                { } early => Move(
+                    saga, early, new StepOutcome.Retry("not waited for: somebody asked for the next attempt", Now()) { IsRefused = true }),
+                _ when isAsked && saga.Status == SagaStatus.Completed => Refused(saga, "there is nothing to try again"),
+                _ when !isMended && saga.Flow is { Gate: SagaWait.Start } => Move(saga, new StepOutcome.Begun()),
+                _ => Already(saga),
+            };
+        }
+    }
 
     private long Now() => time.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -30,6 +30,10 @@ public static class SagaJson
             ["outcome"] = each.Outcome,
             ["error"] = each.Error,
         })]);
+        if (!saga.IsEnded)
+            json["next"] = new JsonArray([.. Next(saga).Select(open => Of(saga, open))]);
+        if (saga.Flow is { Children.Count: > 0 } flow)
+            json["children"] = new JsonArray([.. flow.Children.Select(child => JsonValue.Create(child))]);
         return json;
     }
 
@@ -40,7 +44,6 @@ public static class SagaJson
 
     internal static JsonObject Summary(SagaState saga, bool withOutputs)
     {
-        var failed = saga.History.FirstOrDefault(each => each.Outcome == "failed");
         var outputs = withOutputs ? Outputs(saga) : [];
         var summary = new JsonObject
         {
@@ -49,8 +52,12 @@ public static class SagaJson
             ["status"] = StatusWord(saga.Status),
             ["input"] = Parse(saga.Input),
             ["outputs"] = new JsonObject(outputs.Select(output => KeyValuePair.Create(output.Step, Parse(output.Json)))),
-            ["error"] = failed is null ? null : $"{saga.Steps[failed.Step]}: {failed.Error}",
+            ["error"] = ErrorOf(saga),
         };
+        if (saga.Flow is not null)
+            summary["version"] = saga.Version;
+        if (saga.Flow?.Plan.Parent is { } parent)
+            summary["parent"] = parent;
         if (saga.Status == SagaStatus.Stuck)
             summary["stuck"] = WhyStuck(saga);
         if (!withOutputs)
@@ -61,8 +68,18 @@ public static class SagaJson
     /// <summary>A status as one lower-case word: running, compensating, completed, compensated, stuck.</summary>
     public static string StatusWord(SagaStatus status) => status.ToString().ToLowerInvariant();
 
-    /// <summary>The step at which a stuck saga is, and what happened to its compensation.</summary>
-    internal static string WhyStuck(SagaState saga) => $"{saga.Steps[saga.Step]}: {SagaRules.LastCompensation(saga, saga.Step)?.Error}";
+    internal static string WaitWord(SagaWait wait) => wait.ToString().ToLowerInvariant();
+
+    /// <summary>Why a saga is undone; null if it is not.</summary>
+    internal static string? ErrorOf(SagaState saga) =>
+        saga.History.FirstOrDefault(each => each.Outcome is "failed" or "canceled") is { } failed
+            ? $"{saga.Steps[failed.Step]}: {failed.Error}"
+            : null;
+
+    /// <summary>The step at which a stuck saga is, and what happened to it.</summary>
+    internal static string WhyStuck(SagaState saga) =>
+        $"{saga.Steps[saga.Step]}: "
+        + saga.History.LastOrDefault(each => each.Step == saga.Step && each.Outcome is "failed" or "stuck")?.Error;
 
     /// <summary>A step's output as it is stored: JSON as it is, any other text as a JSON string, nothing as nothing.</summary>
     internal static ReadOnlyMemory<byte> OutputOf(string text)
@@ -87,7 +104,8 @@ public static class SagaJson
         }
     }
 
-    internal static IEnumerable<(string Step, ReadOnlyMemory<byte> Json)> Outputs(SagaState saga) => saga.Steps.Zip(saga.Outputs);
+    internal static IEnumerable<(string Step, ReadOnlyMemory<byte> Json)> Outputs(SagaState saga, int before = int.MaxValue) =>
+        saga.Steps.Zip(saga.Outputs).Where((_, step) => step < before && FlowRules.HasSucceeded(saga, step));
 
     /// <summary>JSON as steps read it: what can be stored and not be read is mended.</summary>
     internal static ReadOnlyMemory<byte> Readable(ReadOnlyMemory<byte> json) =>
@@ -102,6 +120,25 @@ public static class SagaJson
         using var second = JsonDocument.Parse(Readable(other));
         return JsonElement.DeepEquals(first.RootElement, second.RootElement);
     }
+
+    private static IReadOnlyList<OpenStep> Next(SagaState saga) =>
+        saga.Flow is { Gate: not SagaWait.None } flow ? [new OpenStep(0, 1, saga.DueUnixMs, flow.Gate)] : FlowRules.OpenSteps(saga);
+
+    private static JsonObject Of(SagaState saga, OpenStep open) => new()
+    {
+        ["step"] = saga.Steps[open.Step],
+        ["attempt"] = open.Attempt,
+        ["compensating"] = open.Compensating,
+        ["dueUnixMs"] = open.DueUnixMs,
+        ["waiting"] = open.Wait == SagaWait.None ? null : WaitWord(open.Wait),
+        ["subject"] = (open.Wait, saga.Flow?.Plan.Subscriptions.FirstOrDefault(each => each.Step == open.Step)) switch
+        {
+            (SagaWait.Signal, { } signal) => signal.Name,
+            (SagaWait.Event, { } wanted) => $"{wanted.Topic}/{wanted.Name}/{wanted.Key}",
+            (SagaWait.Child, _) => StepDecision.ChildId(saga, open.Step),
+            _ => null,
+        },
+    };
 
     // A saga that was started past this class may hold anything; it must not keep the others from being shown.
     private static JsonNode? Parse(ReadOnlyMemory<byte> json) =>

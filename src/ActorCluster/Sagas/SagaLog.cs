@@ -14,11 +14,11 @@ internal static class SagaLog
         var what = $"{(move.Compensating ? "compensation" : "action")} of step '{saga.Steps[move.Step]}', attempt {move.Attempt}";
         if (saga.Status == SagaStatus.Stuck)
         {
-            log.Error("Saga {0} is stuck and somebody must look, a compensation failed: {1}", saga.Id, SagaJson.WhyStuck(saga));
+            log.Error("Saga {0} is stuck and somebody must look: {1}", saga.Id, SagaJson.WhyStuck(saga));
         }
         else if (move.Outcome is StepOutcome.Failed failed)
         {
-            log.Warning("Saga {0} is undone, the {1} failed: {2}", saga.Id, what, failed.Error);
+            log.Warning("Saga {0} is {1}, the {2} failed: {3}", saga.Id, SagaJson.StatusWord(saga.Status), what, failed.Error);
         }
         else if (move.Outcome is StepOutcome.Retry retry)
         {

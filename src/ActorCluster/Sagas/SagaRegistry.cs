@@ -1,14 +1,22 @@
 using System.Collections.Concurrent;
+using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Settings;
 
 namespace ActorCluster.Sagas;
 
-/// <summary>The saga definitions that this node knows, by name. Safe for use by many threads at once.</summary>
+/// <summary>The saga definitions that this node knows, by name and version. Safe for use by many threads at once.</summary>
 public sealed class SagaRegistry
 {
-    private readonly ConcurrentDictionary<string, SagaDefinition> definitions = new();
+    private const int MaxParsed = 256;
+    private const int MaxParsedBytes = 64 << 10;
+
+    private readonly ConcurrentDictionary<(string Name, int Version), SagaDefinition> definitions = new();
+    private readonly ConcurrentDictionary<string, SagaDefinition> newest = new();
+
+    /// <summary>Definitions that sagas have brought with them, by a hash of their text.</summary>
+    private readonly ConcurrentDictionary<(ulong Hash, bool IsNew), (byte[] Json, SagaDefinition Definition)> parsed = new();
     private readonly HttpSteps http;
 
     internal SagaRegistry(HttpSteps http)
@@ -16,19 +24,21 @@ public sealed class SagaRegistry
         this.http = http;
     }
 
-    /// <summary>All definitions, ordered by name.</summary>
-    public IReadOnlyList<SagaDefinition> All => [.. definitions.Values.OrderBy(definition => definition.Name, StringComparer.Ordinal)];
+    /// <summary>The highest version of each definition, ordered by name.</summary>
+    public IReadOnlyList<SagaDefinition> All => [.. newest.Values.OrderBy(definition => definition.Name, StringComparer.Ordinal)];
 
-    /// <exception cref="ArgumentException">There is one of this name already, or it has no steps.</exception>
+    /// <exception cref="ArgumentException">There is one of this name and version already, or it has no steps.</exception>
     public void Register(SagaDefinition definition)
     {
         if (definition.Steps.Count == 0)
             throw new ArgumentException($"saga definition '{definition.Name}' has no steps", nameof(definition));
-        if (!definitions.TryAdd(definition.Name, definition))
+        if (!definitions.TryAdd((definition.Name, definition.Version), definition))
             throw new ArgumentException($"there are two saga definitions named '{definition.Name}'", nameof(definition));
+        newest.AddOrUpdate(definition.Name, definition, (_, other) => other.Version > definition.Version ? other : definition);
     }
 
-    public SagaDefinition? Find(string name) => definitions.GetValueOrDefault(name);
+    /// <summary>The highest version of a definition; null if there is none.</summary>
+    public SagaDefinition? Find(string name) => newest.GetValueOrDefault(name);
 
     /// <summary>Registers the definitions in the settings' files.</summary>
     /// <exception cref="SettingsException">Files cannot be read or are no definitions; it names all of them.</exception>
@@ -52,10 +62,15 @@ public sealed class SagaRegistry
     }
 
     /// <summary>The definition of this name for a new saga, or the answer that there is none.</summary>
-    internal (SagaDefinition? Definition, Answer? Refusal) ForNew(string name)
+    internal (SagaDefinition? Definition, Answer? Refusal) ForNew(string name, int? version = null)
     {
         if (Find(name) is { } found)
-            return (found, null);
+        {
+            return definitions.TryGetValue((name, version ?? found.Version), out var wanted)
+                ? (wanted, null)
+                : (null, Failures.Of(Failure.Types.Code.NotFound, $"saga definition '{name}' has no version {version} at this node"));
+        }
+
         var known = All.Count == 0 ? "it has none" : $"there are: {string.Join(", ", All.Select(each => each.Name))}";
         return (null, Failures.Of(Failure.Types.Code.NotFound, $"there is no saga definition '{name}' at this node; {known}"));
     }
@@ -65,7 +80,7 @@ public sealed class SagaRegistry
     {
         try
         {
-            return (JsonSagaDefinition.Parse(json, http), null);
+            return (Parse(json, isNew: true), null);
         }
         catch (FormatException cause)
         {
@@ -80,7 +95,9 @@ public sealed class SagaRegistry
         SagaDefinition? definition;
         try
         {
-            definition = saga.DefinitionJson.IsEmpty ? Find(saga.Definition) : JsonSagaDefinition.ParseRunning(saga.DefinitionJson, http);
+            definition = saga.DefinitionJson.IsEmpty
+                ? definitions.GetValueOrDefault((saga.Definition, saga.Version))
+                : Parse(saga.DefinitionJson, isNew: false);
         }
         catch (FormatException cause)
         {
@@ -88,9 +105,33 @@ public sealed class SagaRegistry
         }
 
         if (definition is null)
-            return (null, $"no definition '{saga.Definition}' is registered at this node");
-        return definition.Steps.Select(step => step.Name).SequenceEqual(saga.Steps)
+            return (null, $"no definition '{saga.Definition}' of version {saga.Version} is registered at this node");
+        return definition.Fits(saga)
             ? (definition, null)
             : (null, $"the definition '{saga.Definition}' at this node has other steps than the saga: {string.Join(", ", saga.Steps)}");
+    }
+
+    /// <summary>The first definition that a step would start as a child, and that this node does not know; null for none.</summary>
+    internal string? MissingChildOf(SagaDefinition definition) => definition.Steps
+        .Select(step => step.Child switch
+        {
+            { Inline: { } inline } => MissingChildOf(inline),
+            { Definition: var name } when Find(name) is null => name,
+            _ => null,
+        })
+        .FirstOrDefault(name => name is not null);
+
+    private SagaDefinition Parse(ReadOnlyMemory<byte> json, bool isNew)
+    {
+        var key = (StableId.Of(json.Span), isNew);
+        if (parsed.TryGetValue(key, out var known) && json.Span.SequenceEqual(known.Json))
+            return known.Definition;
+        var copy = json.ToArray();
+        var definition = isNew ? JsonSagaDefinition.Parse(copy, http) : JsonSagaDefinition.ParseRunning(copy, http);
+        if (parsed.Count >= MaxParsed)
+            parsed.Clear();
+        if (copy.Length <= MaxParsedBytes)
+            parsed[key] = (copy, definition);
+        return definition;
     }
 }

@@ -13,10 +13,11 @@ namespace ActorCluster.Sagas;
 internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeProvider time)
 {
     /// <summary>Starts one, and tells of it where its definition names a topic.</summary>
-    public async Task<Answer> StartAsync(string id, SagaDefinition definition, string input, CancellationToken cancellationToken)
+    public async Task<Answer> StartAsync(
+        string id, SagaDefinition definition, string input, DateTimeOffset? startAt, CancellationToken cancellationToken)
     {
         using var span = SagaSpans.BeginStart(id, definition);
-        var answer = await StartOnceAsync(id, definition, input, cancellationToken);
+        var answer = await StartOnceAsync(id, definition, input, startAt?.ToUnixTimeMilliseconds(), cancellationToken);
         if (answer.Failure is { } failure)
             span.Fail(failure.Code.ToString(), failure.Message);
         return answer;
@@ -60,9 +61,10 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         return isOther ? await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), all), cancellationToken) : answer;
     }
 
-    private async Task<Answer> StartOnceAsync(string id, SagaDefinition definition, string input, CancellationToken cancellationToken)
+    private async Task<Answer> StartOnceAsync(
+        string id, SagaDefinition definition, string input, long? startAtUnixMs, CancellationToken cancellationToken)
     {
-        var (start, problem) = Prepare(id, definition, Encoding.UTF8.GetBytes(input));
+        var (start, problem) = PrepareRoot(id, definition, Encoding.UTF8.GetBytes(input), startAtUnixMs);
         if (problem is not null)
             return await AgainAsync(start, cancellationToken) ?? Failures.Invalid(problem);
         if (definition.Topic is { } topic)
@@ -79,7 +81,17 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
 
     private static Operation OperationOf(StartSaga start) => new() { StartSaga = SagasTranslation.ToWire(start) };
 
-    private static (StartSaga Start, string? Problem) Prepare(string id, SagaDefinition definition, ReadOnlyMemory<byte> input)
+    private (StartSaga Start, string? Problem) PrepareRoot(string id, SagaDefinition definition, ReadOnlyMemory<byte> input, long? startAt)
+    {
+        var (start, problem) = Prepare(id, definition, input, startAt is > 0 and { } at ? new SagaPlan { StartAtUnixMs = at } : null);
+        return problem is null && registry.MissingChildOf(definition) is { } missing
+            ? (start, $"saga '{id}' cannot be started: this node has no definition '{missing}' for its child saga")
+            : (start, problem);
+    }
+
+    /// <summary>The start of a saga, and why it is refused, if it is. The origin has its parent or its time to start.</summary>
+    public static (StartSaga Start, string? Problem) Prepare(
+        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin)
     {
         var steps = definition.Steps.Select(step => step.Name);
         if (!SagaJson.IsJson(input))
@@ -89,8 +101,20 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         }
 
         input = SagaJson.Readable(input);
-        var problem = id is "." or ".." ? "in a URL its id would be a folder" : definition.ProblemWith(Encoding.UTF8.GetString(input.Span));
-        return (new StartSaga(id, definition.Name, definition.Json, input, [.. steps]) { Trace = Traces.Current },
+        var text = Encoding.UTF8.GetString(input.Span);
+        var problem = id is "." or ".." ? "in a URL its id would be a folder" : definition.ProblemWith(text);
+        SagaPlan? plan = null;
+        try
+        {
+            var context = new SagaStepContext(id, "", 1, "", text, new Dictionary<string, string>()) { Definition = definition };
+            plan = definition.PlanFor(context, origin);
+        }
+        catch (SagaStepFailedException cause)
+        {
+            problem ??= cause.Message;
+        }
+
+        return (new StartSaga(id, definition.Name, definition.Json, input, [.. steps]) { Trace = Traces.Current, Plan = plan },
             problem is null ? null : $"saga '{id}' cannot be started by definition '{definition.Name}': {problem}");
     }
 
@@ -100,11 +124,12 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         var asked = SagasTranslation.ToCore(wire);
         if (asked.Input.IsEmpty)
             asked = asked with { Input = "{}"u8.ToArray() };
-        var (definition, refusal) =
-            asked.DefinitionJson.IsEmpty ? registry.ForNew(asked.Definition) : registry.ForNew(asked.Id, asked.DefinitionJson);
+        var (definition, refusal) = asked.DefinitionJson.IsEmpty
+            ? registry.ForNew(asked.Definition, asked.Plan is { Version: not 0 } plan ? plan.Version : null)
+            : registry.ForNew(asked.Id, asked.DefinitionJson);
         if (definition is null)
             return (asked, refusal);
-        var (start, problem) = Prepare(asked.Id, definition, asked.Input);
+        var (start, problem) = PrepareRoot(asked.Id, definition, asked.Input, asked.Plan?.StartAtUnixMs);
         if (asked.Definition.Length > 0 && asked.Definition != definition.Name)
             problem = $"saga '{asked.Id}': its definition is '{definition.Name}', and not '{asked.Definition}'";
         else if (asked.Steps.Count > 0 && !asked.Steps.SequenceEqual(start.Steps))
@@ -123,7 +148,13 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         var answer = await replica.ReadAsync(new SagaQuery(start.Id), Consistency.Linearizable, cancellationToken);
         return answer.Result is SagaQueryResult { Saga: var saga }
             && saga.Definition == start.Definition && SagaJson.MeanTheSame(saga.Input, start.Input)
-                ? start with { DefinitionJson = saga.DefinitionJson, Input = saga.Input, Steps = saga.Steps }
+                ? start with
+                {
+                    DefinitionJson = saga.DefinitionJson,
+                    Input = saga.Input,
+                    Steps = saga.Steps,
+                    Plan = saga.Flow is { } flow ? flow.Plan with { Parent = null } : null,
+                }
                 : null;
     }
 }

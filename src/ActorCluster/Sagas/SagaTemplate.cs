@@ -82,6 +82,8 @@ internal static partial class SagaTemplate
         return name.StartsWith("outputs.", StringComparison.Ordinal) ? name["outputs.".Length..].Split('.', '[')[0] : null;
     }
 
+    public static bool UsesOutputs(string text) => Placeholder().Matches(text).Any(match => StepOf(match) is not null);
+
     private static string FillUrl(string url, Func<Match, string> valueOf)
     {
         var filled = Placeholder().Replace(url, match => match.Index == 0 ? valueOf(match) : Uri.EscapeDataString(valueOf(match)));

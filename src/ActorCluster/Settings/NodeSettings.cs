@@ -168,6 +168,11 @@ public sealed record SagaSettings(
 {
     /// <summary>A compensation is tried again for this long before the saga is stuck. A day, for programs that make these settings themselves.</summary>
     public TimeSpan CompensateFor { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>Completed and compensated sagas are deleted after this time; zero: never.</summary>
+    public TimeSpan KeepEnded { get; init; }
+
+    internal IReadOnlyDictionary<string, SagaSecret> Secrets { get; init; } = new Dictionary<string, SagaSecret>();
 }
 
 /// <summary>Keys and their history.</summary>

@@ -201,6 +201,8 @@ internal static partial class NodeSettingsReader
             backoff.Duration("max", TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(24)),
             reader.Duration("step-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)))
         {
+            KeepEnded = reader.Duration("keep-ended", TimeSpan.Zero, TimeSpan.FromDays(3650)),
+            Secrets = ReadSagaSecrets(reader.Section("secrets")),
             CompensateFor = reader.Duration("compensate-for", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(365)),
         };
         if (settings.BackoffMax < settings.BackoffMin)

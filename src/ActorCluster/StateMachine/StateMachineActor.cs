@@ -113,6 +113,11 @@ internal sealed class StateMachineActor(
         view.Counts = state.Counts;
         view.Auth.Show(state.Auth);
         _leases.Replaced(state);
+        if (view.SagaArchive is { } archive)
+        {
+            state.Use(archive);
+        }
+
         SayWhatIsApplied();
     }
 

@@ -38,7 +38,7 @@ public sealed partial class DirectionTests
         ["Replication"] = ["Settings", "Backups", "Snapshots", "Machine", "Telemetry"],
         ["Kv"] = ["Machine", "Events", "Telemetry"],
         ["Events"] = ["Settings", "Machine", "Telemetry"],
-        ["Sagas"] = ["Settings", "Machine", "Events", "Breakers", "Telemetry"],
+        ["Sagas"] = ["Settings", "Machine", "Kv", "Events", "Breakers", "Telemetry"],
         ["ReadModels"] = ["Settings", "Machine", "Events"],
         ["Breakers"] = ["Settings", "Events"],
         ["Shared"] = ["Settings", "Machine"],

@@ -106,6 +106,10 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("POST /v1/sagas/{id}/retry", "write +sagas/order"),
         new("POST /v1/sagas/{id}/skip", "write +sagas/order"),
         new("POST /v1/sagas/{id}/cancel", "write +sagas/order"),
+        new("POST /v1/sagas/{id}/signal", "write +sagas/order"),
+        new("POST /v1/sagas/{id}/mend", Root),
+        new("DELETE /v1/sagas/{id}?refused", Root),
+        new("POST /v1/sagas", "write +sagas/order", "{definition:'order',delay:'1h',startAt:null,version:1}"),
 
         new("GET /v1/breakers", AnyUser),
         new("POST /v1/breakers/{name}/isolate", Root),

@@ -113,7 +113,75 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
         Assert.Contains("m1 is completed", (await RunAsync("cancel", "m1")).Error.Replace("'", "", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task ALeaderThatDiesInACompensationIsFollowedByOneThatUndoesTheRestInOrder()
+    {
+        using var client = shared.Cluster.Client();
+        await StartAsync(client, "c1", Definition("first", "second", "refused").Replace("undo-second", "slow"));
+        await entered.Task;
+        await LocalCluster.KillAsync(await shared.Cluster.LeaderAsync());
+        release.SetResult();
+        Assert.Equal("compensated", (await EndAsync(client, "c1")).GetProperty("status").GetString());
+        Assert.Equal(["slow c1/1/compensation", "undo-first c1/0/compensation"], calls.Distinct().TakeLast(2));
+        Assert.True(calls.Count(call => call == "slow c1/1/compensation") >= 2);
+        await shared.Cluster.WhenServingAsync();
+    }
+
+    [Fact]
+    public async Task AServiceThatDoesNotAnswerWithinTheTimeOfItsStepIsAskedToUndoIt()
+    {
+        using var client = shared.Cluster.Client();
+        var definition = Definition("first", "slow", "last").Replace("\"slow\",", """ "slow", "timeout": "300ms", "maxAttempts": 1,""");
+        var saga = await RunAsync(client, "t1", definition);
+        release.SetResult();
+        Assert.Equal("compensated", saga.GetProperty("status").GetString());
+        Assert.Equal(["first", "undo-slow", "undo-first"], calls.Select(call => call.Split(' ')[0]).Where(name => name != "slow"));
+    }
+
+    [Fact]
+    public async Task AThousandSagasInCallsInWaitsAndInAQueueEndAfterAFullStop()
+    {
+        var definition = $$"""
+            {"name": "many", "limits": {"running": 900}, "stepTimeout": "5m", "steps": [
+              {"name": "slow", "when": {"value": "{input}", "lessThan": 100}, "action": {"url": "{{address}}/slow"} },
+              {"name": "open", "event": {"topic": "doors", "type": "open", "key": "all"} },
+              {"name": "last", "action": {"url": "{{address}}/last"} }]}
+            """;
+        using var client = new Client.ActorClusterClient(string.Join(',', shared.Cluster.Nodes.Select(node => node.Client)));
+        var many = new ParallelOptions { MaxDegreeOfParallelism = 50 };
+        await Parallel.ForAsync(0, 1000, many, async (i, token) => await client.Sagas.StartAsync(definition, i, $"many-{i}", token));
+        await shared.Cluster.StopAndStartAsync();
+        release.SetResult();
+        using var again = shared.Cluster.Client();
+        await again.CallAsync(HttpMethod.Post, "/v1/topics/doors/events", """{"type": "open", "key": "all", "data": 1}""", default);
+        await Eventually.HoldsAsync("all have ended", async () =>
+            (await again.CallAsync(HttpMethod.Get, "/v1/sagas?definition=many&status=running&limit=1", null, default))
+                .GetProperty("sagas").GetArrayLength() == 0);
+        Assert.Equal(1100, calls.Distinct().Count());
+    }
+
+    [Fact]
+    public async Task TheCommandLineDelaysMendsSignalsAndDeletesASaga()
+    {
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, Definition("refused").Replace("[", """[{"name": "ask", "signal": "yes"}, """));
+        await RunAsync("start", file, "--id", "d1", "--delay", "2d");
+        File.Delete(file);
+        Assert.Contains("d1", (await RunAsync("list", "--waiting", "start", "--since", "1h")).Output, StringComparison.Ordinal);
+        Assert.Equal("d1  running", (await RunAsync("mend", "d1", "--step", "refused", "--url", $"{address}/last")).Output.Trim());
+        await RunAsync("signal", "d1", "yes", """{"by": "Ada"}""");
+        await RunAsync("retry", "d1");
+        var ended = await RunAsync("show", "d1", "--wait");
+        Assert.Equal(0, ended.ExitCode);
+        Assert.Matches("""ask +action +1 +succeeded +\{"by":"Ada"}""", ended.Output);
+        Assert.Equal("d1  deleted", (await RunAsync("delete", "d1")).Output.Trim());
+    }
+
     [Theory]
+    [InlineData("/v1/sagas", """{"definition":"{}"}""", "there is no saga definition '{}'")]
+    [InlineData("/v1/sagas?waiting=godot", null, "it must be start, limit")]
+    [InlineData("/v1/sagas?since=yesterday", null, "it must be a time")]
+    [InlineData("/v1/sagas", """{"definition":"a","delay":"soon"}""", "it must be a duration")]
     [InlineData("/v1/sagas/s9?wait=1h", null, "it must be a duration of up to 10m")]
     [InlineData("/v1/sagas/s9/skip", "", "name the step: ?step=NAME")]
     [InlineData("/v1/sagas", """{"like":"s9"}""", "saga 's9' does not exist")]

@@ -85,6 +85,9 @@ public sealed class HttpTests
         ("GET /v1/shared/maps/m?level=all&within=20s", null, null),
         ("GET /v1/shared", null, null),
         ("POST /v1/sagas?wait=20s", """{"id": "s-2", "like": "s-1", "input": {"a": 2}}""", null),
+        ("POST /v1/sagas/s-2/signal?name=a", "{}", null),
+        ("POST /v1/sagas/s-2/mend", """{"input": {"a": 2}}""", null),
+        ("DELETE /v1/sagas/s-2", null, null),
     ];
 
     [Fact]

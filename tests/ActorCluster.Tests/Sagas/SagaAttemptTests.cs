@@ -40,6 +40,20 @@ public class SagaAttemptTests
         }
     }
 
+    [Fact]
+    public void Jitter_spreads_the_attempts_of_sagas_within_the_back_off_of_their_step()
+    {
+        var second = TimeSpan.FromSeconds(1);
+        var definition = SagaDefinition.Named("order").Step("reserve", Nothing)
+            .Retrying(new SagaRetries { MaxAttempts = 2, Backoff = (second, second), Jitter = 0.5 });
+        var settings = new SagaSettings([], 1, s_day, s_day, s_day);
+        var waits = Enumerable.Range(0, 100)
+            .Select(i => new SagaAttempt(_saga with { Id = $"o-{i}" }, definition, settings, false, false, TimeProvider.System))
+            .Select(attempt => ((StepOutcome.Retry)attempt.OutcomeOf(new IOException(), _now)).DueUnixMs - _now.ToUnixTimeMilliseconds());
+        Assert.Equal([5, 6, 7, 8, 9], waits.Select(wait => (int)Math.Min(wait, 999) / 100).Distinct().Order());
+        Assert.InRange(waits.Max(), 900, 1000);
+    }
+
     private static Task<string> Nothing(SagaStepContext context, CancellationToken cancellationToken) => Task.FromResult("");
 
     private void Do(StepOutcome outcome) =>

@@ -11,7 +11,7 @@ public class SagaSchemaTests
 {
     private const string Steps = "\"steps\":[{\"name\":\"a\",\"action\":{\"url\":\"http://h\"}}]";
 
-    private static readonly JsonSchema s_schema = Read();
+    internal static readonly JsonSchema Schema = Read();
 
     [Theory]
     [InlineData("{\"name\":\"x\",STEPS}", true)]
@@ -37,9 +37,29 @@ public class SagaSchemaTests
     {
         json = json.Replace("STEPS", Steps, StringComparison.Ordinal);
         using var document = JsonDocument.Parse(json);
-        Assert.Equal(isDefinition, s_schema.Evaluate(document.RootElement).IsValid);
+        Assert.Equal(isDefinition, Schema.Evaluate(document.RootElement).IsValid);
         Assert.Equal(isDefinition, Record.Exception(() => Parse(json)) is null);
     }
+
+    [Theory]
+    [InlineData("'sleep':'7d'", true)]
+    [InlineData("'sleep':'7 days'", false)]
+    [InlineData("'sleep':'1s','pivot':true", false)]
+    [InlineData("'sleepUntil':'{input.at}'", true)]
+    [InlineData("'signal':'a b'", false)]
+    [InlineData("'signal':'go','onTimeout':'continue'", false)]
+    [InlineData("'signal':'go','when':{'not':{'value':'{input.a}','equals':null}}", true)]
+    [InlineData("'signal':'go','when':{'value':'{input.a}','atLeast':1,'atMost':2}", false)]
+    [InlineData("'signal':'go','when':{'value':'{input.a}','atLeast':'1'}", false)]
+    [InlineData("'event':{'topic':'t'}", false)]
+    [InlineData("'saga':{'definition':'other'},'timeout':'1h'", true)]
+    [InlineData("'saga':{'definition':{'name':'other'}}", false)]
+    [InlineData("'action':{'keys':{}}", false)]
+    [InlineData("'action':{'keys':{'if':[{'key':'a'}]}}", false)]
+    [InlineData("'action':{'url':'http://h','publish':{'topic':'t'}}", false)]
+    [InlineData("'action':{'url':'http://h'},'backoff':{'min':'1s','max':'1h','jitter':2}", false)]
+    public void It_agrees_on_each_kind_of_step(string fields, bool isStep) =>
+        It_agrees_with_the_product($"{{'name':'x','steps':[{{'name':'a',{fields}}}]}}".Replace('\'', '"'), isStep);
 
     [Fact]
     public void Its_address_is_not_kept_with_a_saga()

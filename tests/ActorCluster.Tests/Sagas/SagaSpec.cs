@@ -114,10 +114,10 @@ public class SagaSpec : TestKit
     }
 
     [Theory]
-    [InlineData(Failure.Types.Code.Unavailable, false, 1)]
-    [InlineData(Failure.Types.Code.OutcomeUnknown, true, 1)]
-    [InlineData(Failure.Types.Code.OutcomeUnknown, false, 2)]
-    public async Task A_move_that_is_not_confirmed_is_repeated_or_found_in_the_state(Failure.Types.Code code, bool isApplied, int times)
+    [InlineData(Failure.Types.Code.Unavailable, false)]
+    [InlineData(Failure.Types.Code.OutcomeUnknown, true)]
+    [InlineData(Failure.Types.Code.OutcomeUnknown, false)]
+    public async Task A_move_that_is_not_confirmed_is_repeated_or_found_in_the_state(Failure.Types.Code code, bool isApplied)
     {
         sagas.Registry.Register(SagaDefinition.Named("order").Step("reserve", Note("reserved")));
         Assert.Null((await sagas.StartAsync("o-1", "order", "{}")).Failure);
@@ -125,7 +125,7 @@ public class SagaSpec : TestKit
         Lead(1);
         var saga = await sagas.WhenEndedAsync("o-1").WaitAsync(Soon);
         Assert.Equal(SagaStatus.Completed, saga!.Status);
-        Assert.Equal(Enumerable.Repeat("o-1/0/action", times), calls);
+        Assert.Equal(["o-1/0/action"], calls);
     }
 
     [Fact]
@@ -179,6 +179,16 @@ public class SagaSpec : TestKit
         Lead(3);
         Assert.Equal(SagaStatus.Compensated, (await sagas.WhenEndedAsync("o-1").WaitAsync(Soon))!.Status);
         Assert.Equal(["o-1/0/action", "o-1/0/action", "o-1/0/compensation"], calls);
+    }
+
+    [Fact]
+    public async Task A_step_on_keys_fails_when_they_have_no_space()
+    {
+        var json = """{"name":"x","steps":[{"name":"a","action":{"keys":{"put":[{"key":"k","value":1}]}}}]}"""u8.ToArray();
+        await sagas.StartAsync("o-1", json, "{}");
+        replica.FailNext(Failure.Types.Code.NoSpace, isApplied: false);
+        Lead(1);
+        Assert.Equal("a: as ordered", SagaJson.ErrorOf((await sagas.WhenEndedAsync("o-1").WaitAsync(Soon))!));
     }
 
     [Fact]

@@ -70,6 +70,9 @@ internal sealed class SeededNode
 
     public bool IsUp => Running is not null;
 
+    /// <summary>Puts an actor system into the hands of the loop.</summary>
+    public static BootstrapSetup Setup => s_setup;
+
     /// <summary>The sagas that it knows.</summary>
     public IReadOnlyList<SagaDefinition> Sagas { get; set; } = [];
 

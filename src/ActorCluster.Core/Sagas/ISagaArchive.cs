@@ -1,0 +1,17 @@
+namespace ActorCluster.Core.Sagas;
+
+/// <summary>
+/// Holds the records of ended sagas outside the memory. It need not outlast the process: snapshots and the log have them too.
+/// </summary>
+public interface ISagaArchive
+{
+    /// <summary>Keeps a record for as long as the result is referenced.</summary>
+    IArchivedSaga Add(ReadOnlySpan<byte> record);
+}
+
+/// <summary>A record in an <see cref="ISagaArchive"/>.</summary>
+public interface IArchivedSaga
+{
+    /// <summary>The bytes that were added.</summary>
+    ReadOnlyMemory<byte> Read();
+}

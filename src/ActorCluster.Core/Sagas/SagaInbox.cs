@@ -1,0 +1,87 @@
+namespace ActorCluster.Core.Sagas;
+
+/// <summary>
+/// Which signals and events sagas receive. A step keeps the first one that fits, also before the saga has reached that step: a reply that
+/// overtakes the answer to its request is not lost.
+/// </summary>
+internal sealed class SagaInbox
+{
+    private readonly Dictionary<(string Topic, string Type, string Key), SortedSet<string>> _listeners = [];
+
+    public bool HasListeners => _listeners.Count > 0;
+
+    public static Rejection? Check(SignalSaga signal, SagaState saga)
+    {
+        var signals = saga.Flow?.Plan.Subscriptions.Where(each => each.Topic.Length == 0).ToList() ?? [];
+        if (signals.Find(each => each.Name == signal.Name) is not { } wanted)
+        {
+            var known = signals.Count == 0 ? "it has none" : $"there are: {string.Join(", ", signals.Select(each => each.Name))}";
+            return new(RejectionReason.Invalid, $"saga '{saga.Id}' has no signal '{signal.Name}'; {known}");
+        }
+
+        if (saga.Flow!.MessageOf(wanted.Step) is { } earlier)
+        {
+            return earlier.Data.Span.SequenceEqual(signal.Data.Span)
+                ? null
+                : new(RejectionReason.Conflict, $"saga '{saga.Id}' has received the signal '{signal.Name}' already, with other data");
+        }
+
+        return Awaited(saga).Contains(wanted)
+            ? null
+            : new(RejectionReason.Conflict, $"saga '{saga.Id}' no longer waits for the signal '{signal.Name}'");
+    }
+
+    /// <summary>The saga after a signal or an event; the same object if no step wants it.</summary>
+    public static SagaState Receive(SagaState saga, (string Topic, string Name, string Key) subject, ReadOnlyMemory<byte> data, long now)
+    {
+        foreach (var wanted in Awaited(saga).Where(each => (each.Topic, each.Name, each.Key) == subject))
+        {
+            saga = SagaRules.Note(saga, new SagaHistoryEntry(now, wanted.Step, 1, false, "received", "")) with
+            {
+                Flow = saga.Flow! with { Inbox = [.. saga.Flow.Inbox, new SagaMessage(wanted.Step, data.ToArray())] },
+            };
+        }
+
+        return saga;
+    }
+
+    /// <summary>The ids of the sagas that want an event.</summary>
+    public string[] ListenersOf((string Topic, string Type, string Key) subject) =>
+        _listeners.TryGetValue(subject, out var ids) ? [.. ids] : [];
+
+    /// <summary>Keeps the index of listeners right when a saga changes.</summary>
+    public void Replace(SagaState? before, SagaState after)
+    {
+        if (after.Flow is not { Plan.Subscriptions.Count: > 0 })
+        {
+            return;
+        }
+
+        foreach (var subject in before is null ? [] : Events(before))
+        {
+            if (_listeners.TryGetValue(subject, out var ids) && ids.Remove(after.Id) && ids.Count == 0)
+            {
+                _listeners.Remove(subject);
+            }
+        }
+
+        foreach (var subject in Events(after))
+        {
+            if (!_listeners.TryGetValue(subject, out var ids))
+            {
+                _listeners[subject] = ids = new(StringComparer.Ordinal);
+            }
+
+            ids.Add(after.Id);
+        }
+    }
+
+    private static IEnumerable<(string, string, string)> Events(SagaState saga) =>
+        Awaited(saga).Where(each => each.Topic.Length > 0).Select(each => (each.Topic, each.Name, each.Key));
+
+    private static IEnumerable<SagaSubscription> Awaited(SagaState saga) =>
+        saga is { Flow: { } flow } and ({ Status: SagaStatus.Running } or { Status: SagaStatus.Stuck, Flow.Open.Count: > 0 })
+            ? flow.Plan.Subscriptions.Where(each => flow.MessageOf(each.Step) is null
+                && !saga.History.Any(entry => entry.Step == each.Step && entry.Outcome is "succeeded" or "skipped"))
+            : [];
+}

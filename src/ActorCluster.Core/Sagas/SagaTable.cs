@@ -1,0 +1,142 @@
+namespace ActorCluster.Core.Sagas;
+
+/// <summary>Sagas by id and by age. Of an archived saga only the fields that lists filter by stay in memory.</summary>
+internal sealed class SagaTable
+{
+    private const int MaxSharedDefinitions = 256;
+
+    private readonly Dictionary<string, Row> _rows = [];
+    private readonly SortedSet<Row> _newestFirst = new(Comparer<Row>.Create((one, other) =>
+        other.StartedUnixMs.CompareTo(one.StartedUnixMs) is not 0 and var order ? order : string.CompareOrdinal(other.Id, one.Id)));
+
+    private readonly Dictionary<string, (string Name, ReadOnlyMemory<byte> Json, IReadOnlyList<string> Steps)> _definitions = [];
+    private readonly int[] _counts = new int[Enum.GetValues<SagaStatus>().Length];
+    private ISagaArchive? _archive;
+
+    public int CountOf(SagaStatus status) => _counts[(int)status];
+
+    public bool Contains(string? id) => id is not null && _rows.ContainsKey(id);
+
+    public SagaState? Find(string id) => _rows.TryGetValue(id, out var row) ? Load(row.Content) : null;
+
+    public void Set(SagaState saga)
+    {
+        if (_rows.TryGetValue(saga.Id, out var row))
+        {
+            _counts[(int)row.Status]--;
+        }
+        else
+        {
+            saga = Shared(saga);
+            _rows[saga.Id] = row = new Row(saga);
+            _newestFirst.Add(row);
+        }
+
+        _counts[(int)saga.Status]++;
+        (row.Status, row.ChangedUnixMs, row.Moves, row.Content) = (saga.Status, saga.ChangedUnixMs, saga.History.Count, saga);
+        Archive(row);
+    }
+
+    public void Remove(string id)
+    {
+        if (_rows.Remove(id, out var row))
+        {
+            _newestFirst.Remove(row);
+            _counts[(int)row.Status]--;
+        }
+    }
+
+    public void Use(ISagaArchive archive)
+    {
+        _archive = archive;
+        foreach (var row in _newestFirst.Reverse())
+        {
+            Archive(row);
+        }
+    }
+
+    public IReadOnlyList<SagaState> List(SagasQuery query)
+    {
+        var rows = query is { IsNewestFirst: true, After: { } after }
+            ? _newestFirst.GetViewBetween(_rows[after], _newestFirst.Max).Skip(1)
+            : _newestFirst;
+        rows = rows.Where(row => Matches(row, query));
+        rows = query.IsNewestFirst ? rows : rows.OrderBy(row => row.Id, StringComparer.Ordinal);
+        return [.. rows.Take(query.Limit).Select(row => Load(row.Content))];
+    }
+
+    /// <summary>All sagas as they are now, the oldest first. Archived ones are read when the enumeration reaches them.</summary>
+    public IEnumerable<SagaState> Capture() => _newestFirst.Reverse().Select(row => row.Content).ToList().Select(Load);
+
+    /// <summary>The ids of sagas that are new, have moved or are gone: each move adds to the history.</summary>
+    public IEnumerable<string> ChangedSince(SagaTable earlier) => _newestFirst.Reverse()
+        .Where(row => earlier._rows.GetValueOrDefault(row.Id) is not { } old
+            || (old.Moves, old.StartedUnixMs) != (row.Moves, row.StartedUnixMs))
+        .Concat(earlier._newestFirst.Where(row => !Contains(row.Id)))
+        .Select(row => row.Id);
+
+    private static SagaState Load(object content) => content as SagaState ?? SagaCursor.Unpack(((IArchivedSaga)content).Read());
+
+    private static bool WaitsFor(SagaState saga, SagaWait wait) =>
+        saga.Flow is { Gate: not SagaWait.None } flow ? flow.Gate == wait : FlowRules.OpenSteps(saga).Any(open => open.Wait == wait);
+
+    private bool Matches(Row row, SagasQuery query) =>
+        (query.Status is null || row.Status == query.Status)
+        && (!query.IsUnderWay || row.Status is SagaStatus.Running or SagaStatus.Compensating)
+        && (query.Definition is null || row.Definition == query.Definition)
+        && (query.Version is null || row.Version == query.Version)
+        && (query.Parent is null || row.Parent == query.Parent)
+        && (query.IdPrefix is null || row.Id.StartsWith(query.IdPrefix, StringComparison.Ordinal))
+        && (query.SinceUnixMs is null || row.StartedUnixMs >= query.SinceUnixMs)
+        && (query.UntilUnixMs is null || row.StartedUnixMs < query.UntilUnixMs)
+        && (query.Waiting is not { } wait || (row.Content is SagaState saga && WaitsFor(saga, wait)))
+        && (query.DeletableBeforeUnixMs is not { } before
+            || (row.Status is SagaStatus.Completed or SagaStatus.Compensated && row.ChangedUnixMs < before && !Contains(row.Parent)));
+
+    private void Archive(Row row)
+    {
+        if (_archive is not null && row.Content is SagaState { IsFinal: true } saga)
+        {
+            row.Content = _archive.Add(SagaCursor.Pack(saga).Span);
+        }
+    }
+
+    /// <summary>Sagas of one definition share one copy of it.</summary>
+    private SagaState Shared(SagaState saga)
+    {
+        if (!_definitions.TryGetValue(saga.Definition, out var known)
+            || !known.Json.Span.SequenceEqual(saga.DefinitionJson.Span) || !known.Steps.SequenceEqual(saga.Steps))
+        {
+            if (_definitions.Count >= MaxSharedDefinitions)
+            {
+                _definitions.Clear();
+            }
+
+            _definitions[saga.Definition] = known = (saga.Definition, saga.DefinitionJson.ToArray(), saga.Steps);
+        }
+
+        return saga with { Definition = known.Name, DefinitionJson = known.Json, Steps = known.Steps };
+    }
+
+    private sealed class Row(SagaState saga)
+    {
+        public string Id { get; } = saga.Id;
+
+        public string Definition { get; } = saga.Definition;
+
+        public int Version { get; } = saga.Version;
+
+        public string? Parent { get; } = saga.Flow?.Plan.Parent;
+
+        public long StartedUnixMs { get; } = saga.StartedUnixMs;
+
+        public long ChangedUnixMs { get; set; }
+
+        public SagaStatus Status { get; set; }
+
+        public int Moves { get; set; }
+
+        /// <summary>A <see cref="SagaState"/> or an <see cref="IArchivedSaga"/>.</summary>
+        public object Content { get; set; } = saga;
+    }
+}

@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>Reads the fields of a definition in JSON. Each method throws a <see cref="FormatException"/> that names the place.</summary>
+internal static partial class SagaFields
+{
+    private const double LongestMs = 1000 * 365 * 86_400_000.0;
+
+    /// <summary>An object with none but the given fields; null: with any.</summary>
+    public static JsonObject Object(JsonNode? node, string place, string[]? fields)
+    {
+        var found = node as JsonObject ?? throw new FormatException($"{place}: an object is needed");
+        var unknown = fields is null ? null : found.Select(field => field.Key).FirstOrDefault(name => !fields.Contains(name));
+        return unknown is null
+            ? found
+            : throw new FormatException($"{place}: '{unknown}' is not known; there are {string.Join(", ", fields!)}");
+    }
+
+    public static IEnumerable<(JsonNode? Item, string Place)> Items(JsonNode? node, string place, string what) =>
+        node is JsonArray { Count: > 0 } items
+            ? items.Select((item, at) => (item, $"{place}[{at}]"))
+            : throw new FormatException($"{place}: a list with at least one {what} is needed");
+
+    public static string Text(JsonObject parent, string name, string place) =>
+        parent[name] is JsonValue value && value.TryGetValue(out string? text) && text.Length > 0
+            ? text
+            : throw new FormatException($"{place}: '{name}' must be a text, and not empty");
+
+    public static string? OptionalText(JsonObject parent, string name, string place) =>
+        parent[name] is null ? null : Text(parent, name, place);
+
+    public static int? Count(JsonObject parent, string name, string place) => parent[name] switch
+    {
+        null => null,
+        JsonValue value when value.TryGetValue(out int count) && count > 0 => count,
+        _ => throw new FormatException($"{place}: '{name}' must be a whole number from 1"),
+    };
+
+    public static bool Flag(JsonObject parent, string name, string place) =>
+        parent[name] is JsonValue value && value.TryGetValue(out bool flag)
+        ? flag
+        : throw new FormatException($"{place}: '{name}' must be true or false");
+
+    public static TimeSpan Duration(JsonObject parent, string name, string place) =>
+        ParseDuration(Text(parent, name, place)) ?? throw new FormatException($"{place}: '{name}' must be a duration such as 200ms or 5s");
+
+    /// <summary>A whole number with ms, s, m, h or d; null for any other text. More than a thousand years count as that.</summary>
+    public static TimeSpan? ParseDuration(string text)
+    {
+        var match = DurationPattern().Match(text);
+        var unit = match.Groups[2].Value switch { "ms" => 1, "s" => 1000, "m" => 60_000, "h" => 3_600_000, _ => 86_400_000 };
+        return match.Success
+            ? TimeSpan.FromMilliseconds(Math.Min(long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) * unit, LongestMs))
+            : null;
+    }
+
+    /// <summary>A date or a time as ISO 8601 writes it, in UTC unless it has an offset; null for any other text.</summary>
+    public static DateTimeOffset? ParseTime(string text) =>
+        DatePattern().IsMatch(text)
+            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : null;
+
+    /// <summary>The fields on attempts that a definition and a step have in common.</summary>
+    public static SagaRetries Retries(JsonObject parent, string place, string backoffPlace, string timeout)
+    {
+        var retries = new SagaRetries
+        {
+            MaxAttempts = Count(parent, "maxAttempts", place),
+            Timeout = parent[timeout] is null ? null : Duration(parent, timeout, place),
+        };
+        if (parent["backoff"] is null)
+        {
+            return retries;
+        }
+
+        var backoff = Object(parent["backoff"], backoffPlace, ["min", "max", "jitter"]);
+        var (min, max) = (Duration(backoff, "min", backoffPlace), Duration(backoff, "max", backoffPlace));
+        return retries with
+        {
+            Backoff = min <= max ? (min, max) : throw new FormatException($"{backoffPlace}: 'max' is shorter than 'min'"),
+            Jitter = backoff["jitter"] switch
+            {
+                null => null,
+                JsonValue value when value.TryGetValue(out double share) && share is >= 0 and <= 1 => share,
+                _ => throw new FormatException($"{backoffPlace}: 'jitter' must be a number from 0 to 1"),
+            },
+        };
+    }
+
+    [GeneratedRegex("^([0-9]{1,9})(ms|s|m|h|d)$")]
+    private static partial Regex DurationPattern();
+
+    [GeneratedRegex("^[0-9]{4}-[0-9]{2}-[0-9]{2}")]
+    private static partial Regex DatePattern();
+}

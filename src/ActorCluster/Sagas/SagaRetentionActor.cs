@@ -1,0 +1,58 @@
+using ActorCluster.Core.Sagas;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>On the leader: deletes the sagas that ended more than <c>actorcluster.sagas.keep-ended</c> ago.</summary>
+internal sealed class SagaRetentionActor : ReceiveActor, IWithTimers
+{
+    private readonly IReplica _replica;
+    private readonly SagaLeader _leader;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private int _batch = 1000;
+
+    public SagaRetentionActor(IReplica replica, SagaLeader leader)
+    {
+        (_replica, _leader) = (replica, leader);
+        Receive<Sweep>(_ => SweepAsync(_batch).PipeTo(Self, useConfigureAwait: true));
+        Receive<Answer>(_ => Self.Tell(new Sweep()), answer => answer.Results.Count == _batch);
+        Receive<Answer>(answer =>
+        {
+            _batch = answer.Failure?.Code == Machine.Wire.Failure.Types.Code.TooLarge ? (_batch + 1) / 2 : _batch;
+            SweepLater(answer.Failure?.Message);
+        });
+        Receive<Status.Failure>(failure => SweepLater(failure.Cause.Message));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private long KeepMs => (long)_leader.Settings.KeepEnded.TotalMilliseconds;
+
+    protected override void PreStart() => SweepLater(null);
+
+    private void SweepLater(string? problem)
+    {
+        if (problem is not null)
+        {
+            _log.Info("Ended sagas are deleted later: {0}", problem);
+        }
+
+        Timers.StartSingleTimer(nameof(Sweep), new Sweep(), TimeSpan.FromMilliseconds(Math.Clamp(KeepMs / 10, 100, 60_000)));
+    }
+
+    private async Task<Answer> SweepAsync(int batch)
+    {
+        var before = _leader.NowUnixMs - KeepMs;
+        var query = new SagasQuery(null, batch) { IsNewestFirst = true, DeletableBeforeUnixMs = before };
+        var found = (SagasQueryResult)(await _replica.ReadAsync(query, Consistency.Local, default)).Result!;
+        Operation[] deletions = [.. found.Sagas.Select(saga => SagaCommands.Delete(saga.Id, before))];
+        return deletions.Length == 0
+            ? new Answer()
+            : await _replica.ExecuteAsync(CommandBytes.Of(_leader.Time.GetUtcNow(), deletions), default);
+    }
+
+    private sealed record Sweep;
+}

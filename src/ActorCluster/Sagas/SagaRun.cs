@@ -1,0 +1,224 @@
+using ActorCluster.Core.Sagas;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Settings;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>What all sagas of one leader are run with.</summary>
+/// <param name="Registry">The definitions that this node knows.</param>
+/// <param name="Settings">Attempts and times.</param>
+/// <param name="Time">The leader's clock.</param>
+/// <param name="Term">The term in which it leads.</param>
+internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, TimeProvider Time, long Term)
+{
+    public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+}
+
+/// <summary>What the runner of a saga is to do next.</summary>
+internal abstract record SagaTask
+{
+    /// <summary>Make a call, report its end, and ask for the next task meanwhile.</summary>
+    public sealed record Call(OpenStep Step, SagaAttempt Attempt) : SagaTask;
+
+    /// <summary>Commit a move of the saga or of its child, and report the answer before asking for the next task.</summary>
+    public sealed record Commit(SagaState Saga, AdvanceSaga Move, string? Topic) : SagaTask
+    {
+        /// <summary>What happens in the same entry: a transaction, events, the start of a child.</summary>
+        public IReadOnlyList<Operation> Effects { get; init; } = [];
+    }
+
+    /// <summary>Nothing before this time, unless a call ends or the saga is moved.</summary>
+    public sealed record Wait(long UntilUnixMs = long.MaxValue) : SagaTask;
+}
+
+/// <summary>
+/// Runs one saga on one leader, without input or output of its own. Each move names the state that it was decided on, so a move that a
+/// signal or a person has overtaken is refused and decided again. The results of calls are kept until they are committed.
+/// </summary>
+/// <param name="leader">The leader.</param>
+/// <param name="doubts">The steps that an earlier runner may have called without a trace in the log.</param>
+internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
+{
+    private readonly List<OpenStep> _doubts = [.. doubts];
+    private readonly List<OpenStep> _calls = [];
+    private readonly List<(OpenStep Step, StepOutcome Outcome)> _results = [];
+    private readonly List<(OpenStep Step, string Breaker, long UntilUnixMs)> _refusals = [];
+    private IReadOnlyList<SagaState> _children = [];
+    private SagaDefinition _definition = null!;
+    private bool _tellsOutputs = true;
+
+    /// <summary>What an action gave after a saga without a plan had been canceled: its compensation may need it.</summary>
+    private (int Step, ReadOnlyMemory<byte> Output)? _lateOutput;
+
+    public SagaState Saga { get; private set; } = null!;
+
+    public IReadOnlyList<OpenStep> Doubts => _doubts;
+
+    /// <summary>It knows nothing but <see cref="Doubts"/> that the log does not.</summary>
+    public bool CanRest => _calls.Count == 0 && (Saga.IsEnded || (_results.Count == 0 && _refusals.Count == 0 && _lateOutput is null));
+
+    /// <summary>Only the end of the one call under way can lead to another task.</summary>
+    public bool IsInOnlyCall => _calls.Count > 0 && Saga.Flow is not { Open.Count: > 1 };
+
+    /// <summary>The steps of a saga that another runner may be calling.</summary>
+    public static OpenStep[] DoubtsOf(SagaState saga) => [.. FlowRules.OpenSteps(saga).Where(open => open.Wait == SagaWait.None)];
+
+    /// <summary>Takes the saga as the state has it.</summary>
+    /// <returns>Why it cannot go on at this node; null if it can.</returns>
+    public string? Take(SagaQueryResult found)
+    {
+        (Saga, _children) = (found.Saga, found.Children);
+        var (definition, problem) = Saga.IsEnded ? (_definition, null) : leader.Registry.For(Saga);
+        _definition = definition!;
+        return problem;
+    }
+
+    public SagaTask Next()
+    {
+        var open = FlowRules.OpenSteps(Saga);
+        DropOvertaken(open);
+        if (_results is [var result, ..])
+        {
+            return Decide(result.Step).Move(result.Outcome);
+        }
+
+        // A call that a person has overtaken ends first: its compensation must not arrive before it.
+        if (Saga.IsEnded || !_calls.TrueForAll(open.Contains))
+        {
+            return new SagaTask.Wait();
+        }
+
+        if (Saga.Flow is { Gate: SagaWait.Start, Plan.StartAtUnixMs: var start })
+        {
+            return start > leader.NowUnixMs ? new SagaTask.Wait(start) : Decide(new OpenStep(0, 1)).Move(new StepOutcome.Begun());
+        }
+
+        var until = long.MaxValue;
+        foreach (var step in open.Where(step => !_calls.Contains(step)))
+        {
+            var task = Decide(step).Next(_children, _refusals.Find(refusal => refusal.Step == step).UntilUnixMs);
+            if (task is SagaTask.Call)
+            {
+                _refusals.RemoveAll(refusal => refusal.Step == step);
+                _calls.Add(step);
+            }
+
+            if (task is not SagaTask.Wait wait)
+            {
+                return task;
+            }
+
+            until = Math.Min(until, wait.UntilUnixMs);
+        }
+
+        return new SagaTask.Wait(until);
+    }
+
+    public void Succeeded(SagaTask.Call call, StepOutcome outcome)
+    {
+        _calls.Remove(call.Step);
+        _results.Add((call.Step, outcome));
+    }
+
+    public void Failed(SagaTask.Call call, Exception cause)
+    {
+        var now = leader.Time.GetUtcNow();
+        _calls.Remove(call.Step);
+        if (cause is BreakerOpenException open)
+        {
+            _refusals.Add((call.Step, open.Dependency, call.Attempt.DueAfter(open, now).ToUnixTimeMilliseconds()));
+        }
+        else
+        {
+            _results.Add((call.Step, call.Attempt.OutcomeOf(cause, now)));
+        }
+    }
+
+    public void BreakerClosed(string breaker) => _refusals.RemoveAll(refusal => refusal.Breaker == breaker);
+
+    /// <summary>The command of a commit, and the saga after it.</summary>
+    public (ReadOnlyMemory<byte> Command, SagaState After) Prepare(SagaTask.Commit commit)
+    {
+        var now = leader.Time.GetUtcNow();
+        var move = commit.Move with { Seen = commit.Saga.History.Count, Term = leader.Term };
+        var after = SagaRules.Advance(commit.Saga, move, now.ToUnixTimeMilliseconds());
+        return (SagaCommands.Advance(now, move, after, commit.Topic, _tellsOutputs, commit.Effects), after);
+    }
+
+    /// <summary>Takes the answer to a commit.</summary>
+    /// <returns>False if the saga must be read before the next task.</returns>
+    public bool Answered(SagaTask.Commit commit, SagaState after, Failure? failure)
+    {
+        var move = commit.Move;
+        if (failure is not null)
+        {
+            var isFinal = failure.Code is Failure.Types.Code.Invalid or Failure.Types.Code.TooLarge
+                || (failure.Code == Failure.Types.Code.NoSpace && commit.Effects.Count > 0);
+            return isFinal && Replace(commit, after, failure);
+        }
+
+        if (move.Id != Saga.Id)
+        {
+            return false;
+        }
+
+        Saga = after;
+        _results.RemoveAll(result => result.Step.Step == move.Step);
+        _doubts.RemoveAll(doubt => (doubt.Step, doubt.Compensating) == (move.Step, move.Compensating));
+        return Saga.Flow is not { Children.Count: > 0 };
+    }
+
+    /// <summary>Finds another command for one that can never be applied: a smaller one, or the failure of its step.</summary>
+    private bool Replace(SagaTask.Commit commit, SagaState after, Failure failure)
+    {
+        var mayBeSize = failure.Code == Failure.Types.Code.TooLarge || commit.Effects.Count == 0;
+        if (mayBeSize && _tellsOutputs && after.IsEnded && commit.Topic is not null)
+        {
+            _tellsOutputs = false;
+            return true;
+        }
+
+        StepOutcome? outcome = commit switch
+        {
+            { Effects.Count: > 0 } => new StepOutcome.Failed(failure.Message),
+            { Move.Outcome: StepOutcome.Succeeded { Output.IsEmpty: false } done } =>
+                done with { Output = default, Note = $"the output is not kept: {failure.Message}" },
+            _ => null,
+        };
+        if (outcome is not null)
+        {
+            _results.RemoveAll(result => result.Step.Step == commit.Move.Step);
+            _results.Add((FlowRules.OpenSteps(Saga).First(open => open.Step == commit.Move.Step), outcome));
+        }
+
+        return outcome is not null;
+    }
+
+    private void DropOvertaken(IReadOnlyList<OpenStep> open)
+    {
+        _refusals.RemoveAll(refusal => !open.Contains(refusal.Step));
+        foreach (var (step, outcome) in _results.Where(result => !open.Contains(result.Step)))
+        {
+            _doubts.Add(step);
+            if (outcome is StepOutcome.Succeeded { Output.IsEmpty: false } done && Saga.Flow is null && Saga.Outputs.Count == step.Step)
+            {
+                _lateOutput = (step.Step, done.Output);
+            }
+        }
+
+        _results.RemoveAll(result => !open.Contains(result.Step));
+    }
+
+    private StepDecision Decide(OpenStep step)
+    {
+        var seen = Saga with { Step = step.Step, Attempt = step.Attempt };
+        if (step.Compensating && _lateOutput is { } late && late.Step == step.Step && Saga.Outputs.Count == late.Step)
+        {
+            seen = seen with { Outputs = [.. Saga.Outputs, late.Output] };
+        }
+
+        var isRepeated = _doubts.Exists(doubt => (doubt.Step, doubt.Compensating) == (step.Step, step.Compensating));
+        var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time);
+        return new StepDecision(leader, _definition, Saga, step, attempt);
+    }
+}

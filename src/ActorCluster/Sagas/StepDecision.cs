@@ -1,0 +1,151 @@
+using System.Text;
+using ActorCluster.Core;
+using ActorCluster.Core.Sagas;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>Decides what one open step of a saga needs next, by its kind.</summary>
+internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition, SagaState saga, OpenStep open, SagaAttempt attempt)
+{
+    private const int MaxDepth = 16;
+
+    private readonly SagaStep _step = definition.Steps[open.Step];
+
+    /// <summary>The id of the child that a step starts: <c>order-1:ship</c>, or a hash if that is no name.</summary>
+    public static string ChildId(SagaState saga, int step) =>
+        $"{saga.Id}:{saga.Steps[step]}" is var id && Names.Check("saga", id) is null
+            ? id
+            : $"{saga.Id[..Math.Min(saga.Id.Length, Names.MaxLength - 17)]}:{StableId.Of(Encoding.UTF8.GetBytes(id)):x16}";
+
+    public SagaTask.Commit Move(StepOutcome outcome) =>
+        new(saga, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome), definition.Topic);
+
+    /// <param name="children">The saga's children.</param>
+    /// <param name="refusedUntilUnixMs">A breaker allows no call before this time.</param>
+    public SagaTask Next(IReadOnlyList<SagaState> children, long refusedUntilUnixMs)
+    {
+        var child = _step.Child is null ? null : children.FirstOrDefault(each => each.Id == ChildId(saga, open.Step));
+        try
+        {
+            return open switch
+            {
+                { Wait: SagaWait.Person } => new SagaTask.Wait(),
+                { Compensating: true } => _step.Child is null ? Act(_step.UndoWrite, refusedUntilUnixMs) : Undo(child),
+                { Wait: SagaWait.None } when child is null && IsPassedOver() => Move(Skipped("its condition does not hold")),
+                _ when saga.Status == SagaStatus.Compensating => Fail("the saga is undone", child),
+                _ when _step.Wait == SagaWait.None => Act(_step.Write, refusedUntilUnixMs),
+                _ when saga.Flow!.MessageOf(open.Step) is { } message => Receive(Encoding.UTF8.GetString(message.Data.Span)),
+                { Wait: SagaWait.None } => BeginWait(child),
+                _ => EndWait(child),
+            };
+        }
+        catch (SagaStepFailedException cause)
+        {
+            return open.Compensating ? Move(attempt.OutcomeOf(cause, leader.Time.GetUtcNow())) : Fail(cause.Message, child);
+        }
+    }
+
+    private static StepOutcome.Succeeded Skipped(string why) => new(default(ReadOnlyMemory<byte>)) { IsSkipped = true, Note = why };
+
+    private bool IsPassedOver() => _step.Condition is { } condition && !attempt.MayHaveHappenedBefore() && !Evaluate(condition);
+
+    private T Evaluate<T>(Func<SagaStepContext, T> function) => attempt.Context().Evaluate(function);
+
+    private SagaTask.Commit Succeed(ReadOnlyMemory<byte> output = default) => Move(new StepOutcome.Succeeded(output));
+
+    private SagaTask.Commit Receive(string data)
+    {
+        var output = SagaJson.OutputOf(data);
+        return definition.ProblemWithOutput(saga, open.Step, output) is { } problem
+            ? throw new SagaStepFailedException(problem)
+            : Succeed(output);
+    }
+
+    private SagaTask.Commit Fail(string why, SagaState? child) => Move(new StepOutcome.Failed(SagaText.Short(why, SagaAttempt.MaxErrorText))
+    {
+        MayHaveHappened = _step.IsCall
+            ? _step.Compensation is not null && attempt.IsInDoubt
+            : child is { Status: not SagaStatus.Compensated },
+    });
+
+    private SagaTask Act(SagaWrite? write, long refusedUntilUnixMs)
+    {
+        if (Math.Max(open.DueUnixMs, refusedUntilUnixMs) is var due && due > leader.NowUnixMs)
+        {
+            return new SagaTask.Wait(due);
+        }
+
+        if (write is null)
+        {
+            return new SagaTask.Call(open, attempt);
+        }
+
+        var commit = Succeed();
+        return commit with { Move = commit.Move with { NeedsTxn = write.HasKeys }, Effects = Evaluate(write.Fill) };
+    }
+
+    private SagaTask.Commit BeginWait(SagaState? child)
+    {
+        // The clock is rounded down, so one millisecond more keeps a timer from being early.
+        var until = _step.Until is { } time ? Math.Max(1, Evaluate(time).ToUnixTimeMilliseconds())
+            : _step.Duration is { } duration ? leader.NowUnixMs + (long)Math.Ceiling(Evaluate(duration).TotalMilliseconds) + 1
+            : 0;
+        var id = _step.Child is null ? "" : ChildId(saga, open.Step);
+        var commit = Move(new StepOutcome.Waiting(_step.Wait, id, Math.Min(until, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())));
+        if (_step.Child is not { } wanted || child is not null)
+        {
+            return commit;
+        }
+
+        if (saga.Flow!.Plan.Depth >= MaxDepth)
+        {
+            return Fail($"child sagas can be nested {MaxDepth} deep", null);
+        }
+
+        var (its, refusal) = wanted.Inline is null ? leader.Registry.ForNew(wanted.Definition) : (wanted.Inline, null);
+        if (its is null)
+        {
+            return Fail(refusal!.Failure.Message, null);
+        }
+
+        var origin = new SagaPlan { Parent = saga.Id, Depth = saga.Flow.Plan.Depth + 1 };
+        var (start, problem) = SagaStarter.Prepare(id, its, Evaluate(context => Encoding.UTF8.GetBytes(wanted.Input(context))), origin);
+        return problem is null
+            ? commit with { Effects = SagaCommands.StartNew(start with { Trace = saga.Trace }, its.Topic) }
+            : Fail(problem, null);
+    }
+
+    private SagaTask EndWait(SagaState? child) => child switch
+    {
+        { Status: SagaStatus.Completed } => Receive(SagaJson.Summary(child)["outputs"]!.ToJsonString()),
+        { Status: SagaStatus.Compensated } => Fail($"saga '{child.Id}' was undone: {SagaJson.ErrorOf(child)}", child),
+        _ when open.DueUnixMs == 0 => new SagaTask.Wait(),
+        _ when open.DueUnixMs > leader.NowUnixMs => new SagaTask.Wait(open.DueUnixMs),
+        not null => Fail($"saga '{child.Id}' did not end in time", child),
+        _ when open.Wait == SagaWait.Timer => Succeed(),
+        _ when _step.ContinuesOnTimeout => Move(Skipped($"no {SagaJson.WaitWord(open.Wait)} came in time")),
+        _ => Fail($"no {SagaJson.WaitWord(open.Wait)} came in time", null),
+    };
+
+    /// <summary>The compensation of a step that started a child is to cancel the child, even a completed one.</summary>
+    private SagaTask Undo(SagaState? child)
+    {
+        if (child is null or { Status: SagaStatus.Compensated })
+        {
+            return Succeed();
+        }
+
+        if (FlowRules.IsPastPivot(child))
+        {
+            return Move(new StepOutcome.Failed($"saga '{child.Id}' is past its pivot and cannot be undone"));
+        }
+
+        if (child.Status is SagaStatus.Compensating or SagaStatus.Stuck || FlowRules.IsAtPivot(child))
+        {
+            return new SagaTask.Wait();
+        }
+
+        var cancel = new AdvanceSaga(child.Id, child.Step, child.Attempt, false, new StepOutcome.Canceled($"saga '{saga.Id}' is undone"));
+        return new SagaTask.Commit(child, cancel, leader.Registry.For(child).Definition?.Topic);
+    }
+}

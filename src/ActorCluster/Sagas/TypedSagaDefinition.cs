@@ -1,0 +1,213 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorCluster.Core.Sagas;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>A step's action on typed state: it returns the state after it. Otherwise as <see cref="SagaStepAction"/>.</summary>
+public delegate Task<TState> SagaAction<TState>(TState state, SagaStepContext context, CancellationToken cancellationToken);
+
+/// <summary>A step's compensation. The state has the changes of all actions that are known to have succeeded.</summary>
+public delegate Task SagaCompensation<in TState>(TState state, SagaStepContext context, CancellationToken cancellationToken);
+
+/// <summary>Makes instances of an application's classes for steps.</summary>
+internal interface ISagaServices
+{
+    /// <exception cref="InvalidOperationException">A service that the class needs is not registered.</exception>
+    void Ensure<T>()
+        where T : class;
+
+    Task<TResult> UseAsync<T, TResult>(Func<T, Task<TResult>> use)
+        where T : class;
+}
+
+/// <summary>
+/// A definition whose steps work on typed state. The saga's input is the first state. An action's output is the properties that it has
+/// changed, so the changes of parallel steps are merged; if two change the same property, the later one in the definition wins.
+/// </summary>
+/// <typeparam name="TState">A type that System.Text.Json writes as an object and reads back.</typeparam>
+public sealed class SagaDefinition<TState>
+    where TState : class
+{
+    private readonly JsonSerializerOptions _json;
+
+    /// <summary>How the output of each step changes the state.</summary>
+    private IReadOnlyList<(string Step, Func<TState, string, TState> Apply)> _changes = [];
+    private Action<ISagaServices>? _ensure;
+    private SagaDefinition _definition;
+
+    internal SagaDefinition(SagaDefinition definition, JsonSerializerOptions json) =>
+        (_json, _definition) = (json, definition with { Checks = [ProblemWith] });
+
+    /// <summary>The definition to register at a node.</summary>
+    /// <exception cref="InvalidOperationException">Its steps need the services of a host: give it to <c>AddSaga</c> there.</exception>
+    public SagaDefinition Build() => _ensure is null
+        ? Build(null)
+        : throw new InvalidOperationException($"saga definition '{_definition.Name}' needs services: give it to AddSaga without Build");
+
+    /// <summary>The state of a saga of this definition, as far as it has come.</summary>
+    public TState StateOf(SagaState saga) => Fold(SagaAttempt.ContextOf(saga, compensating: true));
+
+    /// <summary>Adds a step.</summary>
+    public SagaDefinition<TState> Step(string name, SagaAction<TState> action, SagaCompensation<TState>? compensation = null)
+    {
+        return With(saga => saga.Step(name, DoAsync, compensation is null ? null : UndoAsync)).Changing(name, Merge);
+
+        async Task<string> DoAsync(SagaStepContext context, CancellationToken cancellationToken)
+        {
+            var state = State(context);
+            var before = ToJson(state);
+            var after = ToJson(await action(state, context, cancellationToken));
+            var changed =
+                after.Concat(before).Select(field => field.Key).Distinct().Where(key => !JsonNode.DeepEquals(before[key], after[key]));
+            return new JsonObject(changed.Select(key => KeyValuePair.Create(key, after[key]?.DeepClone()))).ToJsonString();
+        }
+
+        async Task<string> UndoAsync(SagaStepContext context, CancellationToken cancellationToken)
+        {
+            await compensation(State(context), context, cancellationToken);
+            return "";
+        }
+    }
+
+    /// <summary>
+    /// Adds a step whose calls are methods of a class. Each call gets an instance with the services of a scope of its own.
+    /// </summary>
+    /// <typeparam name="T">The class. It needs no registration.</typeparam>
+    public SagaDefinition<TState> Step<T>(
+        string name, Func<T, SagaAction<TState>> action, Func<T, SagaCompensation<TState>>? compensation = null)
+        where T : class
+    {
+        var next = Step(name, DoAsync, compensation is null ? null : UndoAsync);
+        next._ensure += services => services.Ensure<T>();
+        return next;
+
+        Task<TState> DoAsync(TState state, SagaStepContext context, CancellationToken cancellationToken) =>
+            context.Definition!.Services!.UseAsync((T steps) => action(steps)(state, context, cancellationToken));
+
+        Task UndoAsync(TState state, SagaStepContext context, CancellationToken cancellationToken) =>
+            context.Definition!.Services!.UseAsync(async (T steps) =>
+            {
+                await compensation(steps)(state, context, cancellationToken);
+                return true;
+            });
+    }
+
+    /// <summary>Sets what needs no state: <c>saga => saga.PublishingTo("orders").WithVersion(2)</c>.</summary>
+    public SagaDefinition<TState> With(Func<SagaDefinition, SagaDefinition> change)
+    {
+        var next = (SagaDefinition<TState>)MemberwiseClone();
+        next._definition = change(_definition);
+        return next;
+    }
+
+    /// <inheritdoc cref="SagaDefinition.WithLimitPerKey"/>
+    public SagaDefinition<TState> WithLimitPerKey(int running, Func<TState, string> key) =>
+        With(saga => saga.WithLimitPerKey(running, Of(key)));
+
+    /// <inheritdoc cref="SagaDefinition.Retrying"/>
+    public SagaDefinition<TState> Retrying(SagaRetries retries) => With(saga => saga.Retrying(retries));
+
+    /// <inheritdoc cref="SagaDefinition.When"/>
+    public SagaDefinition<TState> When(Func<TState, bool> condition) => With(saga => saga.When(Of(condition)));
+
+    /// <inheritdoc cref="SagaDefinition.AsPivot"/>
+    public SagaDefinition<TState> AsPivot() => With(saga => saga.AsPivot());
+
+    /// <inheritdoc cref="SagaDefinition.Parallel"/>
+    public SagaDefinition<TState> Parallel(Func<SagaDefinition<TState>, SagaDefinition<TState>> steps) =>
+        steps(this).With(all => _definition.Parallel(_ => all));
+
+    /// <inheritdoc cref="SagaDefinition.Sleep"/>
+    public SagaDefinition<TState> Sleep(string name, TimeSpan duration) => With(saga => saga.Sleep(name, duration));
+
+    /// <inheritdoc cref="SagaDefinition.SleepUntil"/>
+    public SagaDefinition<TState> SleepUntil(string name, Func<TState, DateTimeOffset> time) =>
+        With(saga => saga.SleepUntil(name, Of(time)));
+
+    /// <inheritdoc cref="SagaDefinition.WaitForSignal"/>
+    public SagaDefinition<TState> WaitForSignal(string name, TimeSpan? timeout = null, bool continueOnTimeout = false) =>
+        With(saga => saga.WaitForSignal(name, timeout, continueOnTimeout));
+
+    /// <inheritdoc cref="SagaDefinition.WaitForEvent"/>
+    public SagaDefinition<TState> WaitForEvent(
+        string name, string topic, string type, Func<TState, string>? key = null, TimeSpan? timeout = null,
+        bool continueOnTimeout = false) =>
+        With(saga => saga.WaitForEvent(name, topic, type, key is null ? null : Of(key), timeout, continueOnTimeout));
+
+    /// <summary>Adds a step that runs a registered definition as a child saga; without <paramref name="input"/>, on this state.</summary>
+    public SagaDefinition<TState> Child(string name, string definition, Func<TState, object>? input = null, TimeSpan? timeout = null) =>
+        With(saga => saga.Child(name, definition, Of(state => JsonSerializer.Serialize(input?.Invoke(state) ?? state, _json)), timeout));
+
+    /// <summary>
+    /// Takes the output of the last step into the state: the data of its signal or event, or the outputs of its child by step. The function
+    /// runs whenever the state is needed, and must depend on its arguments alone. If it throws, the step fails.
+    /// </summary>
+    public SagaDefinition<TState> Receiving<TData>(Func<TState, TData, TState> apply) => _definition.Steps is [.., var last]
+        ? Changing(last.Name, (state, output) => apply(state, Read<TData>(output)))
+        : throw new ArgumentException($"saga definition '{_definition.Name}': add the step first");
+
+    internal SagaDefinition Build(ISagaServices? services)
+    {
+        _ensure?.Invoke(services!);
+        return _definition with { Services = services, State = Fold };
+    }
+
+    // Only the finished definition knows the later steps, whose changes a compensation sees.
+    private static TState State(SagaStepContext context) => (TState)context.Evaluate(context.Definition!.State!);
+
+    private static Func<SagaStepContext, T> Of<T>(Func<TState, T> function) => context => function(State(context));
+
+    private SagaDefinition<TState> Changing(string step, Func<TState, string, TState> apply)
+    {
+        var next = With(saga => saga);
+        next._changes = [.. _changes, (step, apply)];
+        return next;
+    }
+
+    private TState Fold(SagaStepContext context) => _changes.Aggregate(Read<TState>(context.Input), (state, change) =>
+        context.Outputs.TryGetValue(change.Step, out var output) ? change.Apply(state, output) : state);
+
+    private TState Merge(TState state, string output)
+    {
+        var fields = ToJson(state);
+        foreach (var (name, value) in output.Length == 0 ? [] : Read<JsonObject>(output))
+        {
+            // A property that is left out for having its default value cannot always be null.
+            if (value is null && IsValueType(name))
+            {
+                fields.Remove(name);
+            }
+            else
+            {
+                fields[name] = value?.DeepClone();
+            }
+        }
+
+        return fields.Deserialize<TState>(_json)!;
+    }
+
+    private bool IsValueType(string property) =>
+        _json.GetTypeInfo(typeof(TState)).Properties.FirstOrDefault(each => each.Name == property)?.PropertyType
+            is { IsValueType: true } type
+        && Nullable.GetUnderlyingType(type) is null;
+
+    private JsonObject ToJson(TState state) => JsonSerializer.SerializeToNode(state, _json) as JsonObject
+        ?? throw new InvalidOperationException($"the state of saga definition '{_definition.Name}' must be an object in JSON");
+
+    private T Read<T>(string json) =>
+        JsonSerializer.Deserialize<T>(json.Length == 0 ? "null" : json, _json) ?? throw new JsonException($"a {typeof(T).Name} is needed");
+
+    private string? ProblemWith(string? input)
+    {
+        try
+        {
+            _ = input is null ? null : Read<TState>(input);
+            return null;
+        }
+        catch (Exception cause) when (cause is JsonException or ArgumentException or NotSupportedException)
+        {
+            return $"the input is no {typeof(TState).Name}: {cause.Message}";
+        }
+    }
+}

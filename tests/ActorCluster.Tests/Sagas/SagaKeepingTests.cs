@@ -1,0 +1,107 @@
+using System.Text;
+using ActorCluster.Core;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Raft;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Machine;
+using ActorCluster.Sagas;
+using ActorCluster.Settings;
+using ActorCluster.Tests.Sagas.Simulation;
+using Akka.Actor;
+using Akka.TestKit.Xunit2;
+using Xunit;
+
+namespace ActorCluster.Tests.Sagas;
+
+/// <summary>How sagas outlast their actors, and where ended ones are kept and for how long.</summary>
+public class SagaKeepingTests() : TestKit("akka.test.single-expect-default = 30s, akka.test.filter-leeway = 30s")
+{
+    private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
+
+    private int _calls;
+
+    [Fact]
+    public async Task A_saga_whose_actor_fails_is_taken_over_and_its_call_is_repeated()
+    {
+        var sagas = await StartAsync();
+        Sys.ActorSelection("/user/sagas/*/o-1").Tell(Kill.Instance);
+        await ExpectMsgAsync("o-1/0/action");
+        await sagas.SignalAsync("o-1", "go");
+        Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("o-1").WaitAsync(SagaHost.Patience))!.Status);
+    }
+
+    [Fact]
+    public async Task The_actor_of_a_term_is_replaced_when_it_fails()
+    {
+        await StartAsync();
+        Sys.ActorSelection("/user/sagas/*").Tell(Kill.Instance);
+        await ExpectMsgAsync("o-1/0/action");
+    }
+
+    [Fact]
+    public async Task A_leader_that_is_elected_again_runs_its_sagas_in_the_new_term()
+    {
+        await StartAsync();
+        Sys.EventStream.Publish(new LeadershipChanged(new NodeId("n1"), new Term(2), IsSelf: true));
+        await ExpectMsgAsync("o-1/0/action");
+    }
+
+    [Fact]
+    public async Task Only_ended_sagas_are_deleted_when_their_time_is_over()
+    {
+        var sagas = await StartAsync(keep: TimeSpan.FromMilliseconds(1));
+        await sagas.StartAsync("o-2", "order", "{}");
+        await sagas.SignalAsync("o-2", "go");
+        await AwaitConditionAsync(async () => await sagas.FindAsync("o-2", Consistency.Local) is null, SagaHost.Patience);
+        Assert.NotNull(await sagas.FindAsync("o-1", Consistency.Local));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("missing")]
+    public void An_archive_changes_no_answer_and_no_snapshot_even_if_it_cannot_write(string below)
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-archive-");
+        var (plain, archived) = (new ReplicatedState(), new ReplicatedState());
+        archived.Use(new SagaArchive(Path.Combine(folder.FullName, below), Sys.Log));
+        for (var i = 0; i < 100; i++)
+        {
+            var trace = TraceContext.Parse($"00-{i + 1:x32}-{i + 1:x16}-01", "");
+            Apply(new StartSaga($"s{i}", "order", default, Encoding.UTF8.GetBytes(new string('1', i * 1000)), ["a"]) { Trace = trace });
+            Apply(new AdvanceSaga($"s{i}", 0, 1, false, new StepOutcome.Succeeded("7"u8.ToArray())));
+        }
+
+        Assert.Equal(SimulatedLog.Snapshot(plain), SimulatedLog.Snapshot(archived));
+        Assert.Equal(SagaJson.Of(Find(plain)).ToJsonString(), SagaJson.Of(Find(archived)).ToJsonString());
+        Assert.NotSame(Find(archived), Find(archived));
+        Assert.Empty(folder.GetFiles());
+        folder.Delete();
+
+        static SagaState Find(ReplicatedState state) => ((SagaQueryResult)state.Ask(new SagaQuery("s5")).Result!).Saga;
+
+        void Apply(Operation operation) => Assert.All([plain, archived], state =>
+            Assert.Null(state.Apply(new EntryId(new Term(1), state.Applied.Index.Next), new Command(1, [operation])).Rejection));
+    }
+
+    /// <summary>Starts a saga whose first call never ends.</summary>
+    private async Task<SagaClient> StartAsync(TimeSpan keep = default)
+    {
+        var (replica, signals) = (new FakeReplica(Sys), new Signals());
+        var registry = new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance));
+        registry.Register(SagaDefinition.Named("order").Step("pay", PayAsync).WaitForSignal("go"));
+        var settings = new SagaSettings([], 1, s_hour, s_hour, s_hour) { KeepEnded = keep };
+        var sagas = new SagaClient(replica, registry, signals, TimeProvider.System);
+        await sagas.StartAsync("o-1", "order", "{}");
+        Sys.ActorOf(SagasActor.Props(replica, registry, settings, signals), SagasActor.Name)
+            .Tell(new LeadershipChanged(replica.Name, new Term(1), IsSelf: true));
+        await ExpectMsgAsync("o-1/0/action");
+        return sagas;
+    }
+
+    private Task<string> PayAsync(SagaStepContext step, CancellationToken cancellationToken)
+    {
+        var isFirst = Interlocked.Increment(ref _calls) == 1;
+        TestActor.Tell(step.IdempotencyKey);
+        return isFirst ? new TaskCompletionSource<string>().Task : Task.FromResult("");
+    }
+}

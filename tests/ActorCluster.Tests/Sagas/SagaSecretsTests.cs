@@ -1,0 +1,54 @@
+using ActorCluster.Client;
+using Xunit;
+using static ActorCluster.Tests.Sagas.SagaHost;
+
+namespace ActorCluster.Tests.Sagas;
+
+[Collection(nameof(SagaHost))]
+public class SagaSecretsTests(SagaHost host)
+{
+    [Theory]
+    [InlineData(200)]
+    [InlineData(401)]
+    public async Task A_secret_is_sent_as_its_file_has_it_now_and_is_not_kept_when_the_service_repeats_it(int code)
+    {
+        await File.WriteAllTextAsync(host.SecretFile, $"\uFEFFop en{code}\r\n");
+        var saga = await host.RunAsync(Call($"@/bank/pay?code={code}&body=is+op+en{code}", "Bearer {secrets.bank}"));
+        Assert.Contains($"X-Key: Bearer op en{code}", host.Service.Headers.Single());
+        Assert.Contains("is ***", saga.Error ?? saga.Outputs["a"].ToString());
+    }
+
+    [Fact]
+    public async Task A_secret_that_is_not_set_yet_is_waited_for()
+    {
+        var id = await host.StartAsync("{'maxAttempts':99," + Call("@/mail", "{secrets.mail}")[1..]);
+        Assert.Equal("refused", (await host.UntilAsync(id, saga => saga.History.Count > 0)).History[0].Outcome);
+        Environment.SetEnvironmentVariable("SAGA_TESTS_MAIL", "stamp");
+        Assert.Equal(SagaStatus.Completed, (await host.EndAsync(id)).Status);
+        Assert.Contains("X-Key: stamp", host.Service.Headers.Single());
+    }
+
+    [Theory]
+    [InlineData("@/bank", "{secrets.SAGA_TESTS_MAIL}", "there is no secret 'SAGA_TESTS_MAIL'")]
+    [InlineData("@/banker", "{secrets.bank}", "may be sent only to")]
+    [InlineData("@/bank/../other", "{secrets.bank}", "may be sent only to")]
+    [InlineData("@/bank/..%2Fother", "{secrets.bank}", "may be sent only to")]
+    [InlineData("@/bank/{secrets.bank}", "none", "can stand only in the value of a header")]
+    public Task A_definition_gets_no_secret_that_the_settings_do_not_give_to_its_url(string url, string header, string why) =>
+        RefusedAsync(why, host.StartAsync(Call(url, header)));
+
+    [Fact]
+    public async Task Neither_an_input_nor_an_output_nor_a_redirect_takes_a_secret_elsewhere()
+    {
+        await File.WriteAllTextAsync(host.SecretFile, "sesame");
+        using var other = new TrialService();
+        await host.RunAsync(Call("@/bank", "{input.text}"), new { text = "{secrets.bank}" });
+        Assert.Contains("X-Key: {secrets.bank}", host.Service.Headers.Single());
+        var find = $"{{'name':'find','action':{{'url':'@/find?body={other.Url}'}}}}";
+        Assert.Contains("may be sent only to", (await host.RunAsync($"{find},{Call("{outputs.find}/bank", "{secrets.bank}")}")).Error);
+        await host.RunAsync(Call($"@/bank?code=307&loc={other.Url}/bank", "{secrets.bank}"));
+        Assert.DoesNotContain("sesame", other.Headers.Single());
+    }
+
+    private static string Call(string url, string header) => $"{{'name':'a','action':{{'url':'{url}','headers':{{'X-Key':'{header}'}}}}}}";
+}
