@@ -13,6 +13,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     CatchUpCommand.Create(),
     IdleCommand.Create(),
     BreakersCommand.Create(),
+    SagasCommand.Create(),
 };
 AddSeeded(commands);
 return await commands.Parse(args).InvokeAsync();
