@@ -90,7 +90,7 @@ public sealed partial class NodeMetricsSpec
         using var wrong = await http.GetAsync($"http://{node.Settings.Self.Http}/v1/sagas/none");
         using var right = await http.GetAsync($"http://{node.Settings.Self.Http}/v1/topics");
         using var call = await http.SendAsync(Call($"http://{node.Settings.Self.Client}/etcdserverpb.Maintenance/Status"));
-        using var unknown = await http.SendAsync(Call($"http://{node.Settings.Self.Client}/etcdserverpb.Watch/Watch"));
+        using var unknown = await http.SendAsync(Call($"http://{node.Settings.Self.Client}/etcdserverpb.Maintenance/Downgrade"));
 
         var after = await ScrapeAsync();
         Assert.Equal(1, after[group]);
