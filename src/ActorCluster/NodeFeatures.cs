@@ -71,6 +71,7 @@ internal sealed class NodeFeatures
         system.RegisterOnTermination(http.Dispose);
         Breakers.Start(system, settings.Breakers);
         Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(topicNews), EventsActor.Name));
+        Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(topics, http, Breakers), TopicDutiesActor.Name));
         var running = system.ActorOf(SagasActor.Props(replica, registry, settings.Sagas, sagaNews), SagasActor.Name);
         Subscribe<LeadershipChanged>(running);
         Subscribe<SagaTouched>(running);

@@ -1,8 +1,8 @@
 namespace ActorCluster.Core.Events;
 
 /// <summary>
-/// Where a consumer group stands: a position, and at most one delivery after it. The position never goes back, and moves only over
-/// events that the member who acknowledges them was handed last.
+/// A consumer group. Its members share the events by key (receive, settle), or one member takes the whole group for a while (fetch,
+/// acknowledge). The two ways exclude each other while events are held. This part has the exclusive one:
 /// <code>
 /// fetch by a, at most 2   → 1 2, a's alone until the deadline
 /// fetch by b              → busy with a
@@ -11,29 +11,39 @@ namespace ActorCluster.Core.Events;
 /// acknowledge 2 by a      → conflict: it is b's now
 /// </code>
 /// </summary>
-/// <param name="Position">The last offset acknowledged.</param>
-/// <param name="Delivery">
-/// What is handed out and not yet acknowledged; its member keeps it after its deadline until another one asks.
-/// </param>
-internal sealed record ConsumerGroup(Offset Position, GroupDelivery? Delivery)
+internal sealed partial class ConsumerGroup(Topic topic, string name, long position)
 {
-    public static readonly ConsumerGroup New = new(Offset.Zero, null);
+    public string Name => name;
 
-    /// <summary>Who keeps a member from fetching, if anyone does.</summary>
-    public BusyGroup? BusyFor(string member, long nowUnixMs) =>
-        Delivery is { } held && held.Member != member && nowUnixMs < held.UntilUnixMs
-            ? new BusyGroup(held.Member, held.UntilUnixMs)
-            : null;
+    public GroupOptions Options { get; set; } = GroupOptions.Default;
 
-    /// <summary>Up to where a member still holds what it was handed out, if it does.</summary>
-    public Offset? HeldBy(string member, long nowUnixMs) =>
-        Delivery is { } held && held.Member == member && nowUnixMs < held.UntilUnixMs ? held.Last : null;
+    public GroupBacklog Backlog { get; set; } = new(position, position);
+
+    /// <summary>What was fetched and not yet acknowledged. Its member keeps it after the deadline until another one asks.</summary>
+    public GroupDelivery? Exclusive { get; set; }
+
+    /// <summary>How many events retention removed before they were done.</summary>
+    public long Missed { get; set; }
+
+    public Offset Position => new(Backlog.Position);
+
+    /// <summary>What keeps a fetch waiting.</summary>
+    public GroupDelivery? Delivery => Exclusive ?? (Members.All.FirstOrDefault(member => member.Held.Count > 0) is { } holder
+        ? new GroupDelivery(holder.Name, new(holder.Held.Max), Backlog[holder.Held.Max].DueUnixMs)
+        : null);
+
+    private GroupMembers Members => Backlog.Members;
+
+    private long Lag => topic.Log.Last - Backlog.Scanned + Backlog.Count;
 
     public Rejection? Check(AcknowledgeGroup acknowledge)
     {
-        if (acknowledge.Offset <= Position || (Delivery?.Member == acknowledge.Member && acknowledge.Offset <= Delivery.Last))
+        if (acknowledge.Offset <= Position || (Exclusive?.Member == acknowledge.Member && acknowledge.Offset <= Exclusive.Last))
+        {
             return null;
-        var instead = Delivery is { } held
+        }
+
+        var instead = Exclusive is { } held
             ? $"offsets {Position.Next} to {held.Last} are handed out to member '{held.Member}'"
             : $"nothing after offset {Position} is handed out";
         return new(RejectionReason.Conflict,
@@ -41,10 +51,74 @@ internal sealed record ConsumerGroup(Offset Position, GroupDelivery? Delivery)
             + $"for group '{acknowledge.Group}': {instead}; fetch again");
     }
 
-    public ConsumerGroup Acknowledge(Offset offset)
+    public Fetched Fetch(FetchGroup fetch, long nowUnixMs)
     {
-        if (offset <= Position)
-            return this;
-        return new(offset, Delivery!.Last > offset ? Delivery : null);
+        Expire(nowUnixMs);
+        var held = Delivery is { } delivery && nowUnixMs < delivery.UntilUnixMs ? delivery : null;
+        if (held is not null && (held.Member != fetch.Member || Exclusive is null))
+        {
+            return new Fetched([], Position, new BusyGroup(held.Member, held.UntilUnixMs));
+        }
+
+        var most = held is null ? fetch.MaxEvents : (int)(held.Last - Position);
+        var events = topic.Log.Slice(Position.Next.Value, most, EventStore.MaxDeliveryBytes);
+        if (events.Count > 0)
+        {
+            Exclusive = new GroupDelivery(fetch.Member, events[^1].Offset, nowUnixMs + fetch.RedeliverAfterMs);
+        }
+
+        return new Fetched(events, Position, null);
+    }
+
+    public Acknowledged Acknowledge(Offset offset)
+    {
+        Backlog.Pass(offset.Value, _ => false);
+        EndExclusiveIfPassed();
+        WakeMembers();
+        return new Acknowledged(Position);
+    }
+
+    /// <summary>Retention has removed events. A held one stays open, so that its key does not reach a second member.</summary>
+    public void PassRemoved()
+    {
+        Missed += Backlog.Pass(topic.Log.First - 1, open => open.Holder is not null || open.Copy is not null);
+        EndExclusiveIfPassed();
+        WakeMembers();
+    }
+
+    public void Configure(GroupOptions options)
+    {
+        if ((options.Webhook is null) != (Options.Webhook is null))
+        {
+            Dismiss([.. Members.All]);
+        }
+
+        Options = options;
+    }
+
+    public void Seek(long next)
+    {
+        (Backlog, Exclusive) = (new GroupBacklog(next - 1, next - 1), null);
+        foreach (var offset in DeadLetters.Keys.Where(offset => offset >= next).ToList())
+        {
+            DeadLetters.Remove(offset);
+        }
+    }
+
+    public GroupStatus Status() => new(
+        name, Position.Value, Lag, DeadLetters.Count, Missed,
+        [.. Members.All.Select(member => new GroupMemberStatus(member.Name, member.Generation, member.Held.Count))],
+        Delivery,
+        Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook is { } hook ? hook with { Secret = "" } : null });
+
+    private void EndExclusiveIfPassed() => Exclusive = Exclusive?.Last > Position ? Exclusive : null;
+
+    /// <summary>Members that wait look again, unless every event is held or done.</summary>
+    private void WakeMembers()
+    {
+        if (Members.All.Count > 0 && Lag > Members.All.Sum(member => member.Held.Count))
+        {
+            topic.Store.Touch(topic);
+        }
     }
 }

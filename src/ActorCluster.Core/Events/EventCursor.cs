@@ -1,51 +1,60 @@
 namespace ActorCluster.Core.Events;
 
 /// <summary>
-/// Writes topics and groups out as they were at this cursor's making: topics only grow, so that their lengths are enough to know; groups are
-/// records that never change.
+/// Writes topics and groups out as they were when it was made. Small topics and groups that use only what the first release had are
+/// written as that release wrote them (records 0 to 2).
 /// <code>
-/// record   := 1 topic event    the first event of the next topic, in the order of their names
-///           | 0 event          the next event of the same topic
-///           | 2 topic group position 0 | 2 topic group position 1 member last until
-/// event    := at type key data
+/// record := 1 topic plain-event     the first event of the next topic, in the order of their names
+///         | 3 topic exists generation first stored removed-bytes options     the next topic
+///         | 4 chunk content | 5 chunk file position length                   its next chunk
+///         | 0 plain-event | 6 event                                          its next event
+///         | 7 message-id offset at
+///         | 2 group | 8 group sharing                                        see <see cref="GroupRecords"/>
+/// chunk  := count last-at bytes
 /// </code>
 /// </summary>
-internal sealed class EventCursor(
-    TraceRecords traces, IReadOnlyList<(string Topic, List<Event> Events, int Count)> topics, IReadOnlyList<((string Topic, string Group) Name, ConsumerGroup Group)> groups)
-    : IRecordSource
+internal sealed class EventCursor : IRecordSource
 {
-    private const byte SameTopic = 0;
-    private const byte NextTopic = 1;
-    private const byte Group = 2;
+    private readonly TraceRecords _traces;
+    private readonly Dictionary<IEventFile, int>? _fileNumbers;
+    private readonly List<IDisposable> _holds;
+    private readonly Queue<(int Count, Action<RecordWriter, int> Write)> _runs = [];
+    private int _written;
 
-    private int topic;
-    private int place;
-    private int group;
+    public EventCursor(TraceRecords traces, IReadOnlyList<Topic> topics, EventArchive archive, IReadOnlyList<IEventFile>? files)
+    {
+        _traces = traces;
+        _fileNumbers = files?.Index().ToDictionary(file => file.Item, file => file.Index);
+        _holds = files is null ? [.. archive.Files.Select(file => file.Hold())] : [];
+        foreach (var topic in topics)
+        {
+            Capture(topic);
+        }
+
+        foreach (var topic in topics)
+        {
+            foreach (var group in topic.Groups.Values)
+            {
+                var write = GroupRecords.Capture(topic.Name, group);
+                _runs.Enqueue((1, (block, _) => write(block)));
+            }
+        }
+    }
 
     /// <inheritdoc/>
     public bool Write(RecordWriter block, int size)
     {
-        for (; topic < topics.Count; topic++, place = 0)
+        for (; _runs.TryPeek(out var run); _runs.Dequeue(), _written = 0)
         {
-            var (name, events, count) = topics[topic];
-            for (; place < count; place++)
+            for (; _written < run.Count; _written++)
             {
                 if (block.Length >= size)
+                {
                     return true;
-                block.Octet(place == 0 ? NextTopic : SameTopic);
-                if (place == 0)
-                    block.Text(name);
-                Write(block, events[place]);
-                if (events[place].Trace is { } trace)
-                    traces.Add(name, events[place].Offset, trace);
-            }
-        }
+                }
 
-        for (; group < groups.Count; group++)
-        {
-            if (block.Length >= size)
-                return true;
-            Write(block, groups[group]);
+                run.Write(block, _written);
+            }
         }
 
         return false;
@@ -54,50 +63,151 @@ internal sealed class EventCursor(
     /// <inheritdoc/>
     public void Dispose()
     {
+        _holds.ForEach(hold => hold.Dispose());
+        _holds.Clear();
     }
 
     /// <summary>Reads one record.</summary>
-    internal static void Read(ref CompactReader reader, EventStore store, ref List<Event>? last)
+    /// <param name="reader">Stands before it.</param>
+    /// <param name="store">Takes it.</param>
+    /// <param name="files">The files that the snapshot refers to.</param>
+    /// <param name="topic">The topic of the record before.</param>
+    internal static void Read(ref CompactReader reader, EventStore store, IReadOnlyList<IEventFile> files, ref Topic? topic)
     {
-        switch (reader.Octet())
+        var kind = (EventRecord)reader.Octet();
+        switch (kind)
         {
-            case NextTopic:
-                last = store.Restore(reader.Text());
+            case EventRecord.PlainTopic:
+                topic = NewTopic(store, reader.Text());
+                topic.Log.Restore(EventChunk.ReadPlain(ref reader, Offset.First));
                 break;
-            case SameTopic when last is not null:
+            case EventRecord.Topic:
+                topic = NewTopic(store, reader.Text());
+                ReadHead(ref reader, topic);
                 break;
-            case Group:
-                var name = (reader.Text(), reader.Text());
-                var position = new Offset(reader.Number());
-                var delivery = reader.Flag() ? new GroupDelivery(reader.Text(), new Offset(reader.Number()), reader.Number()) : null;
-                store.Restore(name, new ConsumerGroup(position, delivery));
-                return;
-            case var other:
-                throw new FormatException($"a record of events begins with {other}");
+            case EventRecord.Chunk or EventRecord.FiledChunk when topic is { Log.Tail.Count: 0 }:
+                topic.Log.Restore(new EventChunk(
+                    topic.Log.Last + 1, (int)reader.Number(), reader.Number(), reader.Number(),
+                    kind == EventRecord.Chunk ? reader.Bytes() : default,
+                    kind == EventRecord.Chunk ? default : ReadPlace(ref reader, files)));
+                break;
+            case EventRecord.PlainEvent when topic is not null:
+                topic.Log.Restore(EventChunk.ReadPlain(ref reader, new(topic.Log.Last + 1)));
+                break;
+            case EventRecord.Event when topic is not null:
+                topic.Log.Restore(EventChunk.Read(ref reader, new(topic.Log.Last + 1)));
+                break;
+            case EventRecord.MessageId when topic is not null:
+                topic.Ids.Add(new SeenId(reader.Text(), reader.Number(), reader.Number()));
+                break;
+            case EventRecord.PlainGroup or EventRecord.Group:
+                GroupRecords.Read(ref reader, store, kind);
+                break;
+            default:
+                throw new FormatException($"a record of events begins with {(byte)kind}");
+        }
+    }
+
+    private static Topic NewTopic(EventStore store, string name)
+    {
+        var topic = store.Open(name);
+        topic.Exists = topic.Exists ? throw new FormatException($"topic '{name}' is there twice") : true;
+        return topic;
+    }
+
+    private static ChunkPlace ReadPlace(ref CompactReader reader, IReadOnlyList<IEventFile> files) => new(
+        files.ElementAtOrDefault((int)reader.Number()) ?? throw new FormatException("it refers to a file of events that it does not name"),
+        reader.Number(),
+        (int)reader.Number());
+
+    private static void ReadHead(ref CompactReader reader, Topic topic)
+    {
+        (topic.Exists, topic.Generation) = (reader.Flag(), reader.Number());
+        topic.Log.Restore(reader.Number(), reader.Number(), reader.Number());
+        topic.Options = new TopicOptions
+        {
+            MaxAgeMs = reader.Number(),
+            MaxBytes = reader.Number(),
+            MaxEvents = reader.Number(),
+            RemoveConsumed = reader.Flag(),
+            DuplicateWindowMs = reader.Number(),
+        };
+    }
+
+    private static bool IsPlain(Event each) => each is { MessageId: "", Headers.Count: 0 };
+
+    private void Capture(Topic topic)
+    {
+        var (log, options, ids) = (topic.Log, topic.Options, topic.Ids.ToArray());
+        EventChunk[] chunks = [.. log.Chunks];
+        Event[] tail = [.. log.Tail.SkipWhile(each => each.Offset.Value < log.First)];
+        var isPlain = tail is [{ Offset.Value: 1 } first, ..] && IsPlain(first) && topic.Generation == 0 && options == TopicOptions.Default;
+        long[] head =
+        [
+            topic.Exists ? 1 : 0, topic.Generation, log.First, chunks.Length > 0 ? chunks[0].First : log.First,
+            chunks.Length > 0 ? chunks.Sum(chunk => chunk.Bytes) + tail.Sum(EventChunk.SizeOf) - log.Bytes : 0,
+            options.MaxAgeMs, options.MaxBytes, options.MaxEvents, options.RemoveConsumed ? 1 : 0, options.DuplicateWindowMs,
+        ];
+        _runs.Enqueue((isPlain ? 0 : 1, (block, _) => WriteNamed(block, EventRecord.Topic, topic.Name, head)));
+        _runs.Enqueue((chunks.Length, (block, i) => WriteChunk(block, chunks[i])));
+        _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
+        _runs.Enqueue((ids.Length, (block, i) => WriteNamed(block, EventRecord.MessageId, ids[i].Id, ids[i].Offset, ids[i].AtUnixMs)));
+    }
+
+    private static void WriteNamed(RecordWriter block, EventRecord kind, string name, params ReadOnlySpan<long> numbers)
+    {
+        block.Octet((byte)kind);
+        block.Text(name);
+        block.Numbers(numbers);
+    }
+
+    private void WriteChunk(RecordWriter block, EventChunk chunk)
+    {
+        var filed = _fileNumbers is null ? null : chunk.Place;
+        block.Octet((byte)(filed is null ? EventRecord.Chunk : EventRecord.FiledChunk));
+        block.Numbers(chunk.Count, chunk.LastAtUnixMs, chunk.Bytes);
+        if (filed is { } place)
+        {
+            block.Numbers(_fileNumbers![place.File], place.Position, place.Length);
+        }
+        else
+        {
+            block.Bytes(chunk.Content().Span);
+        }
+    }
+
+    private void WriteEvent(RecordWriter block, string topic, Event each, bool beginsTopic)
+    {
+        if (!IsPlain(each))
+        {
+            block.Octet((byte)EventRecord.Event);
+            EventChunk.Write(block, each);
+            return;
         }
 
-        last.Add(new Event(new(last.Count + 1), reader.Number(), reader.Text(), reader.Text(), reader.Bytes()));
-    }
+        block.Octet((byte)(beginsTopic ? EventRecord.PlainTopic : EventRecord.PlainEvent));
+        if (beginsTopic)
+        {
+            block.Text(topic);
+        }
 
-    private static void Write(RecordWriter block, Event each)
-    {
-        block.Number(each.AtUnixMs);
-        block.Text(each.Type);
-        block.Text(each.Key);
-        block.Bytes(each.Data.Span);
+        EventChunk.WritePlain(block, each);
+        if (each.Trace is { } trace)
+        {
+            _traces.Add(topic, each.Offset, trace);
+        }
     }
+}
 
-    private static void Write(RecordWriter block, ((string Topic, string Group) Name, ConsumerGroup Group) each)
-    {
-        block.Octet(Group);
-        block.Text(each.Name.Topic);
-        block.Text(each.Name.Group);
-        block.Number(each.Group.Position.Value);
-        block.Octet(each.Group.Delivery is null ? (byte)0 : (byte)1);
-        if (each.Group.Delivery is not { } delivery)
-            return;
-        block.Text(delivery.Member);
-        block.Number(delivery.Last.Value);
-        block.Number(delivery.UntilUnixMs);
-    }
+internal enum EventRecord : byte
+{
+    PlainEvent = 0,
+    PlainTopic = 1,
+    PlainGroup = 2,
+    Topic = 3,
+    Chunk = 4,
+    FiledChunk = 5,
+    Event = 6,
+    MessageId = 7,
+    Group = 8,
 }

@@ -1,3 +1,5 @@
+using System.Collections.ObjectModel;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>Operations on topics and consumer groups.</summary>
@@ -15,13 +17,37 @@ public sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : Eve
 {
     /// <summary>The trace in which they are published; null for none. It changes nothing but what their readers are told.</summary>
     public TraceContext? Trace { get; init; }
+
+    /// <summary>The command is refused unless this is the topic's last offset; null: any.</summary>
+    public Offset? ExpectedLast { get; init; }
+
+    /// <summary>Ties the events to a branch of the last key-value transaction before it in the same command.</summary>
+    public PublishWhen When { get; init; }
 }
+
+/// <summary>The branch of a transaction that a <see cref="Publish"/> belongs to; numbered as in the log.</summary>
+public enum PublishWhen
+{
+    Always = 0,
+    TxnSucceeded = 1,
+    TxnFailed = 2,
+}
+
+/// <summary>A publish of the branch that was not taken.</summary>
+internal sealed record SkippedPublish(Publish Publish) : EventOperation;
 
 /// <summary>An event to be published.</summary>
 /// <param name="Type">What kind of event, in the publisher's own words; may be empty.</param>
 /// <param name="Key">What it is about; may be empty.</param>
 /// <param name="Data">JSON where it is to be projected.</param>
-public sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data);
+public sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data)
+{
+    /// <summary>Events with the same ID are stored once within the topic's window; empty for none.</summary>
+    public string MessageId { get; init; } = "";
+
+    /// <summary>Texts of the publisher's own.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+}
 
 /// <summary>Hands the next events to one member of a group; another member meanwhile is told that the group is busy.</summary>
 /// <param name="Topic">The topic; nothing is handed out while it has no events.</param>

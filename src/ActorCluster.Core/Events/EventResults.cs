@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Diagnostics;
 
 namespace ActorCluster.Core.Events;
@@ -13,6 +14,12 @@ public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key
     /// <summary>The trace in which it was published; null for none, and where a member of an earlier release has lost it.</summary>
     public TraceContext? Trace { get; init; }
 
+    /// <summary>The publisher's; empty for none.</summary>
+    public string MessageId { get; init; } = "";
+
+    /// <summary>Texts of the publisher's own.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     /// <summary>The same as the parent of an <see cref="Activity"/> in which the event is processed; the default for none.</summary>
     public ActivityContext TraceContext => Trace?.ToActivityContext() ?? default;
 }
@@ -25,8 +32,15 @@ public abstract record EventResult : OperationResult
     }
 }
 
-/// <summary>The events stand at these offsets and those between.</summary>
-public sealed record Published(Offset First, Offset Last) : EventResult;
+/// <summary>The offsets of the first and the last event; zero for a publish of a branch that was not taken.</summary>
+public sealed record Published(Offset First, Offset Last) : EventResult
+{
+    /// <summary>How many events were not stored, because their message IDs are known.</summary>
+    public int Duplicates { get; init; }
+
+    /// <summary>The offset of each event if there are duplicates. Otherwise empty: the offsets are consecutive.</summary>
+    public IReadOnlyList<long> Offsets { get; init; } = [];
+}
 
 /// <param name="Events">What is handed out; empty where there is nothing, or where the group is busy.</param>
 /// <param name="Position">The last offset the group has acknowledged.</param>
@@ -45,11 +59,19 @@ public sealed record Acknowledged(Offset Position) : EventResult;
 /// <param name="From">The first offset wanted; at least 1.</param>
 /// <param name="MaxEvents">At least 1.</param>
 /// <param name="MaxBytes">Of data; the first event comes whatever its size.</param>
-public sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int MaxBytes) : Query;
+public sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int MaxBytes) : Query
+{
+    /// <summary>If retention has removed the first event wanted, the answer begins later. Otherwise the query is refused.</summary>
+    public bool SkipsRemoved { get; init; }
+}
 
 /// <param name="Events">In order, from the first one wanted.</param>
 /// <param name="Last">The topic's last offset.</param>
-public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : QueryResult;
+public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : QueryResult
+{
+    /// <summary>The first offset that the topic still has.</summary>
+    public Offset First { get; init; } = Offset.First;
+}
 
 /// <summary>Which topics there are.</summary>
 public sealed record TopicsQuery : Query;

@@ -6,10 +6,37 @@ public static class EventRules
     /// <summary>The longest time that a member may keep events to itself, in milliseconds: a day.</summary>
     public const long MaxRedeliverAfterMs = 24 * 60 * 60 * 1000;
 
+    private const int MaxMessageIdLength = 1024;
+    private const int MaxHeaderBytes = 64 << 10;
+
+    /// <summary>What a reader of removed events is told.</summary>
+    public static Rejection Removed(string topic, Offset wanted, Offset first) =>
+        new(RejectionReason.Compacted, $"offset {wanted} of topic '{topic}' was removed: the first offset there is {first}");
+
     public static Rejection? Check(Publish publish)
     {
         if (Names.Check("topic", publish.Topic) is { } rejection)
             return rejection;
+        foreach (var each in publish.Events)
+        {
+            var wrong = TopicChangeRules.Range("the length of a message ID", each.MessageId.Length, 0, MaxMessageIdLength)
+                ?? TopicChangeRules.Range("the size of an event's headers", EventChunk.SizeOfHeaders(each.Headers), 0, MaxHeaderBytes);
+            if (wrong is not null)
+            {
+                return wrong;
+            }
+        }
+
+        if (!Enum.IsDefined(publish.When))
+        {
+            return Invalid($"topic '{publish.Topic}': a transaction has no branch {publish.When}");
+        }
+
+        if (publish.ExpectedLast < Offset.Zero)
+        {
+            return Invalid($"expectedLastOffset is {publish.ExpectedLast}: give 0 or more");
+        }
+
         return publish.Events.Count > 0 ? null : Invalid($"topic '{publish.Topic}': publish at least one event");
     }
 

@@ -1,180 +1,216 @@
+using System.Collections.Immutable;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>All topics and all consumer groups.</summary>
-public sealed class EventStore
+public sealed partial class EventStore
 {
     /// <summary>The most data, in bytes, that is handed to a group's member at once; one event comes whatever its size.</summary>
     public const int MaxDeliveryBytes = 1 << 20;
 
-    private readonly SortedDictionary<string, List<Event>> topics = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string Topic, string Group), GroupEntry> groups = [];
-    private volatile TopicEntry? newestTopic;
-    private volatile GroupEntry? newestGroup;
+    private readonly List<Topic> _touched = [];
+    private volatile ImmutableSortedDictionary<string, Topic> _topics =
+        ImmutableSortedDictionary.Create<string, Topic>(StringComparer.Ordinal);
+
+    /// <summary>A store without topics.</summary>
+    public EventStore() => Archive = new EventArchive(() => _topics.Values.Select(topic => topic.Log));
+
+    internal EventArchive Archive { get; }
+
+    /// <summary>The topics whose readers should look again after the last operation.</summary>
+    internal IReadOnlyList<Topic> Touched => _touched;
+
+    /// <summary>What is wrong with an operation in the present state, or null. Every message ID that is remembered counts.</summary>
+    public Rejection? Check(EventOperation operation) => Check(operation, 0);
 
     /// <summary>What is wrong with an operation in the present state, or null.</summary>
-    public Rejection? Check(EventOperation operation) => operation switch
+    /// <param name="operation">The operation.</param>
+    /// <param name="nowUnixMs">The state machine's clock.</param>
+    public Rejection? Check(EventOperation operation, long nowUnixMs) => operation switch
     {
-        Publish publish => EventRules.Check(publish),
-        FetchGroup fetch => EventRules.Check(fetch),
+        Publish publish => EventRules.Check(publish) ?? TopicOf(publish.Topic).Check(publish, nowUnixMs),
+        SkippedPublish skipped => EventRules.Check(skipped.Publish),
+        FetchGroup fetch => EventRules.Check(fetch) ?? GroupOf(fetch.Topic, fetch.Group).CheckMember(fetch.Member),
         AcknowledgeGroup acknowledge => EventRules.Check(acknowledge) ?? GroupOf(acknowledge.Topic, acknowledge.Group).Check(acknowledge),
+        TopicChange change => TopicChangeRules.Check(change) ?? CheckAgainst(TopicOf(change.Topic), change),
         _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on events"),
     };
 
     /// <summary>Applies a checked operation.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="nowUnixMs">The state machine's clock.</param>
-    public EventResult Apply(EventOperation operation, long nowUnixMs) => operation switch
+    public EventResult Apply(EventOperation operation, long nowUnixMs)
     {
-        Publish publish => Append(publish, nowUnixMs),
-        FetchGroup fetch => Fetch(fetch, nowUnixMs),
-        AcknowledgeGroup acknowledge => Acknowledge(acknowledge),
-        _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on events"),
-    };
-
-    /// <summary>The last offset of a topic; 0 where it has no events.</summary>
-    public Offset LastOf(string topic) => new(EventsOf(topic).Count);
-
-    public (EventsResult? Result, Rejection? Rejection) Ask(EventsQuery query)
-    {
-        if (EventRules.Check(query) is { } rejection)
-            return (null, rejection);
-        return (new EventsResult(Slice(query.Topic, query.From, query.MaxEvents, query.MaxBytes), LastOf(query.Topic)), null);
+        _touched.Clear();
+        return operation switch
+        {
+            Publish publish => Open(publish.Topic).Publish(publish, nowUnixMs),
+            SkippedPublish => new Published(Offset.Zero, Offset.Zero),
+            FetchGroup fetch => Fetch(fetch, nowUnixMs),
+            AcknowledgeGroup acknowledge => Acknowledge(acknowledge, nowUnixMs),
+            TopicChange change => Change(Open(change.Topic), change, nowUnixMs),
+            _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on events"),
+        };
     }
 
-    public TopicsResult Ask(TopicsQuery query) => new([.. topics.Select(topic => new TopicInfo(topic.Key, new(topic.Value.Count)))]);
-
-    public GroupResult Ask(GroupQuery query)
+    /// <summary>What was stored of the publish that was applied last.</summary>
+    internal Publish WithoutDuplicates(Publish publish, Published published)
     {
-        var group = GroupOf(query.Topic, query.Group);
-        return new GroupResult(group.Position, LastOf(query.Topic), group.Delivery);
-    }
+        if (published.Duplicates == 0)
+        {
+            return publish;
+        }
 
-    /// <summary>The last offset of each topic. Any thread may ask, while the store changes.</summary>
-    internal Dictionary<string, Offset> LastOffsets()
-    {
-        Dictionary<string, Offset> last = [];
-        for (var topic = newestTopic; topic is not null; topic = topic.Earlier)
-            last.Add(topic.Name, new(topic.Events.Count));
-        return last;
+        var before = LastOf(publish.Topic).Value - (publish.Events.Count - published.Duplicates);
+        var stored = publish.Events.Zip(published.Offsets).Where(each => each.Second > before).DistinctBy(each => each.Second);
+        return publish with { Events = [.. stored.Select(each => each.First)] };
     }
-
-    /// <summary>The last offset that each group has acknowledged. Any thread may ask, while the store changes.</summary>
-    internal IEnumerable<GroupPosition> GroupPositions()
-    {
-        for (var group = newestGroup; group is not null; group = group.Earlier)
-            yield return new(group.Topic, group.Name, group.State.Position);
-    }
-
-    /// <summary>The topics that have more events than they had.</summary>
-    internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) =>
-        topics.Where(topic => topic.Value.Count > earlier.LastOf(topic.Key).Value).Select(topic => new TopicInfo(topic.Key, new(topic.Value.Count)));
 
     /// <summary>Begins to write the store out as it is now.</summary>
     /// <param name="traces">Takes the events' traces.</param>
-    internal EventCursor BeginSnapshot(TraceRecords traces) => new(
-        traces,
-        [.. topics.Select(topic => (topic.Key, topic.Value, topic.Value.Count))],
-        [.. groups.Select(group => (group.Key, group.Value.State)).OrderBy(group => group.Key.Topic, StringComparer.Ordinal).ThenBy(group => group.Key.Group, StringComparer.Ordinal)]);
-
-    /// <summary>A topic from a snapshot, for its events to be added in order.</summary>
-    /// <exception cref="FormatException">It is there already.</exception>
-    internal List<Event> Restore(string topic)
-    {
-        List<Event> events = [];
-        if (!topics.TryAdd(topic, events))
-            throw new FormatException($"topic '{topic}' is there twice");
-        newestTopic = new TopicEntry(topic, events, newestTopic);
-        return events;
-    }
-
-    /// <summary>A group, from a snapshot.</summary>
-    internal void Restore((string Topic, string Group) name, ConsumerGroup group) => Set(name, group);
+    /// <param name="files">The files that it refers to; null: it copies their events.</param>
+    internal EventCursor BeginSnapshot(TraceRecords traces, IReadOnlyList<IEventFile>? files) =>
+        new(traces, [.. _topics.Values], Archive, files);
 
     /// <summary>The trace of an event that is there, from a snapshot.</summary>
     /// <exception cref="FormatException">It is not there.</exception>
     internal void Restore(string topic, Offset offset, TraceContext? trace)
     {
-        var events = EventsOf(topic);
-        if (offset < Offset.First || offset.Value > events.Count)
-            throw new FormatException($"topic '{topic}' has no event {offset}, but a trace of it");
-        events[(int)offset.Value - 1] = events[(int)offset.Value - 1] with { Trace = trace };
-    }
-
-    private Published Append(Publish publish, long nowUnixMs)
-    {
-        if (!topics.TryGetValue(publish.Topic, out var events))
-            events = Restore(publish.Topic);
-        var first = new Offset(events.Count + 1);
-        foreach (var added in publish.Events)
-            events.Add(new Event(new(events.Count + 1), nowUnixMs, added.Type, added.Key, added.Data) { Trace = publish.Trace });
-        return new Published(first, new(events.Count));
-    }
-
-    private Fetched Fetch(FetchGroup fetch, long nowUnixMs)
-    {
-        var group = GroupOf(fetch.Topic, fetch.Group);
-        if (group.BusyFor(fetch.Member, nowUnixMs) is { } busy)
-            return new Fetched([], group.Position, busy);
-        var most = group.HeldBy(fetch.Member, nowUnixMs) is { } held ? (int)(held - group.Position) : fetch.MaxEvents;
-        var events = Slice(fetch.Topic, group.Position.Next, most, MaxDeliveryBytes);
-        if (events.Count == 0)
-            return new Fetched(events, group.Position, null);
-        var handedOut = new GroupDelivery(fetch.Member, events[^1].Offset, nowUnixMs + fetch.RedeliverAfterMs);
-        Set((fetch.Topic, fetch.Group), group with { Delivery = handedOut });
-        return new Fetched(events, group.Position, null);
-    }
-
-    private Acknowledged Acknowledge(AcknowledgeGroup acknowledge)
-    {
-        var group = GroupOf(acknowledge.Topic, acknowledge.Group).Acknowledge(acknowledge.Offset);
-        if (group.Position > Offset.Zero)
-            Set((acknowledge.Topic, acknowledge.Group), group);
-        return new Acknowledged(group.Position);
-    }
-
-    private List<Event> EventsOf(string topic) => topics.TryGetValue(topic, out var events) ? events : [];
-
-    private ConsumerGroup GroupOf(string topic, string group) => groups.GetValueOrDefault((topic, group))?.State ?? ConsumerGroup.New;
-
-    private void Set((string Topic, string Group) name, ConsumerGroup group)
-    {
-        if (groups.TryGetValue(name, out var entry))
-            entry.State = group;
-        else
-            groups.Add(name, newestGroup = new GroupEntry(name.Topic, name.Group, group, newestGroup));
-    }
-
-    private List<Event> Slice(string topic, Offset from, int maxEvents, int maxBytes)
-    {
-        var all = EventsOf(topic);
-        var first = from.Value - 1;
-        List<Event> slice = [];
-        var bytes = 0L;
-        for (var i = first; i < all.Count && slice.Count < maxEvents; i++)
+        if (!TopicOf(topic).Log.RestoreTrace(offset.Value, trace))
         {
-            bytes += all[(int)i].Data.Length;
-            if (bytes > maxBytes && slice.Count > 0)
-                break;
-            slice.Add(all[(int)i]);
+            throw new FormatException($"topic '{topic}' has no event {offset}, but a trace of it");
+        }
+    }
+
+    /// <summary>A topic to read; an empty one that is not kept, if there is none.</summary>
+    internal Topic TopicOf(string name) => _topics.TryGetValue(name, out var topic) ? topic : new Topic(name, this);
+
+    /// <summary>A topic to change.</summary>
+    internal Topic Open(string name)
+    {
+        if (!_topics.TryGetValue(name, out var topic))
+        {
+            _topics = _topics.Add(name, topic = new Topic(name, this));
         }
 
-        return slice;
+        return topic;
     }
 
-    /// <summary>A topic in the list that other threads read: it only grows, at its head.</summary>
-    private sealed record TopicEntry(string Name, List<Event> Events, TopicEntry? Earlier);
-
-    /// <summary>A group in such a list.</summary>
-    private sealed class GroupEntry(string topic, string name, ConsumerGroup state, GroupEntry? earlier)
+    internal void Touch(Topic topic)
     {
-        private volatile ConsumerGroup state = state;
+        if (!_touched.Contains(topic))
+        {
+            _touched.Add(topic);
+        }
+    }
 
-        public string Topic => topic;
+    private static Rejection NoTopic(string name) => new(RejectionReason.NotFound, $"there is no topic '{name}'");
 
-        public string Name => name;
+    private static Rejection? CheckAgainst(Topic topic, TopicChange change)
+    {
+        if (change is not GroupChange { Group: var name })
+        {
+            return change is DeleteTopic && !topic.Exists && topic.Groups.IsEmpty ? NoTopic(topic.Name) : null;
+        }
 
-        public GroupEntry? Earlier => earlier;
+        return (change, topic.Groups.GetValueOrDefault(name)) switch
+        {
+            (ConfigureGroup configure, null) => topic.Check(configure.From),
+            (ReceiveEvents { CreateAt: { } start }, null) => topic.Check(start),
+            (_, null) => new(RejectionReason.NotFound, $"topic '{topic.Name}' has no group '{name}'"),
+            (SeekGroup seek, _) => topic.Check(seek.To),
+            (ReceiveEvents receive, var group) => group.CheckMember(receive.Member),
+            (SettleEvents settle, var group) => group.Check(settle),
+            (RedriveGroup redrive, var group) => group.Check(redrive),
+            _ => null,
+        };
+    }
 
-        public ConsumerGroup State { get => state; set => state = value; }
+    private EventResult Change(Topic topic, TopicChange change, long nowUnixMs)
+    {
+        var result = change is GroupChange ofGroup ? ChangeGroup(topic, ofGroup, nowUnixMs) : ChangeTopic(topic, change, nowUnixMs);
+        topic.Retain(nowUnixMs);
+        if (change is not (ReceiveEvents or SettleEvents))
+        {
+            Touch(topic);
+        }
+
+        return result;
+    }
+
+    private static TopicChanged ChangeTopic(Topic topic, TopicChange change, long nowUnixMs)
+    {
+        var existed = topic.Exists;
+        switch (change)
+        {
+            case ConfigureTopic configure:
+                (topic.Exists, topic.Options) = (true, configure.Options);
+                break;
+            case DeleteTopic:
+                topic.Delete();
+                break;
+            case MaintainTopic:
+                topic.Maintain(nowUnixMs);
+                break;
+        }
+
+        return new TopicChanged { IsNew = topic.Exists && !existed };
+    }
+
+    private static EventResult ChangeGroup(Topic topic, GroupChange change, long nowUnixMs)
+    {
+        var isNew = !topic.Groups.TryGetValue(change.Group, out var group);
+        var start = (change as ConfigureGroup)?.From ?? (change as ReceiveEvents)?.CreateAt;
+        group ??= topic.AddGroup(change.Group, topic.Log.OffsetOf(start!.Value) - 1);
+        switch (change)
+        {
+            case ReceiveEvents receive:
+                return group.Receive(receive, nowUnixMs);
+            case SettleEvents settle:
+                return group.Settle(settle, nowUnixMs);
+            case RedriveGroup redrive:
+                return group.Redrive(redrive);
+            case ConfigureGroup configure:
+                topic.Exists = true;
+                group.Configure(configure.Options);
+                break;
+            case SeekGroup seek:
+                group.Seek(topic.Log.OffsetOf(seek.To));
+                break;
+            case LeaveGroup leave:
+                group.Leave(leave);
+                break;
+            case DeleteGroup:
+                topic.RemoveGroup(change.Group);
+                break;
+        }
+
+        return new TopicChanged(group.Position) { IsNew = isNew };
+    }
+
+    /// <summary>A fetch creates its group only if there is something to hand out.</summary>
+    private Fetched Fetch(FetchGroup fetch, long nowUnixMs)
+    {
+        var topic = TopicOf(fetch.Topic);
+        if (topic.Log.First <= topic.Log.Last && !topic.Groups.ContainsKey(fetch.Group))
+        {
+            topic.AddGroup(fetch.Group, topic.Log.First - 1);
+        }
+
+        return GroupOf(fetch.Topic, fetch.Group).Fetch(fetch, nowUnixMs);
+    }
+
+    private Acknowledged Acknowledge(AcknowledgeGroup acknowledge, long nowUnixMs)
+    {
+        var acknowledged = GroupOf(acknowledge.Topic, acknowledge.Group).Acknowledge(acknowledge.Offset);
+        TopicOf(acknowledge.Topic).Retain(nowUnixMs);
+        return acknowledged;
+    }
+
+    /// <summary>A new group that is not kept, if there is none.</summary>
+    private ConsumerGroup GroupOf(string topicName, string group)
+    {
+        var topic = TopicOf(topicName);
+        return topic.Groups.GetValueOrDefault(group) ?? new ConsumerGroup(topic, group, topic.Log.First - 1);
     }
 }

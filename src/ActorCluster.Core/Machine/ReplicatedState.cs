@@ -86,7 +86,13 @@ public sealed class ReplicatedState
     /// </summary>
     public StateCursor BeginSnapshot() => BeginSnapshot(StateFormat.BlockSize);
 
-    internal StateCursor BeginSnapshot(int blockSize)
+    /// <summary>Which of the events are on disk.</summary>
+    public EventArchive EventArchive => events.Archive;
+
+    /// <summary>As <see cref="BeginSnapshot()"/>, but the stream refers to the archive's files instead of copying their events.</summary>
+    public StateCursor BeginSnapshotBeside(IReadOnlyList<IEventFile> eventFiles) => BeginSnapshot(StateFormat.BlockSize, eventFiles);
+
+    internal StateCursor BeginSnapshot(int blockSize, IReadOnlyList<IEventFile>? eventFiles = null)
     {
         var traces = new TraceRecords();
         return new(
@@ -94,7 +100,7 @@ public sealed class ReplicatedState
             blockSize,
             traces,
             (StateFormat.Block.Keys, kv.BeginSnapshot()),
-            (StateFormat.Block.Events, events.BeginSnapshot(traces)),
+            (StateFormat.Block.Events, events.BeginSnapshot(traces, eventFiles)),
             (StateFormat.Block.Sagas, sagas.BeginSnapshot(traces)),
             (StateFormat.Block.Leases, new LeaseCursor(kv.Leases, kv.Alarms)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)))
@@ -131,6 +137,8 @@ public sealed class ReplicatedState
                 return (txn is null ? null : new TxnQueryResult(txn), why);
             case EventsQuery ofTopic:
                 return events.Ask(ofTopic);
+            case EventQuery ofEvents:
+                return events.Ask(ofEvents);
             case TopicsQuery topics:
                 return (events.Ask(topics), null);
             case GroupQuery group:
@@ -154,7 +162,7 @@ public sealed class ReplicatedState
             return (prepared, rejection);
         for (var i = 0; i < prepared.Length; i++)
         {
-            if (Prepare(operations[i], out prepared[i]) is { } refused)
+            if (Prepare(operations[i], prepared.AsSpan(0, i), out prepared[i]) is { } refused)
                 return (prepared, refused);
             if (i > 0 && prepared[i - 1] is AdvanceSaga { NeedsTxn: true } && prepared[i] is DecidedTxn { Succeeded: false })
                 return (prepared, SagaRules.TxnFailed);
@@ -163,7 +171,7 @@ public sealed class ReplicatedState
         return (prepared, null);
     }
 
-    private Rejection? Prepare(Operation operation, out Operation prepared)
+    private Rejection? Prepare(Operation operation, ReadOnlySpan<Operation> before, out Operation prepared)
     {
         prepared = operation;
         switch (operation)
@@ -175,7 +183,9 @@ public sealed class ReplicatedState
                 prepared = decided;
                 return rejection;
             case EventOperation ofEvents:
-                return events.Check(ofEvents);
+                var wrong = EventCommandRules.Decide(ofEvents, before, out var taken);
+                prepared = taken;
+                return wrong ?? events.Check(taken, NowUnixMs);
             case SagaOperation ofSagas:
                 return sagas.Check(ofSagas, Applied.Term);
             default:
@@ -200,10 +210,10 @@ public sealed class ReplicatedState
                     break;
                 case EventOperation ofEvents:
                     results[i] = events.Apply(ofEvents, NowUnixMs);
-                    if (ofEvents is Publish publish)
-                        Advanced(topics ??= [], publish.Topic);
+                    foreach (var topic in events.Touched)
+                        Advanced(topics ??= [], topic.Name);
                     if (ofEvents is Publish heard)
-                        sagas.Hear(heard);
+                        sagas.Hear(events.WithoutDuplicates(heard, (Published)results[i]));
                     break;
                 case SagaOperation ofSagas:
                     results[i] = sagas.Apply(ofSagas, NowUnixMs, Applied.Index);

@@ -24,7 +24,7 @@ public sealed class StateLoader
     private readonly SagaStore sagas = new();
     private StateHead? head;
     private KeyHistory? lastKey;
-    private List<Event>? lastTopic;
+    private Topic? lastTopic;
     private Block last = Block.None;
     private AuthState auth = AuthState.Empty;
     private long blocks;
@@ -40,6 +40,12 @@ public sealed class StateLoader
 
     /// <summary>How many bytes are to be given next; 0 once it is complete. From the stream itself: more than what is left of it means damage.</summary>
     public int Needed { get; private set; } = PreambleSize;
+
+    /// <summary>The files that the stream refers to, as <see cref="ReplicatedState.BeginSnapshotBeside"/> was given them.</summary>
+    public IReadOnlyList<IEventFile> EventFiles { get; init; } = [];
+
+    /// <summary>The events that were read so far.</summary>
+    public EventArchive EventArchive => events.Archive;
 
     /// <summary>Whether the whole state is read.</summary>
     [MemberNotNullWhen(true, nameof(State))]
@@ -127,7 +133,7 @@ public sealed class StateLoader
                 KvCursor.Read(ref reader, keys, ref lastKey);
                 break;
             case Block.Events:
-                EventCursor.Read(ref reader, events, ref lastTopic);
+                EventCursor.Read(ref reader, events, EventFiles, ref lastTopic);
                 break;
             case Block.Sagas:
                 sagas.Restore(SagaCursor.Read(ref reader));

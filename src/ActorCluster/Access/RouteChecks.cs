@@ -59,6 +59,14 @@ internal static class RouteChecks
         }
     }
 
+    public static async ValueTask CheckBatchesAsync(Caller caller, HttpContext context)
+    {
+        foreach (var batch in await PeekAsync(context, EventBodies.ReadBatchesAsync))
+        {
+            caller.Require(Write, Named($"+topics/{batch.Topic}"));
+        }
+    }
+
     public static async ValueTask CheckCommandAsync(Caller caller, HttpContext context)
     {
         foreach (var operation in CommandsApi.Parse(await PeekAsync(context, JsonBodies.TextAsync)).Operations)

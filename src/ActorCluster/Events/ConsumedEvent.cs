@@ -29,6 +29,12 @@ public sealed class ConsumedEvent
     /// <summary>The data as they were published.</summary>
     public ReadOnlyMemory<byte> Data => _event.Data.Memory;
 
+    /// <inheritdoc cref="Event.MessageId"/>
+    public string MessageId => _event.MessageId;
+
+    /// <inheritdoc cref="Event.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers => _event.Headers;
+
     /// <summary>
     /// The trace in which it was published, as the parent of an <see cref="Activity"/> in which it is processed; the default for none.
     /// </summary>

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using Google.Protobuf;
@@ -8,9 +9,11 @@ namespace ActorCluster.Events;
 public static class EventsTranslation
 {
     public static Publish ToCore(Wire.Publish wire) =>
-        new(wire.Topic, [.. wire.Events.Select(each => new NewEvent(each.Type, each.Key, each.Data.Memory))])
+        new(wire.Topic, [.. wire.Events.Select(ToCore)])
         {
             Trace = wire.Traceparent.Length == 0 ? null : TraceContext.Parse(wire.Traceparent, wire.Tracestate),
+            ExpectedLast = wire.HasExpectedLastOffset ? new Offset(wire.ExpectedLastOffset) : null,
+            When = (PublishWhen)wire.When,
         };
 
     public static FetchGroup ToCore(Wire.FetchGroup wire) =>
@@ -19,8 +22,13 @@ public static class EventsTranslation
     public static AcknowledgeGroup ToCore(Wire.AcknowledgeGroup wire) =>
         new(wire.Topic, wire.Group, wire.Member, new(wire.Offset));
 
-    public static Wire.Published ToWire(Published published) =>
-        new() { FirstOffset = published.First.Value, LastOffset = published.Last.Value };
+    public static Wire.Published ToWire(Published published) => new()
+    {
+        FirstOffset = published.First.Value,
+        LastOffset = published.Last.Value,
+        Duplicates = published.Duplicates,
+        Offsets = { published.Offsets },
+    };
 
     public static Wire.Fetched ToWire(Fetched fetched) => new()
     {
@@ -41,5 +49,53 @@ public static class EventsTranslation
         Data = UnsafeByteOperations.UnsafeWrap(each.Data),
         Traceparent = each.Trace?.Parent ?? "",
         Tracestate = each.Trace?.State ?? "",
+        MessageId = each.MessageId,
+        Headers = { ToWire(each.Headers) },
     };
+
+    internal static Event ToCore(Wire.Event wire) => new(new(wire.Offset), wire.AtUnixMs, wire.Type, wire.Key, wire.Data.Memory)
+    {
+        Trace = TraceContext.Parse(wire.Traceparent, wire.Tracestate),
+        MessageId = wire.MessageId,
+        Headers = wire.Headers,
+    };
+
+    internal static Published ToCore(Wire.Published wire) =>
+        new(new(wire.FirstOffset), new(wire.LastOffset)) { Duplicates = wire.Duplicates, Offsets = wire.Offsets.ToArray() };
+
+    internal static Wire.Publish ToWire(Publish publish)
+    {
+        var wire = new Wire.Publish
+        {
+            Topic = publish.Topic,
+            Events = { publish.Events.Select(ToWire) },
+            Traceparent = publish.Trace?.Parent ?? "",
+            Tracestate = publish.Trace?.State ?? "",
+            When = (Wire.Publish.Types.When)publish.When,
+        };
+        if (publish.ExpectedLast is { } expected)
+        {
+            wire.ExpectedLastOffset = expected.Value;
+        }
+
+        return wire;
+    }
+
+    private static NewEvent ToCore(Wire.NewEvent wire) => new(wire.Type, wire.Key, wire.Data.Memory)
+    {
+        MessageId = wire.MessageId,
+        Headers = wire.Headers.Count > 0 ? wire.Headers.AsReadOnly() : ReadOnlyDictionary<string, string>.Empty,
+    };
+
+    private static Wire.NewEvent ToWire(NewEvent each) => new()
+    {
+        Type = each.Type,
+        Key = each.Key,
+        Data = UnsafeByteOperations.UnsafeWrap(each.Data),
+        MessageId = each.MessageId,
+        Headers = { ToWire(each.Headers) },
+    };
+
+    private static IDictionary<string, string> ToWire(IReadOnlyDictionary<string, string> headers) =>
+        headers as IDictionary<string, string> ?? headers.ToDictionary();
 }

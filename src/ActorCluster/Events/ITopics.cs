@@ -22,4 +22,58 @@ public interface ITopics
 
     /// <inheritdoc cref="Topics.ConsumeAsync"/>
     IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Topics.PublishAllAsync"/>
+    Task<IReadOnlyList<Published>> PublishAllAsync(IEnumerable<Publish> batches, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.PutAndPublishAsync"/>
+    Task<bool> PutAndPublishAsync(
+        string key, ReadOnlyMemory<byte> value, long version, IEnumerable<Publish> batches,
+        CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.SubscribeFromAsync"/>
+    IAsyncEnumerable<Event> SubscribeFromAsync(string topic, StartAt from, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.ReceiveAsync"/>
+    IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.ConfigureAsync"/>
+    Task ConfigureAsync(string topic, TopicOptions options, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.ListAsync"/>
+    Task<IReadOnlyList<TopicStatus>> ListAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.DeleteAsync"/>
+    Task DeleteAsync(string topic, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.ConfigureGroupAsync"/>
+    Task ConfigureGroupAsync(
+        string topic, string group, GroupOptions options, StartAt from = default, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.ListGroupsAsync"/>
+    Task<IReadOnlyList<GroupStatus>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.SeekAsync"/>
+    Task SeekAsync(string topic, string group, StartAt to, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.RedriveAsync"/>
+    Task<int> RedriveAsync(
+        string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
+        CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.DeleteGroupAsync"/>
+    Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }

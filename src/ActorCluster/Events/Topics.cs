@@ -9,7 +9,7 @@ using ActorCluster.Telemetry;
 namespace ActorCluster.Events;
 
 /// <summary>Topics and consumer groups as a program at this node uses them. Safe for use by many threads at once.</summary>
-public sealed class Topics : ITopics
+public sealed partial class Topics : ITopics
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UnreadyPause = TimeSpan.FromMilliseconds(200);
@@ -25,24 +25,12 @@ public sealed class Topics : ITopics
         this.signals = signals;
         this.settings = settings;
         this.time = time;
+        Calls = new GroupCalls(replica, signals, settings, time);
     }
 
     /// <summary>Appends events to a topic. The answer holds one result, <see cref="Wire.Published"/>, or a failure.</summary>
-    public Task<Answer> PublishAsync(string topic, IEnumerable<NewEvent> events, CancellationToken cancellationToken = default)
-    {
-        var publish = new Wire.Publish { Topic = topic };
-        foreach (var each in events)
-        {
-            publish.Events.Add(new Wire.NewEvent
-            {
-                Type = each.Type,
-                Key = each.Key,
-                Data = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(each.Data),
-            });
-        }
-
-        return PublishAsync(publish, cancellationToken);
-    }
+    public Task<Answer> PublishAsync(string topic, IEnumerable<NewEvent> events, CancellationToken cancellationToken = default) =>
+        PublishAsync(EventsTranslation.ToWire(new Publish(topic, [.. events])), cancellationToken);
 
     /// <summary>Appends events to a topic, in the trace in which the caller is.</summary>
     internal async Task<Answer> PublishAsync(Wire.Publish publish, CancellationToken cancellationToken)
@@ -70,14 +58,28 @@ public sealed class Topics : ITopics
     /// <param name="from">The first offset wanted, from 1.</param>
     /// <param name="cancellationToken">Ends the subscription.</param>
     /// <exception cref="ArgumentException">The topic is no name, or the offset is less than 1.</exception>
+    /// <exception cref="EventsRemovedException">Retention has removed the next event.</exception>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     public async IAsyncEnumerable<Event> SubscribeAsync(
         string topic, Offset from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        await foreach (var page in PagesAsync(topic, from, skipsRemoved: false, cancellationToken))
+        {
+            foreach (var each in page)
+            {
+                yield return each;
+            }
+        }
+    }
+
+    /// <summary>A subscription, page by page. With <paramref name="skipsRemoved"/> its first event may be a later one.</summary>
+    internal async IAsyncEnumerable<IReadOnlyList<Event>> PagesAsync(
+        string topic, Offset from, bool skipsRemoved, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         for (var next = from; ;)
         {
             var news = signals.Next(topic);
-            var query = new EventsQuery(topic, next, settings.MaxFetchEvents, settings.MaxFetchBytes);
+            var query = new EventsQuery(topic, next, settings.MaxFetchEvents, settings.MaxFetchBytes) { SkipsRemoved = true };
             if (await ReadAsync(query, cancellationToken) is not { } answer)
             {
                 await news.WaitAsync(UnreadyPause, time, cancellationToken);
@@ -86,12 +88,22 @@ public sealed class Topics : ITopics
 
             if (answer.Rejection is { } rejection)
                 throw new ArgumentException(rejection.Message, nameof(topic));
-            var page = ((EventsResult)answer.Result!).Events;
-            foreach (var each in page)
-                yield return each;
-            next += page.Count;
-            if (page.Count == 0)
+            var page = (EventsResult)answer.Result!;
+            if (next < page.First && !skipsRemoved)
+            {
+                throw new EventsRemovedException(topic, next, page.First);
+            }
+
+            if (page.Events is [.., var last])
+            {
+                (next, skipsRemoved) = (last.Offset.Next, false);
+                yield return page.Events;
+            }
+
+            if (next > page.Last || page.Events.Count == 0)
+            {
                 await news.WaitAsync(Timeout.InfiniteTimeSpan, time, cancellationToken);
+            }
         }
     }
 
@@ -100,7 +112,7 @@ public sealed class Topics : ITopics
     /// handed out again, here or to another member: each event comes at least once. While the cluster has no leader, it waits.
     /// </summary>
     /// <param name="topic">The topic; it need not exist yet.</param>
-    /// <param name="group">The group, which begins at offset 1.</param>
+    /// <param name="group">The group, which begins at the first event.</param>
     /// <param name="cancellationToken">Ends it, with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="CommandFailedException">A name is wrong.</exception>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>

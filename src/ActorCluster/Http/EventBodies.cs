@@ -1,75 +1,100 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using ActorCluster.Core.Events;
-using Google.Protobuf;
-using Wire = ActorCluster.Events.Wire;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
 /// <summary>
-/// Events as JSON. A body is one of: {"events": [event, …]}, one event {"type"?, "key"?, "data"}, or any other JSON value, which is then the
-/// data of one event.
+/// Events as they are published. A body is {"events": [event, …], "expectedLastOffset"?}, or one event. An event is
+/// {"data", "type"?, "key"?, "messageId"?, "headers"?}, or any other JSON value, which is then its data.
 /// </summary>
 internal static class EventBodies
 {
+    public const string Expected = "expectedLastOffset";
+
+    private static readonly string[] EventFields = ["type", "key", "data", "messageId", "headers"];
+    private static readonly string[] SingleFields = [.. EventFields, Expected];
+    private static readonly string[] ListFields = ["events", Expected];
+    private static readonly string[] BatchFields = [.. ListFields, "topic"];
+
     /// <summary>The events of a body, each with its data as it came.</summary>
-    /// <exception cref="BadRequestException">There are no events in it, or a type or key is no text.</exception>
-    public static IEnumerable<Wire.NewEvent> Read(JsonElement body)
+    /// <exception cref="BadRequestException">There are no events in it, or a field has the wrong type.</exception>
+    public static Publish Read(string topic, JsonElement body) =>
+        Is(body, "events", ListFields) ? List(topic, body)
+        : Is(body, "data", SingleFields) ? new Publish(topic, [Described(body)]) { ExpectedLast = ExpectedOf(body) }
+        : new Publish(topic, [new NewEvent("", "", Raw(body))]);
+
+    /// <summary>{"batches": [list, …]}, each list with its "topic".</summary>
+    public static async Task<IReadOnlyList<Publish>> ReadBatchesAsync(HttpContext context) =>
+        JsonBodies.Optional(await JsonBodies.ReadObjectAsync(context, "batches"), "batches") is { ValueKind: JsonValueKind.Array } all
+            ? [.. all.EnumerateArray().Select(ReadBatch)]
+            : throw new BadRequestException("the body needs \"batches\", an array");
+
+    private static Publish ReadBatch(JsonElement batch) => Is(batch, "events", BatchFields)
+        ? List(JsonBodies.Text(batch, "topic"), batch)
+        : throw new BadRequestException($"a batch must be an object with \"topic\", \"events\" and nothing else but \"{Expected}\"");
+
+    private static Publish List(string topic, JsonElement body) =>
+        body.GetProperty("events") is { ValueKind: JsonValueKind.Array } events && events.GetArrayLength() > 0
+            ? new Publish(topic, [.. events.EnumerateArray().Select(One)]) { ExpectedLast = ExpectedOf(body) }
+            : throw new BadRequestException("\"events\" must be an array with at least one event");
+
+    private static Offset? ExpectedOf(JsonElement body) =>
+        JsonBodies.Optional(body, Expected) is null ? null : new Offset(JsonBodies.Number(body, Expected, null));
+
+    private static NewEvent One(JsonElement json) => Is(json, "data", EventFields) ? Described(json) : new NewEvent("", "", Raw(json));
+
+    private static NewEvent Described(JsonElement json)
     {
-        if (Fields(body, "events") is { } list && list.TryGetValue("events", out var events))
+        var described = new NewEvent(TextAt(json, "type"), TextAt(json, "key"), Raw(json.GetProperty("data")))
         {
-            return events.ValueKind == JsonValueKind.Array && events.GetArrayLength() > 0
-                ? events.EnumerateArray().Select(One)
-                : throw new BadRequestException("\"events\" must be an array with at least one event");
+            MessageId = JsonBodies.Optional(json, "messageId") is { } id ? TextOf(id, "messageId") : "",
+        };
+        if (JsonBodies.Optional(json, "headers") is not { } given)
+        {
+            return described;
         }
 
-        return [One(body)];
-    }
-
-    /// <summary>An event as it goes out.</summary>
-    public static object ToJson(Event e) => ToJson(e.Offset.Value, e.AtUnixMs, e.Type, e.Key, e.Data, e.Trace?.Parent, e.Trace?.State);
-
-    /// <summary>An event as it goes out.</summary>
-    public static object ToJson(Wire.Event e) => ToJson(e.Offset, e.AtUnixMs, e.Type, e.Key, e.Data.Memory, e.Traceparent, e.Tracestate);
-
-    private static Wire.NewEvent One(JsonElement element)
-    {
-        if (Fields(element, "type", "key", "data") is not { } fields || !fields.TryGetValue("data", out var data))
+        if (given.ValueKind != JsonValueKind.Object)
         {
-            return new Wire.NewEvent { Data = Raw(element) };
+            throw new BadRequestException("an event's \"headers\" must be an object of strings");
         }
 
-        return new Wire.NewEvent { Type = Optional(fields, "type"), Key = Optional(fields, "key"), Data = Raw(data) };
+        Dictionary<string, string> headers = [];
+        foreach (var header in given.EnumerateObject())
+        {
+            headers[JsonBodies.NameOf(header)] = TextOf(header.Value, $"headers.{header.Name}");
+        }
+
+        return described with { Headers = headers };
     }
 
-    private static ByteString Raw(JsonElement element) => ByteString.CopyFrom(JsonMarshal.GetRawUtf8Value(element));
+    private static byte[] Raw(JsonElement json) => JsonMarshal.GetRawUtf8Value(json).ToArray();
 
-    private static string Optional(Dictionary<string, JsonElement> fields, string name) =>
-        !fields.TryGetValue(name, out var value) ? ""
-        : value.ValueKind == JsonValueKind.String ? JsonBodies.TextOf(value, name)
+    private static string TextAt(JsonElement json, string name) => json.TryGetProperty(name, out var value) ? TextOf(value, name) : "";
+
+    private static string TextOf(JsonElement value, string name) => value.ValueKind == JsonValueKind.String
+        ? JsonBodies.TextOf(value, name)
         : throw new BadRequestException($"an event's \"{name}\" must be a string");
 
-    /// <summary>The fields of an object that has no others than these; else null.</summary>
-    private static Dictionary<string, JsonElement>? Fields(JsonElement element, params ReadOnlySpan<string> names)
+    /// <summary>Whether it is an object with one field, and no others than some.</summary>
+    private static bool Is(JsonElement json, string required, string[] allowed)
     {
-        if (element.ValueKind != JsonValueKind.Object)
+        if (json.ValueKind != JsonValueKind.Object)
         {
-            return null;
+            return false;
         }
 
-        Dictionary<string, JsonElement> fields = [];
-        foreach (var property in element.EnumerateObject())
+        foreach (var property in json.EnumerateObject())
         {
-            if (NameOf(property) is not { } name || !names.Contains(name))
+            if (NameOf(property) is not { } name || !allowed.Contains(name))
             {
-                return null;
+                return false;
             }
-
-            fields[name] = property.Value;
         }
 
-        return fields;
+        return json.TryGetProperty(required, out _);
     }
 
     /// <summary>A name with half of a surrogate pair is no text, and none of ours.</summary>
@@ -82,44 +107,6 @@ internal static class EventBodies
         catch (InvalidOperationException)
         {
             return null;
-        }
-    }
-
-    private static EventJson ToJson(
-        long offset, long atUnixMs, string type, string key, ReadOnlyMemory<byte> data, string? traceparent, string? tracestate) => new(
-        offset, DateTimeOffset.FromUnixTimeMilliseconds(atUnixMs), type, key, new EventData(data), NullIfEmpty(traceparent), NullIfEmpty(tracestate));
-
-    private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
-}
-
-/// <summary>An event as it goes out; without the fields of its trace where it has none.</summary>
-internal sealed record EventJson(
-    long Offset,
-    DateTimeOffset At,
-    string Type,
-    string Key,
-    EventData Data,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Traceparent,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Tracestate);
-
-/// <summary>An event's data on its way out: JSON as it came, on one line; other data as base64 text.</summary>
-[JsonConverter(typeof(EventDataConverter))]
-internal sealed record EventData(ReadOnlyMemory<byte> Bytes);
-
-/// <summary>Writes <see cref="EventData"/>. It never reads any.</summary>
-internal sealed class EventDataConverter : JsonConverter<EventData>
-{
-    public override EventData Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => throw new NotSupportedException();
-
-    public override void Write(Utf8JsonWriter writer, EventData value, JsonSerializerOptions options)
-    {
-        if (JsonText.OneLine(value.Bytes) is { } json)
-        {
-            writer.WriteRawValue(json.Span, skipInputValidation: true);
-        }
-        else
-        {
-            writer.WriteBase64StringValue(value.Bytes.Span);
         }
     }
 }

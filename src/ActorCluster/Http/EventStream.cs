@@ -1,5 +1,8 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Events;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
@@ -9,52 +12,68 @@ internal static class EventStream
 {
     private static readonly TimeSpan KeepAliveEvery = TimeSpan.FromSeconds(15);
 
-    /// <summary>Writes events from <paramref name="from"/> on until the client goes or the node stops.</summary>
-    public static async Task WriteAsync(HttpContext context, ClusterNode node, string topic, long from)
+    /// <summary>Writes pages until the client goes or the node stops. The next page is read when the client has taken this one.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="pages">The events.</param>
+    /// <param name="lastId">Where a client goes on that loses the connection before its first event; null: where it began.</param>
+    /// <param name="cloudEventsOf">Their topic, if they go out as CloudEvents.</param>
+    public static async Task WriteAsync(
+        HttpContext context, IAsyncEnumerable<IReadOnlyList<Event>> pages, long? lastId, string? cloudEventsOf)
     {
-        var gone = context.RequestAborted;
-        var first = new Offset(Math.Max(1, from));
-        if (EventRules.Check(new EventsQuery(topic, first, MaxEvents: 1, MaxBytes: 1)) is { } rejection)
-        {
-            // Before the stream begins: a client that gets a stream takes its end for a lost connection and comes again.
-            await HttpReplies.FailAsync(context, rejection);
-            return;
-        }
-
+        var (gone, body) = (context.RequestAborted, context.Response.BodyWriter);
         context.Response.ContentType = "text/event-stream";
         context.Response.Headers.CacheControl = "no-store";
-        await context.Response.Body.FlushAsync(gone);
-        await using var events = node.Topics.SubscribeAsync(topic, first, gone).GetAsyncEnumerator(gone);
-        var next = events.MoveNextAsync().AsTask();
-        while (true)
+        await context.Response.StartAsync(gone);
+        if (lastId is not null)
         {
-            if (!next.IsCompleted)
-            {
-                await context.Response.Body.FlushAsync(gone);
-                await KeepAliveAsync(context, next, gone);
-            }
-
-            if (!await next) return;
-            await context.Response.WriteAsync(Frame(events.Current), gone);
-            next = events.MoveNextAsync().AsTask();
+            Encoding.UTF8.GetBytes($"id: {lastId}\n\n", body);
         }
-    }
 
-    private static async Task KeepAliveAsync(HttpContext context, Task next, CancellationToken gone)
-    {
-        while (await Task.WhenAny(next, Task.Delay(KeepAliveEvery, gone)) != next)
+        await body.FlushAsync(gone);
+        await using var json = new Utf8JsonWriter(body, EventJson.Writing);
+        await using var reader = pages.GetAsyncEnumerator(gone);
+        try
         {
-            gone.ThrowIfCancellationRequested();
-            await context.Response.WriteAsync(": still here\n\n", gone);
-            await context.Response.Body.FlushAsync(gone);
+            while (await KeepAliveUntilAsync(reader.MoveNextAsync().AsTask(), body))
+            {
+                foreach (var each in reader.Current)
+                {
+                    WriteFrame(body, json, new EventReply(each, CloudEventOf: cloudEventsOf));
+                }
+
+                await body.FlushAsync(gone);
+            }
+        }
+        catch (EventsRemovedException removed)
+        {
+            // The client reconnects, and is then answered with the error.
+            Encoding.UTF8.GetBytes($": {removed.Message}\n\n", body);
         }
     }
 
     /// <summary>An event in the stream. A line break would end its field and begin another: in the type it becomes its escape.</summary>
-    internal static string Frame(Event e)
+    internal static void WriteFrame(IBufferWriter<byte> body, Utf8JsonWriter json, EventReply reply)
     {
-        var type = e.Type.Replace("\r", "\\r", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
-        var json = JsonSerializer.Serialize(EventBodies.ToJson(e), HttpReplies.Json);
-        return $"id: {e.Offset}\n{(type.Length > 0 ? $"event: {type}\n" : "")}data: {json}\n\n";
+        var type = reply.Event.Type.Replace("\r", "\\r", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
+        Encoding.UTF8.GetBytes($"id: {reply.Event.Offset.Value}\n{(type.Length > 0 ? $"event: {type}\n" : "")}data: ", body);
+        reply.WriteTo(json);
+        json.Flush();
+        json.Reset();
+        body.Write("\n\n"u8);
+    }
+
+    private static async Task<bool> KeepAliveUntilAsync(Task<bool> next, System.IO.Pipelines.PipeWriter body)
+    {
+        while (true)
+        {
+            await ((Task)next).WaitAsync(KeepAliveEvery).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (next.IsCompleted)
+            {
+                return await next;
+            }
+
+            body.Write(": still here\n\n"u8);
+            await body.FlushAsync();
+        }
     }
 }

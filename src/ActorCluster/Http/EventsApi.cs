@@ -1,147 +1,120 @@
 using ActorCluster.Core.Events;
-using ActorCluster.Machine;
-using ActorCluster.Machine.Wire;
+using ActorCluster.Events;
 using Microsoft.AspNetCore.Http;
-using Wire = ActorCluster.Events.Wire;
 
 namespace ActorCluster.Http;
 
-/// <summary>Topics and consumer groups over HTTP.</summary>
+/// <summary>Topics over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
 internal sealed class EventsApi(ClusterNode node)
 {
-    private const int DefaultPage = 100;
-    private const long LongestWaitMs = 60_000;
-
-    /// <summary><c>GET /v1/topics</c>.</summary>
     public async Task TopicsAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new TopicsQuery());
-        var topics = ((TopicsResult)answer.Result!).Topics;
-        await HttpReads.WriteAsync(context, answer, new { topics = topics.Select(topic => new { topic = topic.Topic, lastOffset = topic.Last.Value }) });
+        var answer = await node.ReadAsync(context, new TopicStatusQuery());
+        await HttpReads.WriteAsync(context, answer, answer.Result!);
     }
 
-    /// <summary><c>POST /v1/topics/{topic}/events</c>: publishes what <see cref="EventBodies"/> reads from the body.</summary>
+    public async Task TopicAsync(HttpContext context)
+    {
+        var answer = await node.ReadAsync(context, new TopicStatusQuery(context.Topic()));
+        await (answer.Rejection is { } missing
+            ? HttpReplies.FailAsync(context, missing)
+            : HttpReads.WriteAsync(context, answer, ((TopicStatuses)answer.Result!).Topics[0]));
+    }
+
+    public async Task ConfigureAsync(HttpContext context)
+    {
+        var configure = new ConfigureTopic(context.Topic(), await context.BodyAsync<TopicOptions>());
+        var isNew = (await node.Topics.Calls.ChangeAsync(configure, context.RequestAborted)).IsNew;
+        await HttpReplies.WriteAsync(context, new ConfiguredReply(isNew), isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+    }
+
+    public async Task DeleteAsync(HttpContext context)
+    {
+        await node.Topics.DeleteAsync(context.Topic(), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new DeletedReply());
+    }
+
+    public async Task OffsetAsync(HttpContext context)
+    {
+        var answer = await node.ReadAsync(context, new OffsetQuery(context.Topic(), context.From()));
+        await HttpReads.WriteAsync(context, answer, new OffsetReply(((OffsetResult)answer.Result!).Offset.Value));
+    }
+
     public async Task PublishAsync(HttpContext context)
     {
-        var publish = new Wire.Publish { Topic = Route(context, "topic") };
-        publish.Events.AddRange(EventBodies.Read(await JsonBodies.ReadAsync(context)));
-        var answer = await node.Topics.PublishAsync(publish, context.RequestAborted);
-        if (answer.Failure is { } failure)
+        var publish = EventsTranslation.ToWire(CloudEventBodies.Takes(context.Request)
+            ? new Publish(context.Topic(), await CloudEventBodies.ReadAsync(context))
+            : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context)));
+        if (context.Request.QueryString.HasValue && context.QueryNumber(EventBodies.Expected) is { } expected)
         {
-            await HttpReplies.FailAsync(context, failure);
-            return;
+            publish.ExpectedLastOffset = expected;
         }
 
-        var published = answer.Results[0].Published;
-        await HttpReplies.WriteAsync(
-            context, new { firstOffset = published.FirstOffset, lastOffset = published.LastOffset }, StatusCodes.Status201Created);
+        if (context.Request.Headers["Idempotency-Key"].ToString() is { Length: > 0 } id)
+        {
+            foreach (var (i, each) in publish.Events.Index().Where(each => each.Item.MessageId.Length == 0))
+            {
+                each.MessageId = i == 0 ? id : $"{id}#{i + 1}";
+            }
+        }
+
+        var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
+        var reply = PublishedReply.Of(EventsTranslation.ToCore(answer.Results[0].Published));
+        await HttpReplies.WriteAsync(context, reply, StatusCodes.Status201Created);
     }
 
-    /// <summary>
-    /// <c>GET /v1/topics/{topic}/events?from=OFFSET</c>: server-sent events from there on, live, each with its offset as its id; with
-    /// <c>Accept: application/json</c> a page of at most <c>max</c>.
-    /// </summary>
+    public async Task PublishAllAsync(HttpContext context)
+    {
+        var published = await node.Topics.PublishAllAsync(await EventBodies.ReadBatchesAsync(context), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new BatchesReply(published.Select(PublishedReply.Of)), StatusCodes.Status201Created);
+    }
+
     public async Task ReadAsync(HttpContext context)
     {
-        var topic = Route(context, "topic");
-        var from = Number(context, "from", 1);
-        if (long.TryParse(context.Request.Headers["Last-Event-ID"], out var seen) && seen < long.MaxValue) from = Math.Max(from, seen + 1);
-        if (context.Request.Headers.Accept.ToString().Contains("application/json", StringComparison.Ordinal))
-            await PageAsync(context, topic, from);
-        else
-            await EventStream.WriteAsync(context, node, topic, from);
-    }
-
-    /// <summary><c>POST /v1/topics/{topic}/groups/{group}/fetch</c>: {"member", "max"?, "redeliverAfterMs"?, "waitMs"?}.</summary>
-    public async Task FetchAsync(HttpContext context)
-    {
-        var body = await JsonBodies.ReadAsync(context);
-        var wait = TimeSpan.FromMilliseconds(Math.Clamp(JsonBodies.Number(body, "waitMs", 0), 0, LongestWaitMs));
-        var redeliverAfter = JsonBodies.Optional(body, "redeliverAfterMs") is null
-            ? (TimeSpan?)null
-            : TimeSpan.FromMilliseconds(JsonBodies.Number(body, "redeliverAfterMs", 1, EventRules.MaxRedeliverAfterMs));
-        var answer = await node.Topics.FetchAsync(
-            Route(context, "topic"), Route(context, "group"), JsonBodies.Text(body, "member"),
-            (int)Math.Clamp(JsonBodies.Number(body, "max", DefaultPage), 1, int.MaxValue), wait, redeliverAfter, context.RequestAborted);
-        if (answer.Failure is { } failure)
+        var (topic, start) = (context.Topic(), context.From());
+        if (long.TryParse(context.Request.Headers["Last-Event-ID"], out var seen) && seen is >= 0 and < long.MaxValue)
         {
-            await HttpReplies.FailAsync(context, failure);
+            start = StartAt.Offset(Math.Max(start.Kind == StartKind.Offset ? start.Value : 0, seen + 1));
+        }
+
+        var cloudEventsOf = context.Request.Query["format"] == "cloudevents" ? topic : null;
+        var isMoving = start.Kind is not (StartKind.First or StartKind.Offset);
+        var from = isMoving
+            ? ((OffsetResult)(await node.ReadAsync(context, new OffsetQuery(topic, start))).Result!).Offset
+            : new Offset(Math.Max(1, start.Value));
+        var isExact = start.Kind == StartKind.Offset;
+        if (context.Request.Headers.Accept.ToString().Contains("application/json", StringComparison.Ordinal))
+        {
+            await PageAsync(context, from, isExact, cloudEventsOf);
             return;
         }
 
-        var fetched = answer.Results[0].Fetched;
-        await HttpReplies.WriteAsync(context, new
+        // Before the stream begins: a client that gets a stream takes its end for a lost connection and comes again.
+        var calls = node.Topics.Calls;
+        var kept = await calls.RepeatAsync(
+            _ => calls.AskAsync<OffsetResult>(new OffsetQuery(topic, start), Consistency.Local, context.RequestAborted),
+            context.RequestAborted);
+        if (isExact && from < kept.First)
         {
-            events = fetched.Events.Select(EventBodies.ToJson),
-            position = fetched.Position,
-            busyWith = fetched.BusyWith.Length > 0 ? fetched.BusyWith : null,
-            busyUntil = fetched.BusyWith.Length > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : (DateTimeOffset?)null,
-        });
-    }
-
-    /// <summary><c>POST /v1/topics/{topic}/groups/{group}/ack</c>: {"member", "offset"}.</summary>
-    public async Task AcknowledgeAsync(HttpContext context)
-    {
-        var body = await JsonBodies.ReadAsync(context);
-        var result = await ExecuteAsync(context, new Operation
-        {
-            Acknowledge = new Wire.AcknowledgeGroup
-            {
-                Topic = Route(context, "topic"),
-                Group = Route(context, "group"),
-                Member = JsonBodies.Text(body, "member"),
-                Offset = JsonBodies.Number(body, "offset", null),
-            },
-        });
-        if (result is not null) await HttpReplies.WriteAsync(context, new { position = result.Acknowledged.Position });
-    }
-
-    /// <summary><c>GET /v1/topics/{topic}/groups/{group}</c>: where the group stands.</summary>
-    public async Task GroupAsync(HttpContext context)
-    {
-        var query = new GroupQuery(Route(context, "topic"), Route(context, "group"));
-        if ((Core.Names.Check("topic", query.Topic) ?? Core.Names.Check("group", query.Group)) is { } rejection)
-        {
-            throw new BadRequestException(rejection.Message);
+            throw new EventsRemovedException(topic, from, kept.First);
         }
 
-        var answer = await node.ReadAsync(context, query);
-        var group = (GroupResult)answer.Result!;
-        await HttpReads.WriteAsync(context, answer, new
-        {
-            position = group.Position.Value,
-            lastOffset = group.Last.Value,
-            delivery = group.Delivery is { } d
-                ? new { member = d.Member, lastOffset = d.Last.Value, until = DateTimeOffset.FromUnixTimeMilliseconds(d.UntilUnixMs) }
-                : null,
-        });
+        var pages = node.Topics.PagesAsync(topic, from, skipsRemoved: !isExact, context.RequestAborted);
+        await EventStream.WriteAsync(context, pages, isMoving ? from.Value - 1 : null, cloudEventsOf);
     }
 
-    private async Task PageAsync(HttpContext context, string topic, long from)
+    private async Task PageAsync(HttpContext context, Offset from, bool isExact, string? cloudEventsOf)
     {
-        var max = (int)Math.Clamp(Number(context, "max", DefaultPage), 1, node.Settings.Events.MaxFetchEvents);
-        var query = new EventsQuery(topic, new Offset(Math.Max(1, from)), max, node.Settings.Events.MaxFetchBytes);
+        var max = (int)Math.Clamp(context.QueryNumber("max") ?? EventRequests.DefaultPage, 1, node.Settings.Events.MaxFetchEvents);
+        var query = new EventsQuery(context.Topic(), from, max, node.Settings.Events.MaxFetchBytes) { SkipsRemoved = true };
         var answer = await node.ReadAsync(context, query);
         var page = (EventsResult)answer.Result!;
-        await HttpReads.WriteAsync(context, answer, new { events = page.Events.Select(EventBodies.ToJson), lastOffset = page.Last.Value });
-    }
+        if (isExact && from < page.First)
+        {
+            throw new EventsRemovedException(query.Topic, from, page.First);
+        }
 
-    private async Task<OperationResult?> ExecuteAsync(HttpContext context, Operation operation)
-    {
-        var answer = await node.ExecuteAsync(CommandBytes.Of(operation), context.RequestAborted);
-        if (answer.Failure is null) return answer.Results[0];
-        await HttpReplies.FailAsync(context, answer.Failure);
-        return null;
-    }
-
-    private static string Route(HttpContext context, string name) => (string)context.Request.RouteValues[name]!;
-
-    private static long Number(HttpContext context, string name, long otherwise)
-    {
-        var text = context.Request.Query[name].ToString();
-        if (text.Length == 0) return otherwise;
-        return long.TryParse(text, out var number) && number >= 0
-            ? number
-            : throw new BadRequestException($"the query parameter {name} is '{text}'; it must be a whole number, 0 or more");
+        var events = page.Events.Select(each => new EventReply(each, CloudEventOf: cloudEventsOf));
+        await HttpReads.WriteAsync(context, answer, new PageReply(events, page.Last.Value, page.First.Value));
     }
 }

@@ -46,13 +46,8 @@ internal static class HttpApi
         web.MapGet("/readyz", health.ReadyAsync);
         web.MapGet("/status", health.StatusAsync);
         web.MapGet("/metrics", new MetricsApi(node).ReadAsync);
-        var events = new EventsApi(node);
-        web.MapGet("/v1/topics", events.TopicsAsync);
-        web.MapPost("/v1/topics/{topic}/events", events.PublishAsync);
-        web.MapGet("/v1/topics/{topic}/events", events.ReadAsync);
-        web.MapPost("/v1/topics/{topic}/groups/{group}/fetch", events.FetchAsync);
-        web.MapPost("/v1/topics/{topic}/groups/{group}/ack", events.AcknowledgeAsync);
-        web.MapGet("/v1/topics/{topic}/groups/{group}", events.GroupAsync);
+        EventRoutes.Map(web, node);
+        OpenApiDocument.Map(web);
         new SagasApi(node).Map(web);
         var registers = new RegistersApi(node);
         web.MapGet("/v1/registers/{key}", registers.GetAsync);

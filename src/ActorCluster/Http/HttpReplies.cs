@@ -7,9 +7,11 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
-/// <summary>How answers and failures look over HTTP: JSON; a failure is {"error": what happened and what to do, "code": a stable word}.</summary>
+/// <summary>Answers over HTTP: JSON; a failure is a <see cref="Problem"/> or a <see cref="PlainError"/>.</summary>
 internal static class HttpReplies
 {
+    private const string JsonType = "application/json; charset=utf-8";
+
     /// <summary>camelCase, UTF-8 as it is; a number that JSON does not have, which SQL can give, as the text "Infinity".</summary>
     public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
@@ -17,16 +19,24 @@ internal static class HttpReplies
         NumberHandling = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
     };
 
-    public static Task WriteAsync(HttpContext context, object value, int status = StatusCodes.Status200OK)
-    {
-        context.Response.StatusCode = status;
-        return context.Response.WriteAsJsonAsync(value, value.GetType(), Json, context.RequestAborted);
-    }
+    public static Task WriteAsync(HttpContext context, object value, int status = StatusCodes.Status200OK) =>
+        WriteAsync(context, value, status, JsonType);
 
-    public static Task FailAsync(HttpContext context, int status, string code, string error)
+    public static Task FailAsync(HttpContext context, int status, string code, string error) =>
+        FailAsync(context, new Problem(error, code, status));
+
+    public static Task FailAsync(HttpContext context, Problem problem)
     {
-        if (status == StatusCodes.Status503ServiceUnavailable) context.Response.Headers.RetryAfter = "1";
-        return WriteAsync(context, new { error, code }, status);
+        if (problem.Status == StatusCodes.Status503ServiceUnavailable)
+        {
+            context.Response.Headers.RetryAfter = "1";
+        }
+
+        var isNamed = context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is { HasPlainErrors: false }
+            || context.Request.Headers.Accept.ToString().Contains(Problem.MediaType, StringComparison.OrdinalIgnoreCase);
+        return isNamed || problem.FirstOffset is not null
+            ? WriteAsync(context, problem, problem.Status, Problem.MediaType)
+            : WriteAsync(context, new PlainError(problem.Error, problem.Code), problem.Status);
     }
 
     public static Task FailAsync(HttpContext context, Failure failure)
@@ -50,6 +60,14 @@ internal static class HttpReplies
 
     public static Task FailAsync(HttpContext context, Rejection rejection) =>
         FailAsync(context, Failures.Of(rejection));
+
+    /// <summary>With its length an answer leaves in one piece. Without it HTTP/1.1 needs a last chunk, which is sent on its own.</summary>
+    private static Task WriteAsync(HttpContext context, object value, int status, string contentType)
+    {
+        var body = JsonSerializer.SerializeToUtf8Bytes(value, value.GetType(), Json);
+        (context.Response.StatusCode, context.Response.ContentType, context.Response.ContentLength) = (status, contentType, body.Length);
+        return context.Response.Body.WriteAsync(body, context.RequestAborted).AsTask();
+    }
 }
 
 /// <summary>A request that breaks a rule of its form.</summary>

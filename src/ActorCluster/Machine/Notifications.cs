@@ -5,6 +5,7 @@ namespace ActorCluster.Machine;
 
 /// <summary>
 /// On the system's event stream, once for each applied batch: a topic has new events at this node, up to and with this offset.
+/// It also comes, with the same offset again, when the topic's options or groups have changed.
 /// </summary>
 public sealed record TopicAdvanced(string Topic, long LastOffset);
 

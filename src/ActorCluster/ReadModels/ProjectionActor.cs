@@ -75,7 +75,7 @@ internal sealed class ProjectionActor : ReceiveActor
         if (reading)
             return;
         (reading, moreToRead) = (true, false);
-        var query = new EventsQuery(model.Topic, table!.Position.Next, maxEvents, MaxBatchBytes);
+        var query = new EventsQuery(model.Topic, table!.Position.Next, maxEvents, MaxBatchBytes) { SkipsRemoved = true };
         replica.ReadAsync(query, Consistency.Local, CancellationToken.None)
             .PipeTo(Self, useConfigureAwait: true, success: answer => new Page(query.From, answer), failure: cause => new ReadFailed(cause));
     }
@@ -88,6 +88,14 @@ internal sealed class ProjectionActor : ReceiveActor
         if (page.Answer.Rejection is { } rejection)
             Fail(rejection.Message, null);
         var found = (EventsResult)page.Answer.Result!;
+        if (page.From < found.First)
+        {
+            log.Warning("Read model {0} misses offsets {1} to {2} of topic {3}: they were removed",
+                model.Name, page.From, found.First + -1, model.Topic);
+            table.SkipRemoved(found.First + -1);
+            progress.Report(model.Name, table);
+        }
+
         if (found.Events.Count > 0)
         {
             maxEvents = Take(found.Events);

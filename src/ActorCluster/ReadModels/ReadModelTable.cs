@@ -73,22 +73,42 @@ internal sealed class ReadModelTable
         return skipped;
     }
 
+    /// <summary>Moves the position over events that the topic does not have any more, and counts them as skipped.</summary>
+    public void SkipRemoved(Offset through)
+    {
+        const string Reason = "it was removed from the topic before it was projected";
+        _database.Write(() =>
+        {
+            WritePosition(through);
+            WriteSkipped(through - Position, through, Reason);
+        });
+        Skipped = new SkippedEvents(Skipped.Count + (through - Position), through, Reason);
+        Position = through;
+    }
+
     private void Write(ProjectedEvents projected, Offset position)
     {
         projected.Write();
-        if (_database.Execute("UPDATE _projections SET position = $0 WHERE name = $1 AND declaration = $2", position.Value, _model.Name, _declaration) == 0)
+        WritePosition(position);
+        foreach (var (offset, reason) in projected.Skipped)
+        {
+            WriteSkipped(1, offset, reason);
+        }
+    }
+
+    private void WritePosition(Offset position)
+    {
+        if (_database.Execute("UPDATE _projections SET position = $0 WHERE name = $1 AND declaration = $2",
+            position.Value, _model.Name, _declaration) == 0)
         {
             throw new ProjectionException($"the tables of read model {_model.Name} are not there any more", null);
         }
-
-        foreach (var (offset, reason) in projected.Skipped)
-        {
-            _database.Execute(
-                "INSERT INTO _skipped (name, topic, events, last_offset, last_reason) VALUES ($0, $1, 1, $2, $3) ON CONFLICT (name) DO "
-                + "UPDATE SET events = events + 1, last_offset = excluded.last_offset, last_reason = excluded.last_reason",
-                _model.Name, _model.Topic, offset.Value, reason);
-        }
     }
+
+    private void WriteSkipped(long count, Offset last, string reason) => _database.Execute(
+        "INSERT INTO _skipped (name, topic, events, last_offset, last_reason) VALUES ($0, $1, $2, $3, $4) ON CONFLICT (name) DO "
+        + "UPDATE SET events = events + excluded.events, last_offset = excluded.last_offset, last_reason = excluded.last_reason",
+        _model.Name, _model.Topic, count, last.Value, reason);
 
     private void Prepare()
     {

@@ -17,7 +17,7 @@ internal sealed partial class DiskFolder(string path) : ISnapshotFolder
 
     /// <inheritdoc />
     public Stream Open(string name) => new FileStream(
-        At(name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 256 << 10, FileOptions.SequentialScan);
+        At(name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 4 << 10, FileOptions.SequentialScan);
 
     /// <inheritdoc />
     public Stream Create(string name)

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 using Akka.Event;
@@ -14,10 +15,11 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     public const string Dispatcher = "akka.actor.default-blocking-io-dispatcher";
 
     private readonly SnapshotFiles _files = new(folder);
+    private readonly EventFiles _events = new(folder);
     private readonly List<SnapshotId> _whole = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private (SnapshotId Id, Configuration At, SnapshotPart Part)? _writing;
-    private (SnapshotInfo Info, SnapshotPart Part)? _receiving;
+    private (SnapshotId Id, Configuration At, long EventBytes, SnapshotPart Part)? _writing;
+    private (SnapshotInfo Info, SnapshotReceipt Part)? _receiving;
 
     public static Props Props(ISnapshotFolder folder) =>
         Akka.Actor.Props.Create(() => new SnapshotActor(folder)).WithDispatcher(Dispatcher);
@@ -40,6 +42,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             case SnapshotMessage.Load load:
                 Sender.Tell(Load(load.Info));
                 break;
+            case SnapshotMessage.FileEvents(var chunks):
+                Sender.Tell(new SnapshotMessage.EventsFiled(WriteEvents(chunks)));
+                break;
             case SnapshotMessage.Begin begin:
                 Begin(begin);
                 break;
@@ -59,6 +64,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 break;
             case SnapshotMessage.Prune(var held):
                 Try("snapshots that are not needed any more could not be deleted", () => _files.Prune(_whole, held));
+                Try("files of removed events could not be deleted", () => _events.Prune(_receiving?.Part.EventFiles ?? []));
                 break;
             default:
                 Unhandled(message);
@@ -74,8 +80,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         {
             try
             {
-                var (info, state) = _files.Load(id);
+                var (info, state) = _files.Load(id, Unload);
                 _whole.Insert(0, id);
+                _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
                 return new SnapshotMessage.Loaded(info, state);
             }
             catch (Exception cause) when (IsOfTheDisk(cause) || cause is FormatException)
@@ -91,7 +98,8 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     {
         try
         {
-            var (found, state) = _files.Load(info.Id);
+            var (found, state) = _files.Load(info.Id, Unload);
+            _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
             return new SnapshotMessage.Loaded(found, state);
         }
         catch (Exception cause) when (IsOfTheDisk(cause) || cause is FormatException)
@@ -100,12 +108,30 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         }
     }
 
+    private void Unload(EventArchive archive) => archive.Moved(WriteEvents(archive.InMemory()));
+
+    private Dictionary<EventChunk, ChunkPlace> WriteEvents(IReadOnlyList<EventChunk> chunks)
+    {
+        Dictionary<EventChunk, ChunkPlace> places = [];
+        Try("events cannot be moved to a new file", () => _events.Write(chunks, places));
+        return places;
+    }
+
     private void Begin(SnapshotMessage.Begin begin)
     {
         GiveUp();
-        var isBegun = Try($"{begin.Id} cannot be written", () => _writing = (begin.Id, begin.At, _files.Write(begin.Id)));
+        _events.UseOnly(begin.EventFiles);
+        var isBegun = Try($"{begin.Id} cannot be written", () =>
+        {
+            _writing = (begin.Id, begin.At, begin.EventFiles.Sum(file => file.Length), _files.Write(begin.Id));
+            if (begin.EventFiles.Count > 0)
+            {
+                _writing.Value.Part.Append(EventManifest.Encode(begin.EventFiles));
+            }
+        });
         if (!isBegun)
         {
+            GiveUp();
             Sender.Tell(new SnapshotMessage.Ended(false));
         }
     }
@@ -140,7 +166,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         {
             _writing = null;
             NowWhole(written!.Id);
-            Context.Parent.Tell(new SnapshotMessage.Written(written));
+            Context.Parent.Tell(new SnapshotMessage.Written(written with { Size = written.Size + writing.EventBytes }));
         }
         else
         {
@@ -157,12 +183,12 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             if (chunk.Offset == 0)
             {
                 GiveUpReceiving();
-                _receiving = (chunk.Snapshot, _files.Receive(chunk.Snapshot.Id));
+                _receiving = (chunk.Snapshot, new SnapshotReceipt(folder, chunk.Snapshot));
             }
 
             if (_receiving is { } receiving && receiving.Info.IsSameFile(chunk.Snapshot) && receiving.Part.Length == chunk.Offset)
             {
-                receiving.Part.Append(chunk.Data.Span, chunk.Snapshot);
+                receiving.Part.Append(chunk.Data.Span);
             }
         });
         if (!isStored)
@@ -181,7 +207,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         var isWhole = false;
         if (_receiving is { } receiving && receiving.Info.IsSameFile(info))
         {
-            Try($"{info} cannot be stored", () => isWhole = receiving.Part.Complete(info));
+            Try($"{info} cannot be stored", () => isWhole = receiving.Part.Complete());
         }
 
         if (isWhole)

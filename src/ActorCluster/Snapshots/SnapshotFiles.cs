@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 
@@ -8,7 +9,7 @@ namespace ActorCluster.Snapshots;
 /// <summary>
 /// The snapshots in a node's folder. A file is the state as <see cref="StateCursor"/> writes it, and after that its CRC-32C, four bytes, little-endian, which is also
 /// <see cref="SnapshotInfo.Checksum"/>. Its name says through which entry it goes: <c>INDEX-TERM.snapshot</c>, with <c>.part</c> after it while it is written. Only a file that is
-/// whole and flushed gets its name, in one step.
+/// whole and flushed gets its name, in one step. An <see cref="EventManifest"/> may stand before the state.
 /// </summary>
 /// <param name="folder">Where they are.</param>
 internal sealed class SnapshotFiles(ISnapshotFolder folder)
@@ -17,8 +18,9 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     public const int ChecksumSize = 4;
 
     private const string Suffix = ".snapshot";
-    private const string PartSuffix = ".part";
+    private const string PartSuffix = PartFile.Suffix;
     private const int Kept = 2;
+    private const long UnloadEveryBytes = 16 << 20;
 
     /// <summary>Where they are, for messages.</summary>
     public string Path => folder.Path;
@@ -43,13 +45,25 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     public Stream Open(SnapshotId id) => folder.Open(NameOf(id));
 
     /// <summary>Reads a snapshot and makes a state of it; its checksum first, so that nothing is made of what is damaged.</summary>
+    /// <param name="id">Which one.</param>
+    /// <param name="unload">Moves events to files while a large snapshot is read that holds them itself, as a backup does.</param>
     /// <exception cref="FormatException">It is damaged, or of a version that is not known here.</exception>
-    public (SnapshotInfo Info, ReplicatedState State) Load(SnapshotId id)
+    public (SnapshotInfo Info, ReplicatedState State) Load(SnapshotId id, Action<EventArchive>? unload = null)
     {
         using var file = folder.Open(NameOf(id));
         var checksum = Check(file);
-        file.Position = 0;
-        var loader = new StateLoader();
+        var eventFiles = EventManifest.Read(file, folder) ?? throw new FormatException("it ends too early");
+        foreach (var each in eventFiles)
+        {
+            using var events = folder.Open(each.Name);
+            if (events.Length != each.Length)
+            {
+                throw new FormatException($"{each.Name} has {events.Length} bytes instead of {each.Length}");
+            }
+        }
+
+        var loader = new StateLoader { EventFiles = eventFiles };
+        var unloaded = 0L;
         while (!loader.IsComplete)
         {
             if (loader.Needed > file.Length - ChecksumSize - file.Position)
@@ -60,10 +74,15 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
             var bytes = GC.AllocateUninitializedArray<byte>(loader.Needed);
             file.ReadExactly(bytes);
             loader.Take(bytes);
+            if (file.Position - unloaded >= UnloadEveryBytes)
+            {
+                unload?.Invoke(loader.EventArchive);
+                unloaded = file.Position;
+            }
         }
 
         return loader.State.Applied == id.Last
-            ? (new SnapshotInfo(id, loader.State.Configuration, file.Length, checksum), loader.State)
+            ? (new SnapshotInfo(id, loader.State.Configuration, file.Length + eventFiles.Sum(each => each.Length), checksum), loader.State)
             : throw new FormatException($"it goes through {loader.State.Applied}, which is not what its name says");
     }
 
@@ -101,7 +120,7 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         }
 
         var oldest = Math.Min(whole[^Kept].Last.Index.Value, held.Last.Index.Value);
-        foreach (var name in folder.Names())
+        foreach (var name in folder.Names().Where(name => name.Contains(Suffix, StringComparison.Ordinal)))
         {
             var named = name.EndsWith(PartSuffix, StringComparison.Ordinal) ? name[..name.IndexOf(Suffix, StringComparison.Ordinal)] + Suffix : name;
             if (Parse(named) is { } id && id.Last.Index.Value < oldest)

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using Akka.Actor;
@@ -29,7 +30,17 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     public sealed record NotLoaded(SnapshotInfo Info, Exception Cause) : SnapshotMessage;
 
     /// <summary>Begin to write this member's own snapshot. Whatever was begun before is given up.</summary>
-    public sealed record Begin(SnapshotId Id, Configuration At) : SnapshotMessage;
+    public sealed record Begin(SnapshotId Id, Configuration At) : SnapshotMessage
+    {
+        /// <summary>The files that the state refers to.</summary>
+        public IReadOnlyList<EventFile> EventFiles { get; init; } = [];
+    }
+
+    /// <summary>Write these chunks into event files; answered with <see cref="EventsFiled"/>.</summary>
+    public sealed record FileEvents(IReadOnlyList<EventChunk> Chunks) : SnapshotMessage;
+
+    /// <summary>Where the chunks are on the disk. Those that could not be written are missing.</summary>
+    public sealed record EventsFiled(IReadOnlyDictionary<EventChunk, ChunkPlace> Places) : SnapshotMessage;
 
     /// <summary>Its next bytes; answered with <see cref="BlockWritten"/>.</summary>
     public sealed record Block(ReadOnlyMemory<byte> Bytes) : SnapshotMessage;

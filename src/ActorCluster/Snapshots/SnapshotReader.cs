@@ -13,7 +13,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
 {
     private readonly SnapshotFiles _files = new(folder);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private (SnapshotInfo Info, Stream File)? _open;
+    private (SnapshotInfo Info, SnapshotSource File)? _open;
 
     public static Props Props(ISnapshotFolder folder) =>
         Akka.Actor.Props.Create(() => new SnapshotReader(folder)).WithDispatcher(SnapshotActor.Dispatcher);
@@ -44,7 +44,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
             if (_open is not { } open || !open.Info.IsSameFile(chunk.Snapshot))
             {
                 Close();
-                open = (chunk.Snapshot, _files.Open(chunk.Snapshot.Id));
+                open = (chunk.Snapshot, new SnapshotSource(folder, chunk.Snapshot.Id));
                 _open = open;
             }
 
@@ -55,10 +55,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
                 return null;
             }
 
-            var bytes = new byte[chunk.Length];
-            open.File.Position = chunk.Offset;
-            open.File.ReadExactly(bytes);
-            return chunk with { Data = bytes };
+            return chunk with { Data = open.File.Read(chunk.Offset, chunk.Length) };
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

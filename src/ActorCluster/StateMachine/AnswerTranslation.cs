@@ -43,6 +43,8 @@ public static class AnswerTranslation
         Core.Auth.AuthChanged changed => new() { AuthRevision = changed.Revision },
         CompactResult => new() { Compact = new Kv.Wire.CompactionResponse() },
         Core.Events.Published published => new() { Published = EventsTranslation.ToWire(published) },
+        TopicChanged changed => new() { TopicChanged = TopicChangeTranslation.ToWire(changed) },
+        Received received => new() { Received = TopicChangeTranslation.ToWire(received) },
         Core.Events.Fetched fetched => new() { Fetched = EventsTranslation.ToWire(fetched) },
         Core.Events.Acknowledged acknowledged => new() { Acknowledged = EventsTranslation.ToWire(acknowledged) },
         Core.Sagas.SagaStarted started => new() { SagaStarted = SagasTranslation.ToWire(started) },

@@ -34,6 +34,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private long _weight;
     private long _sizeOfLast;
     private long _written;
+    private ReplicatedState? _filing;
+    private (long Last, long BeforeLast) _eventBytes;
 
     /// <summary>Whether a snapshot is being written, or the files' actor has not yet said that it is done with one.</summary>
     public bool IsBusy { get; private set; }
@@ -48,11 +50,36 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
             _weight += entries[i].Weight;
         }
 
-        if (!IsBusy && (_entries >= settings.Entries || _bytes >= settings.Bytes)
-            && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes))
+        var isDue = (_entries >= settings.Entries || _bytes >= settings.Bytes)
+            && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes);
+        if (IsBusy || _filing is not null || !(isDue || FreesMuch(state.EventArchive.UsedBytes)))
+        {
+            return;
+        }
+
+        if (state.EventArchive.Plan() is { Count: > 0 } chunks)
+        {
+            _filing = state;
+            files.Tell(new SnapshotMessage.FileEvents(chunks), self);
+        }
+        else
         {
             Begin(state);
         }
+    }
+
+    /// <summary>The events are in files: the snapshot that refers to them begins, unless the state was replaced meanwhile.</summary>
+    /// <param name="filed">Where they are.</param>
+    /// <param name="state">The present state; null while another one is being read.</param>
+    public void Filed(SnapshotMessage.EventsFiled filed, ReplicatedState? state)
+    {
+        if (state is not null && _filing == state)
+        {
+            state.EventArchive.Moved(filed.Places);
+            Begin(state);
+        }
+
+        _filing = null;
     }
 
     /// <summary>Writes the next slice. Another one follows through the mailbox, after what waits in it.</summary>
@@ -97,8 +124,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     }
 
     /// <summary>The state has been replaced by that of a snapshot: what is being written is of no use.</summary>
-    /// <param name="bytes">The snapshot's.</param>
-    public void Replaced(long bytes)
+    /// <param name="bytes">The snapshot's, with its event files.</param>
+    /// <param name="state">Its state.</param>
+    public void Replaced(long bytes, ReplicatedState state)
     {
         if (_cursor is not null)
         {
@@ -106,14 +134,21 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         }
 
         Close();
-        (_entries, _bytes, _weight, _sizeOfLast) = (0, 0, 0, bytes);
+        (_entries, _bytes, _weight, _sizeOfLast) = (0, 0, 0, bytes - state.EventArchive.Files.Sum(file => file.Length));
+        _eventBytes = (state.EventArchive.UsedBytes, _eventBytes.Last);
     }
+
+    /// <summary>Whether most events that the two kept snapshots refer to are removed: only newer snapshots free their files.</summary>
+    private bool FreesMuch(long usedBytes) =>
+        Math.Max(_eventBytes.Last, _eventBytes.BeforeLast) - usedBytes > Math.Max(usedBytes, Math.Max(_sizeOfLast, settings.Bytes / 2));
 
     private void Begin(ReplicatedState state)
     {
-        _cursor = state.BeginSnapshot();
+        EventFile[] eventFiles = [.. state.EventArchive.Files.Cast<EventFile>()];
+        _cursor = state.BeginSnapshotBeside(eventFiles);
+        _eventBytes = (state.EventArchive.UsedBytes, _eventBytes.Last);
         (IsBusy, _unwritten, _written, _entries, _bytes, _weight) = (true, 0, 0, 0, 0, 0);
-        files.Tell(new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration), self);
+        files.Tell(new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration) { EventFiles = eventFiles }, self);
         ContinueSoon();
     }
 

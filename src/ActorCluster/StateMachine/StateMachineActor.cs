@@ -74,6 +74,9 @@ internal sealed class StateMachineActor(
     {
         switch (message)
         {
+            case SnapshotMessage.EventsFiled filed:
+                _pump.Filed(filed, _hasState ? _state : null);
+                break;
             case SnapshotMessage.BlockWritten:
                 _pump.BlockWritten();
                 break;
@@ -107,7 +110,7 @@ internal sealed class StateMachineActor(
     /// <summary>Another state takes the place of this one: that of a snapshot, which is further.</summary>
     private void Replace(ReplicatedState state, long bytes)
     {
-        _pump.Replaced(bytes);
+        _pump.Replaced(bytes, state);
         _news.Note(state.ChangesSince(_state), default);
         (_state, _term) = (state, state.Applied.Term);
         view.Counts = state.Counts;

@@ -129,7 +129,11 @@ public sealed class EventTextsSpec(EventTextsSpec.WithReadModel shared) : IClass
     [Fact]
     public void ALineBreakInATypeBeginsNoFieldOfTheStream()
     {
-        var frame = EventStream.Frame(new Event(new Offset(7), 0, "paid\r\nid: 99\ndata: x", "a\nb", "{\n \"a\": 1 }"u8.ToArray()));
+        var paid = new Event(new Offset(7), 0, "paid\r\nid: 99\ndata: x", "a\nb", "{\n \"a\": 1 }"u8.ToArray());
+        var body = new System.Buffers.ArrayBufferWriter<byte>();
+        using var json = new Utf8JsonWriter(body);
+        EventStream.WriteFrame(body, json, new EventReply(paid));
+        var frame = Encoding.UTF8.GetString(body.WrittenSpan);
         Assert.Equal(
             """
             id: 7

@@ -79,7 +79,7 @@ public sealed class ProtocolTests(SharedCluster shared) : IClassFixture<SharedCl
 
     private static IEnumerable<string> LinesOf(MessageDescriptor message) =>
     [
-        $"{message.FullName} is {message.ClrType.FullName}",
+        $"{message.FullName} is {message.ClrType?.FullName ?? "an entry of a map"}",
         .. message.Fields.InFieldNumberOrder().Select(field =>
             $"{message.FullName} {field.FieldNumber} {TypeOf(field)} {field.Name}{Choice(field)}"),
         .. message.NestedTypes.SelectMany(LinesOf),

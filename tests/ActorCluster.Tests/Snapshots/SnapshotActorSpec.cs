@@ -24,6 +24,25 @@ public sealed class SnapshotActorSpec : TestKit
     }
 
     [Fact]
+    public void The_events_of_a_large_snapshot_that_holds_them_itself_go_to_files_while_it_is_read()
+    {
+        var state = new ReplicatedState();
+        var events = Enumerable.Range(0, 200).Select(i => new Core.Events.NewEvent("", $"{i}", new byte[100_000])).ToList();
+        state.Apply(Id(1, 1), new Command(1, [new Core.Events.Publish("t", events)]));
+        var info = Write(state, 5);
+        _files.Tell(new SnapshotMessage.Load(info), TestActor);
+        var loaded = ExpectMsg<SnapshotMessage.Loaded>(LocalCluster.Patience);
+        _files.Tell(new SnapshotMessage.Prune(info.Id), TestActor);
+        _files.Tell(SnapshotMessage.GiveUp.Instance, TestActor);
+        ExpectMsg<SnapshotMessage.Ended>(LocalCluster.Patience);
+
+        Assert.True(loaded.Info!.IsSameFile(info));
+        Assert.InRange(loaded.State!.EventArchive.UsedBytes, 16_000_000, 20_000_000);
+        var read = (Core.Events.EventsResult)loaded.State.Ask(new Core.Events.EventsQuery("t", new(1), 200, int.MaxValue)).Result!;
+        Assert.Equal(events.Select(each => each.Key), read.Events.Select(each => each.Key));
+    }
+
+    [Fact]
     public void A_snapshot_is_written_beside_and_gets_its_name_when_it_is_whole()
     {
         Begin(State(3), 7);
@@ -205,7 +224,7 @@ public sealed class SnapshotActorSpec : TestKit
 
         Begin(state, state.Applied.Index.Value);
         Send(state);
-        Assert.True(FishForMessage<SnapshotMessage.Ended>(_ => true).IsWritten);
+        Assert.True(FishForMessage<SnapshotMessage.Ended>(_ => true, LocalCluster.Patience).IsWritten);
         return _member.FishForMessage<SnapshotMessage.Written>(_ => true).Info;
     }
 }

@@ -1,0 +1,186 @@
+namespace ActorCluster.Core.Events;
+
+/// <content>How members join and leave, and which events they are handed.</content>
+internal sealed partial class ConsumerGroup
+{
+    /// <summary>Bounds the work of one entry of the log. A member that got nothing asks again.</summary>
+    private const int MaxScannedAtOnce = 10_000;
+    private const int MaxPeeked = 64;
+    private const int HeartbeatsOfSession = 3;
+
+    /// <summary>When <see cref="Expire"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
+    public long DueUnixMs => Members.All.Select(SessionEndOf).Append(Backlog.NextDue?.DueUnixMs ?? long.MaxValue).Min();
+
+    private bool CanScan => Backlog.Scanned < topic.Log.Last && Backlog.Count < GroupBacklog.MaxOpen;
+
+    public Rejection? CheckMember(string member) =>
+        Options.Webhook is not null && member != Webhook.Member
+            ? new(RejectionReason.Conflict, $"group '{name}' of topic '{topic.Name}' is pushed to a web hook: use another group")
+        : Members.All.Count >= GroupMembers.MaxCount && Members.Find(member) is null
+            ? new(RejectionReason.Conflict, $"group '{name}' of topic '{topic.Name}' has {GroupMembers.MaxCount} members: no more can join")
+        : null;
+
+    public Received Receive(ReceiveEvents receive, long nowUnixMs)
+    {
+        Members.Find(receive.Member)?.HeardUnixMs = nowUnixMs;
+        Expire(nowUnixMs);
+        var member = Join(receive, nowUnixMs);
+        var holdMs = receive.RedeliverAfterMs > 0 ? receive.RedeliverAfterMs
+            : receive.FallbackRedeliverAfterMs > 0 && Options == GroupOptions.Default ? receive.FallbackRedeliverAfterMs
+            : Options.RedeliverAfterMs;
+        if (nowUnixMs < Exclusive?.UntilUnixMs)
+        {
+            return new Received(member.Generation, [], holdMs);
+        }
+
+        Exclusive = null;
+        var events = HandOut(member, receive, nowUnixMs + holdMs);
+        WakeMembers();
+        return new Received(member.Generation, events, holdMs);
+    }
+
+    public void Leave(LeaveGroup leave)
+    {
+        if (Members.Find(leave.Member) is { } member && (leave.Generation == 0 || leave.Generation == member.Generation))
+        {
+            Dismiss([member]);
+        }
+    }
+
+    /// <summary>When a member should ask: for events, for an expiry that may free some, or to stay a member.</summary>
+    public ReceiveDue DueFor(string memberName)
+    {
+        if (Members.Find(memberName) is not { } member)
+        {
+            return new ReceiveDue(0, 0);
+        }
+
+        var heartbeat = Options.Webhook is null ? member.HeardUnixMs + (Options.SessionTimeoutMs / HeartbeatsOfSession) : long.MaxValue;
+        var events = Exclusive?.UntilUnixMs ?? (MayHaveEventsFor(member) ? 0 : long.MaxValue);
+        return new ReceiveDue(Math.Min(events, Math.Min(heartbeat, DueUnixMs)), member.Generation);
+    }
+
+    private bool MayHaveEventsFor(GroupMember member)
+    {
+        if (Backlog.ReadyFor(member) is not null || (CanScan && topic.Log.Last - Backlog.Scanned > MaxPeeked))
+        {
+            return true;
+        }
+
+        for (var offset = Backlog.Scanned + 1; CanScan && offset <= topic.Log.Last; offset++)
+        {
+            var key = GroupMembers.HashOf(topic.Log[offset].Key);
+            if (key == GroupMembers.NoKey || (!Backlog.HasOpen(key) && Members.OwnerOf(key) == member))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private long SessionEndOf(GroupMember member) =>
+        member.Held.Count > 0 || Options.Webhook is not null ? long.MaxValue : member.HeardUnixMs + Options.SessionTimeoutMs;
+
+    private GroupMember Join(ReceiveEvents receive, long nowUnixMs)
+    {
+        if (Members.Find(receive.Member) is not { } member)
+        {
+            member = Members.Add(receive.Member, ++topic.Generation);
+            member.HeardUnixMs = nowUnixMs;
+            Backlog.Reassign();
+            topic.Store.Touch(topic);
+        }
+        else if (receive.Rejoin)
+        {
+            member.Generation = ++topic.Generation;
+            while (member.Held.Count > 0)
+            {
+                FailSilently(Backlog[member.Held.Min], "the member started again", delayMs: 0, nowUnixMs, nowUnixMs);
+            }
+        }
+
+        return member;
+    }
+
+    private void Dismiss(List<GroupMember> members)
+    {
+        if (members.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var member in members)
+        {
+            while (member.Held.Count > 0)
+            {
+                Backlog.TakeBack(Backlog[member.Held.Min]);
+            }
+
+            Members.Remove(member);
+        }
+
+        Backlog.Reassign();
+        topic.Store.Touch(topic);
+    }
+
+    /// <summary>
+    /// Later events of a key come only in the same answer as its first open one: if an answer is lost, none overtakes what it held.
+    /// </summary>
+    private List<DeliveredEvent> HandOut(GroupMember member, ReceiveEvents receive, long untilUnixMs)
+    {
+        List<DeliveredEvent> events = [];
+        HashSet<OpenEvent> followed = [];
+        PriorityQueue<OpenEvent, long> followers = new();
+        var (bytes, scanEnd) = (0L, Backlog.Scanned + MaxScannedAtOnce);
+        while (events.Count < receive.MaxEvents && Next() is { } open)
+        {
+            if (EventOf(open.Offset, open.Copy) is not { } found)
+            {
+                Miss(open);
+                continue;
+            }
+
+            bytes += EventChunk.SizeOf(found);
+            if (events.Count > 0 && (bytes > EventStore.MaxDeliveryBytes || IsSuspect(open)))
+            {
+                break;
+            }
+
+            Backlog.Set(open, member, untilUnixMs);
+            events.Add(new DeliveredEvent(found, ++open.Deliveries));
+            if (IsSuspect(open))
+            {
+                break;
+            }
+
+            if (!receive.OnePerKey && followed.Add(open) && open.Next is { IsFree: true } next)
+            {
+                followers.Enqueue(next, next.Offset);
+            }
+        }
+
+        return events;
+
+        OpenEvent? Next()
+        {
+            var ready = Backlog.ReadyFor(member);
+            if (followers.TryPeek(out _, out var offset) && (ready is null || offset < ready.Offset))
+            {
+                return followers.Dequeue();
+            }
+
+            while (ready is null && CanScan && Backlog.Scanned < scanEnd)
+            {
+                var added = new OpenEvent(Backlog.Scanned + 1, GroupMembers.HashOf(topic.Log[Backlog.Scanned + 1].Key));
+                Backlog.Add(added);
+                ready = added.Previous is { } previous && followed.Contains(previous) ? added : Backlog.ReadyFor(member);
+            }
+
+            return ready;
+        }
+    }
+
+    /// <summary>An event that crashes its member fails the whole batch. So each gets its last attempt alone.</summary>
+    private bool IsSuspect(OpenEvent open) => open.Failures == Options.MaxAttempts - 1 && open.History is [.., { IsSilent: true }];
+}

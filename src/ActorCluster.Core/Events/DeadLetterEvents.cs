@@ -1,0 +1,40 @@
+using System.Globalization;
+
+namespace ActorCluster.Core.Events;
+
+/// <summary>How an event looks in a dead-letter topic: as it was, with headers that say where it comes from and why.</summary>
+internal static class DeadLetterEvents
+{
+    public static string DefaultTopic(string topic, string group)
+    {
+        var name = $"{topic}.{group}.dead";
+        if (name.Length <= Names.MaxLength)
+        {
+            return name;
+        }
+
+        var end = $".{StableId.Of([topic, group]):x16}.dead";
+        return name[..(Names.MaxLength - end.Length)] + end;
+    }
+
+    public static NewEvent Of(Event failed, string topic, string group, OpenEvent open) => new(failed.Type, failed.Key, failed.Data)
+    {
+        MessageId = failed.MessageId,
+        Headers = new Dictionary<string, string>(failed.Headers)
+        {
+            ["dead-letter-topic"] = topic,
+            ["dead-letter-group"] = group,
+            ["dead-letter-offset"] = open.Offset.ToString(CultureInfo.InvariantCulture),
+            ["dead-letter-attempts"] = open.Failures.ToString(CultureInfo.InvariantCulture),
+            ["dead-letter-reason"] = open.History[^1].Reason,
+            ["dead-letter-history"] = string.Join('\n', open.History.Select(LineOf)),
+        },
+    };
+
+    private static string LineOf(FailedAttempt attempt)
+    {
+        var at = DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(attempt.AtUnixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
+        return string.Create(CultureInfo.InvariantCulture, $"{at:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} {attempt.Member}: {attempt.Reason}")
+            .ReplaceLineEndings(" ");
+    }
+}

@@ -1,0 +1,110 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>
+/// Decides which chunks go to disk, and caches those that were read. It is local to a node: no answer depends on where a chunk is.
+/// </summary>
+public sealed class EventArchive
+{
+    private const long SmallestFileBytes = 1 << 20;
+    private const long MaxRewrittenBytes = 64 << 20;
+    private const long MaxCachedBytes = 8 << 20;
+    private const int BytesOfEventObject = 128;
+
+    private readonly Func<IEnumerable<EventLog>> _logs;
+    private readonly Dictionary<IEventFile, long> _usedBytes = [];
+    private readonly Dictionary<EventChunk, Event[]> _cache = [];
+    private readonly Queue<EventChunk> _cached = [];
+    private long _cachedBytes;
+
+    internal EventArchive(Func<IEnumerable<EventLog>> logs) => _logs = logs;
+
+    /// <summary>The bytes in files that topics still need.</summary>
+    public long UsedBytes { get; private set; }
+
+    /// <summary>The files that topics still need.</summary>
+    public IReadOnlyList<IEventFile> Files => [.. _usedBytes.Keys];
+
+    /// <summary>The chunks that are not on disk. Unlike <see cref="Plan"/>, it may be asked while the state is being loaded.</summary>
+    public IReadOnlyList<EventChunk> InMemory() => [.. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null)];
+
+    /// <summary>The chunks to write: those in memory, and those that alone keep a mostly unused file from being deleted.</summary>
+    /// <param name="atLeastBytes">Fewer bytes are not worth a file.</param>
+    public IReadOnlyList<EventChunk> Plan(long atLeastBytes = SmallestFileBytes)
+    {
+        HashSet<IEventFile> sparse = [];
+        var rewritten = 0L;
+        foreach (var (file, used) in _usedBytes)
+        {
+            if (used < file.Length / 2 && rewritten < MaxRewrittenBytes)
+            {
+                sparse.Add(file);
+                rewritten += used;
+            }
+        }
+
+        if (sparse.Count == 0 && _logs().Sum(log => log.BytesInMemory) < atLeastBytes)
+        {
+            return [];
+        }
+
+        List<EventChunk> chunks = [];
+        foreach (var log in _logs())
+        {
+            // A quiet topic would otherwise add a tiny chunk to the index each time.
+            log.Seal(atLeastBytes / 256);
+            chunks.AddRange(log.Chunks.Where(chunk => chunk.Place is not { } place || sparse.Contains(place.File)));
+        }
+
+        return chunks;
+    }
+
+    /// <summary>These chunks are on disk now. Those that were removed meanwhile are passed over.</summary>
+    public void Moved(IReadOnlyDictionary<EventChunk, ChunkPlace> places)
+    {
+        foreach (var log in _logs())
+        {
+            log.Move(places);
+        }
+    }
+
+    internal void Use(EventChunk chunk) => Count(chunk, 1);
+
+    internal void Forget(EventChunk chunk) => Count(chunk, -1);
+
+    internal Event[] EventsOf(EventChunk chunk)
+    {
+        if (_cache.TryGetValue(chunk, out var events))
+        {
+            return events;
+        }
+
+        while (_cachedBytes > MaxCachedBytes)
+        {
+            var oldest = _cached.Dequeue();
+            _cache.Remove(oldest);
+            _cachedBytes -= WeightOf(oldest);
+        }
+
+        _cache[chunk] = events = chunk.Decode();
+        _cached.Enqueue(chunk);
+        _cachedBytes += WeightOf(chunk);
+        return events;
+    }
+
+    private static long WeightOf(EventChunk chunk) => chunk.Bytes + ((long)chunk.Count * BytesOfEventObject);
+
+    private void Count(EventChunk chunk, int sign)
+    {
+        if (chunk.Place is not { } place)
+        {
+            return;
+        }
+
+        UsedBytes += sign * place.Length;
+        _usedBytes[place.File] = _usedBytes.GetValueOrDefault(place.File) + (sign * place.Length);
+        if (_usedBytes[place.File] == 0)
+        {
+            _usedBytes.Remove(place.File);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>
+/// The events of one topic: chunks, then a tail that is not yet a chunk. The first chunk, or the tail, may begin with removed events.
+/// </summary>
+internal sealed class EventLog(EventArchive archive)
+{
+    /// <summary>About what an event's time and lengths add to a chunk, and what its trace does.</summary>
+    private const int FrameBytes = 16;
+    private const int TraceBytes = 56;
+
+    private readonly List<EventChunk> _chunks = [];
+    private List<Event> _tail = [];
+    private long _tailBytes;
+    private (long Offset, long AtUnixMs) _oldest;
+
+    public long First { get; private set; } = 1;
+
+    public long Last { get; private set; }
+
+    /// <summary>The size of the events from <see cref="First"/> on.</summary>
+    public long Bytes { get; private set; }
+
+    public IReadOnlyList<EventChunk> Chunks => _chunks;
+
+    public IReadOnlyList<Event> Tail => _tail;
+
+    public long BytesInMemory => _tailBytes + _chunks.Where(chunk => chunk.Place is null).Sum(chunk => (long)chunk.Content().Length);
+
+    /// <summary>When the first event was published; there must be one. Remembered, since every publish asks.</summary>
+    public long OldestUnixMs => (_oldest.Offset == First ? _oldest : _oldest = (First, this[First].AtUnixMs)).AtUnixMs;
+
+    private long TailFirst => Last - _tail.Count + 1;
+
+    public Event this[long offset]
+    {
+        get
+        {
+            if (offset >= TailFirst)
+            {
+                return _tail[(int)(offset - TailFirst)];
+            }
+
+            var chunk = _chunks[FirstChunkWith(offset, static chunk => chunk.Last)];
+            return archive.EventsOf(chunk)[offset - chunk.First];
+        }
+    }
+
+    public Event? Find(long offset) => offset >= First && offset <= Last ? this[offset] : null;
+
+    public void Append(Event next)
+    {
+        // Before the event is added: live readers find the newest one without decoding a chunk.
+        Seal(EventChunk.FullBytes);
+        Restore(next);
+    }
+
+    /// <summary>The first event comes whatever its size.</summary>
+    public List<Event> Slice(long from, int maxEvents, long maxBytes)
+    {
+        List<Event> slice = [];
+        for (var offset = from; offset <= Last && slice.Count < maxEvents; offset++)
+        {
+            var next = this[offset];
+            maxBytes -= next.Data.Length + EventChunk.SizeOfHeaders(next.Headers);
+            if (maxBytes < 0 && slice.Count > 0)
+            {
+                break;
+            }
+
+            slice.Add(next);
+        }
+
+        return slice;
+    }
+
+    public long OffsetOf(StartAt start) => start.Kind switch
+    {
+        StartKind.First => First,
+        StartKind.Last => Math.Max(First, Last),
+        StartKind.Now => Last + 1,
+        StartKind.Offset => start.Value,
+        _ => FirstSince(start.Value),
+    };
+
+    /// <summary>Removes events up to and with an offset, and then more while the rest is too large and more than one.</summary>
+    public void Trim(long through, long maxBytes = long.MaxValue)
+    {
+        var passed = 0;
+        while (First <= through || (Bytes > maxBytes && First < Last))
+        {
+            var chunk = passed < _chunks.Count ? _chunks[passed] : null;
+            var isWhole = chunk?.First == First && (chunk.Last <= through || Bytes - chunk.Bytes > maxBytes);
+            Bytes -= isWhole ? chunk!.Bytes : EventChunk.SizeOf(this[First]);
+            First += isWhole ? chunk!.Count : 1;
+            if (First > chunk?.Last)
+            {
+                archive.Forget(_chunks[passed++]);
+            }
+        }
+
+        _chunks.RemoveRange(0, passed);
+        if (First > Last)
+        {
+            (_tail, _tailBytes) = ([], 0);
+        }
+    }
+
+    /// <summary>Makes chunks of the tail, if it has so many bytes.</summary>
+    public void Seal(long atLeastBytes)
+    {
+        if (_tailBytes < atLeastBytes)
+        {
+            return;
+        }
+
+        var writer = new RecordWriter();
+        for (var end = (int)Math.Max(0, First - TailFirst); end < _tail.Count;)
+        {
+            var (begin, bytes) = (end, 0L);
+            writer.Begin((int)Math.Min(_tailBytes + FrameBytes, EventChunk.FullBytes * 5 / 4), 0);
+            for (; end < _tail.Count && writer.Length < EventChunk.FullBytes; end++)
+            {
+                EventChunk.Write(writer, _tail[end]);
+                bytes += EventChunk.SizeOf(_tail[end]);
+            }
+
+            _chunks.Add(new EventChunk(TailFirst + begin, end - begin, _tail[end - 1].AtUnixMs, bytes, writer.Take()));
+        }
+
+        (_tail, _tailBytes) = ([], 0);
+    }
+
+    public void Move(IReadOnlyDictionary<EventChunk, ChunkPlace> places)
+    {
+        for (var i = 0; i < _chunks.Count; i++)
+        {
+            if (places.TryGetValue(_chunks[i], out var place))
+            {
+                archive.Forget(_chunks[i]);
+                _chunks[i] = _chunks[i].MovedTo(place);
+                archive.Use(_chunks[i]);
+            }
+        }
+    }
+
+    /// <summary>Begins a log from a snapshot.</summary>
+    /// <param name="first">Its first event.</param>
+    /// <param name="stored">The first event that the snapshot has.</param>
+    /// <param name="removedBytes">The size of the events between the two.</param>
+    public void Restore(long first, long stored, long removedBytes) => (First, Last, Bytes) = (first, stored - 1, -removedBytes);
+
+    public void Restore(EventChunk chunk)
+    {
+        _chunks.Add(chunk);
+        archive.Use(chunk);
+        (Last, Bytes) = (chunk.Last, Bytes + chunk.Bytes);
+    }
+
+    public void Restore(Event next)
+    {
+        var size = EventChunk.SizeOf(next);
+        _tail.Add(next);
+        _tailBytes += size + FrameBytes + (next.Trace is null ? 0 : TraceBytes);
+        (Last, Bytes) = (Last + 1, Bytes + size);
+    }
+
+    /// <returns>Whether the tail has that event.</returns>
+    public bool RestoreTrace(long offset, TraceContext? trace)
+    {
+        if (offset < TailFirst || offset > Last)
+        {
+            return false;
+        }
+
+        _tail[(int)(offset - TailFirst)] = this[offset] with { Trace = trace };
+        return true;
+    }
+
+    /// <summary>The first offset that was published at a time or later; one after the last if there is none.</summary>
+    public long FirstSince(long unixMs)
+    {
+        var index = FirstChunkWith(unixMs, static chunk => chunk.LastAtUnixMs);
+        var offset = Math.Max(First, index < _chunks.Count ? _chunks[index].First : TailFirst);
+        while (offset <= Last && this[offset].AtUnixMs < unixMs)
+        {
+            offset++;
+        }
+
+        return offset;
+    }
+
+    private int FirstChunkWith(long atLeast, Func<EventChunk, long> valueOf)
+    {
+        var (low, high) = (0, _chunks.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = valueOf(_chunks[middle]) < atLeast ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+}

@@ -1,0 +1,78 @@
+namespace ActorCluster.Core.Events;
+
+/// <content>What can be asked.</content>
+public sealed partial class EventStore
+{
+    private IEnumerable<Topic> Existing => _topics.Values.Where(topic => topic.Exists);
+
+    /// <summary>The last offset of a topic; 0 where it has never had an event.</summary>
+    public Offset LastOf(string topic) => new(TopicOf(topic).Log.Last);
+
+    public (EventsResult? Result, Rejection? Rejection) Ask(EventsQuery query)
+    {
+        if (EventRules.Check(query) is { } rejection)
+        {
+            return (null, rejection);
+        }
+
+        var log = TopicOf(query.Topic).Log;
+        if (query.From.Value < log.First && !query.SkipsRemoved)
+        {
+            return (null, EventRules.Removed(query.Topic, query.From, new(log.First)));
+        }
+
+        var events = log.Slice(Math.Max(log.First, query.From.Value), query.MaxEvents, query.MaxBytes);
+        return (new EventsResult(events, new(log.Last)) { First = new(log.First) }, null);
+    }
+
+    public TopicsResult Ask(TopicsQuery query) => new([.. Existing.Select(InfoOf)]);
+
+    public GroupResult Ask(GroupQuery query)
+    {
+        var group = GroupOf(query.Topic, query.Group);
+        return new GroupResult(group.Position, LastOf(query.Topic), group.Delivery);
+    }
+
+    public (QueryResult? Result, Rejection? Rejection) Ask(EventQuery query)
+    {
+        var rejection = query switch
+        {
+            TopicStatusQuery { Topic: { } name } => Names.Check("topic", name) ?? (TopicOf(name).Exists ? null : NoTopic(name)),
+            GroupStatusQuery(var name, var group) => Names.Check("topic", name) ?? (group is null ? null : Names.Check("group", group)),
+            OffsetQuery(var name, var start) => Names.Check("topic", name) ?? TopicChangeRules.Check(start),
+            _ => null,
+        };
+        return (rejection is null ? Answer(query) : null, rejection);
+    }
+
+    /// <summary>The last offset of each topic. Any thread may ask, while the store changes.</summary>
+    internal Dictionary<string, Offset> LastOffsets() => Existing.ToDictionary(topic => topic.Name, topic => new Offset(topic.Log.Last));
+
+    /// <summary>The position of each group. Any thread may ask, while the store changes.</summary>
+    internal IEnumerable<GroupPosition> GroupPositions() =>
+        _topics.Values.SelectMany(
+            topic => topic.Groups.Values, (topic, group) => new GroupPosition(topic.Name, group.Name, group.Position));
+
+    /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
+    internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) =>
+        _topics.Values.Where(topic => topic.Log.Last > earlier.LastOf(topic.Name).Value || topic.Generation > 0).Select(InfoOf);
+
+    private static TopicInfo InfoOf(Topic topic) => new(topic.Name, new(topic.Log.Last));
+
+    private QueryResult Answer(EventQuery query) => query switch
+    {
+        TopicStatusQuery { Topic: { } name } => new TopicStatuses([TopicOf(name).Status()]),
+        TopicStatusQuery => new TopicStatuses([.. Existing.Select(topic => topic.Status())]),
+        GroupStatusQuery(var name, var wanted) => new GroupStatuses(
+            [.. TopicOf(name).Groups.Values.Where(group => wanted is null || group.Name == wanted).Select(group => group.Status())],
+            LastOf(name)),
+        OffsetQuery(var name, var start) => new OffsetResult(new(TopicOf(name).Log.OffsetOf(start)), new(TopicOf(name).Log.First)),
+        ReceiveDueQuery(var name, var group, var member) => GroupOf(name, group).DueFor(member),
+        TopicDutiesQuery => new TopicDuties(
+            [.. _topics.Values.Select(topic => (topic.Name, topic.DueUnixMs)).Where(due => due.DueUnixMs < long.MaxValue)],
+            [.. _topics.Values.SelectMany(
+                topic => topic.Groups.Values.Where(group => group.Options.Webhook is not null),
+                (topic, group) => new WebhookGroup(topic.Name, group.Name, group.Options.Webhook!, group.Options.RedeliverAfterMs))]),
+        _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about events"),
+    };
+}

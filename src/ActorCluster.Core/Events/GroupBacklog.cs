@@ -1,0 +1,186 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>
+/// The open events of a group, indexed so that no call walks through them. Those of one key form a chain. Only a chain's first event is
+/// ever ready, and the events that are held are the beginning of their chain and have one holder.
+/// <code>
+/// offset  1     2     3     4     5  | 6 7 …      position 1, scanned 5
+/// key a   done  held        free     |            4 waits for 2
+/// key b               done        ready
+/// </code>
+/// </summary>
+internal sealed class GroupBacklog(long position, long scanned)
+{
+    /// <summary>A group looks no further ahead while so many events are open.</summary>
+    public const int MaxOpen = 100_000;
+
+    private readonly Dictionary<long, OpenEvent> _open = [];
+    private readonly Dictionary<ulong, OpenEvent> _lastOfKey = [];
+    private readonly SortedSet<long> _afterPosition = [];
+    private readonly SortedSet<long> _readyForAll = [];
+    private readonly SortedSet<(long DueUnixMs, long Offset)> _timers = [];
+
+    public GroupMembers Members { get; } = new();
+
+    /// <summary>Never goes back. Redriven events may be open before it.</summary>
+    public long Position { get; private set; } = position;
+
+    /// <summary>Every event up to here is open or done.</summary>
+    public long Scanned { get; private set; } = scanned;
+
+    public int Count => _open.Count;
+
+    /// <summary>The event whose time ends first.</summary>
+    public OpenEvent? NextDue => _timers.Count > 0 ? _open[_timers.Min.Offset] : null;
+
+    public OpenEvent this[long offset] => _open[offset];
+
+    public OpenEvent? Find(long offset) => _open.GetValueOrDefault(offset);
+
+    public bool HasOpen(ulong key) => _lastOfKey.ContainsKey(key);
+
+    /// <summary>Chain after chain, in an order that depends on nothing but the content.</summary>
+    public IEnumerable<OpenEvent> InOrder()
+    {
+        foreach (var first in _open.Values.Where(open => open.Previous is null).OrderBy(open => open.Offset))
+        {
+            for (var open = first; open is not null; open = open.Next)
+            {
+                yield return open;
+            }
+        }
+    }
+
+    /// <summary>The ready event with the lowest offset that a member may have.</summary>
+    public OpenEvent? ReadyFor(GroupMember member) => Find(Math.Min(LowestOf(member.Ready), LowestOf(_readyForAll)));
+
+    /// <summary>Adds an event to the end of its key's chain.</summary>
+    public void Add(OpenEvent open)
+    {
+        _open.Add(open.Offset, open);
+        Scanned = Math.Max(Scanned, open.Offset);
+        if (open.Offset > Position)
+        {
+            _afterPosition.Add(open.Offset);
+        }
+
+        if (open.Key != GroupMembers.NoKey)
+        {
+            open.Previous = _lastOfKey.GetValueOrDefault(open.Key);
+            open.Previous?.Next = open;
+            _lastOfKey[open.Key] = open;
+        }
+
+        Index(open);
+    }
+
+    public void Set(OpenEvent open, GroupMember? holder, long dueUnixMs)
+    {
+        Unindex(open);
+        (open.Holder, open.DueUnixMs) = (holder, dueUnixMs);
+        Index(open);
+    }
+
+    /// <summary>Takes an event from its holder, and the later ones of its key with it.</summary>
+    public void TakeBack(OpenEvent open, long dueUnixMs = 0)
+    {
+        Set(open, null, dueUnixMs);
+        for (var later = open.Next; later?.Holder is not null; later = later.Next)
+        {
+            Set(later, null, 0);
+        }
+    }
+
+    public void Remove(OpenEvent open)
+    {
+        Unindex(open);
+        _open.Remove(open.Offset);
+        _afterPosition.Remove(open.Offset);
+        open.Previous?.Next = open.Next;
+        if (open.Next is { } next)
+        {
+            next.Previous = open.Previous;
+            IndexReady(next);
+        }
+        else if (open.Previous is { } previous)
+        {
+            _lastOfKey[open.Key] = previous;
+        }
+        else
+        {
+            _lastOfKey.Remove(open.Key);
+        }
+
+        Advance();
+    }
+
+    /// <summary>Moves the position to an offset at least.</summary>
+    /// <returns>How many events were passed that were not done, and do not stay open.</returns>
+    public long Pass(long through, Func<OpenEvent, bool> staysOpen)
+    {
+        var passed = Math.Max(0, through - Scanned);
+        Scanned += passed;
+        while (LowestOf(_afterPosition) <= through)
+        {
+            var open = _open[_afterPosition.Min];
+            _afterPosition.Remove(open.Offset);
+            if (!staysOpen(open))
+            {
+                Remove(open);
+                passed++;
+            }
+        }
+
+        Advance();
+        return passed;
+    }
+
+    /// <summary>The members have changed. A key whose events are held moves once they are settled.</summary>
+    public void Reassign()
+    {
+        foreach (var open in _open.Values)
+        {
+            IndexReady(open);
+        }
+    }
+
+    private static long LowestOf(SortedSet<long> offsets) => offsets.Count > 0 ? offsets.Min : long.MaxValue;
+
+    private void Advance() => Position = Math.Min(Scanned, LowestOf(_afterPosition) - 1);
+
+    private void Index(OpenEvent open)
+    {
+        open.Holder?.Held.Add(open.Offset);
+        if (open.DueUnixMs != 0)
+        {
+            _timers.Add((open.DueUnixMs, open.Offset));
+        }
+
+        IndexReady(open);
+    }
+
+    private void IndexReady(OpenEvent open)
+    {
+        var ready = open is not { IsFree: true, Previous: null } ? null
+            : open.Key == GroupMembers.NoKey ? _readyForAll
+            : Members.OwnerOf(open.Key)?.Ready;
+        if (ready != open.ReadyIn)
+        {
+            open.ReadyIn?.Remove(open.Offset);
+            open.ReadyIn = ready;
+            ready?.Add(open.Offset);
+        }
+    }
+
+    private void Unindex(OpenEvent open)
+    {
+        open.Holder?.Held.Remove(open.Offset);
+        if (open.DueUnixMs != 0)
+        {
+            _timers.Remove((open.DueUnixMs, open.Offset));
+        }
+
+        open.ReadyIn?.Remove(open.Offset);
+        open.ReadyIn = null;
+    }
+}

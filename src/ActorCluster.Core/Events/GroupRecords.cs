@@ -1,0 +1,176 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>
+/// A consumer group in a snapshot. Lists stand after their length; an empty text stands for none.
+/// <code>
+/// group   := topic name position (0 | 1 member last until)
+/// sharing := length options scanned missed (member generation heard)… open… (offset copy)…
+/// open    := offset key due blocking deliveries failures holder copy (at member reason silent)…
+/// copy    := "" | topic offset key
+/// </code>
+/// </summary>
+internal static class GroupRecords
+{
+    /// <summary>Takes a group as it is now, to be written later.</summary>
+    public static Action<RecordWriter> Capture(string topic, ConsumerGroup group)
+    {
+        var (position, exclusive) = (group.Position.Value, group.Exclusive);
+        var isPlain = group is { Missed: 0, DeadLetters.Count: 0, Backlog: { Count: 0, Members.All.Count: 0 } }
+            && group.Options == GroupOptions.Default;
+        var sharing = isPlain ? default : SharingOf(group);
+        return block =>
+        {
+            block.Octet((byte)(isPlain ? EventRecord.PlainGroup : EventRecord.Group));
+            block.Text(topic);
+            block.Text(group.Name);
+            block.Numbers(position, exclusive is null ? 0 : 1);
+            if (exclusive is not null)
+            {
+                block.Text(exclusive.Member);
+                block.Numbers(exclusive.Last.Value, exclusive.UntilUnixMs);
+            }
+
+            if (!isPlain)
+            {
+                block.Bytes(sharing.Span);
+            }
+        };
+    }
+
+    public static void Read(ref CompactReader reader, EventStore store, EventRecord kind)
+    {
+        var group = store.Open(reader.Text()).AddGroup(reader.Text(), reader.Number());
+        group.Exclusive = reader.Flag() ? new GroupDelivery(reader.Text(), new Offset(reader.Number()), reader.Number()) : null;
+        if (kind == EventRecord.Group)
+        {
+            ReadSharing(new CompactReader(reader.Bytes()), group);
+        }
+    }
+
+    public static void Numbers(this RecordWriter writer, params ReadOnlySpan<long> numbers)
+    {
+        foreach (var number in numbers)
+        {
+            writer.Number(number);
+        }
+    }
+
+    private static Memory<byte> SharingOf(ConsumerGroup group)
+    {
+        var (writer, backlog) = (new RecordWriter(), group.Backlog);
+        Write(writer, group.Options);
+        writer.Numbers(backlog.Scanned, group.Missed, backlog.Members.All.Count);
+        foreach (var member in backlog.Members.All)
+        {
+            writer.Text(member.Name);
+            writer.Numbers(member.Generation, member.HeardUnixMs);
+        }
+
+        writer.Number(backlog.Count);
+        foreach (var open in backlog.InOrder())
+        {
+            Write(writer, open);
+        }
+
+        writer.Number(group.DeadLetters.Count);
+        foreach (var (offset, copy) in group.DeadLetters)
+        {
+            writer.Number(offset);
+            Write(writer, copy);
+        }
+
+        return writer.Take();
+    }
+
+    private static void ReadSharing(CompactReader reader, ConsumerGroup group)
+    {
+        group.Options = ReadOptions(ref reader);
+        var backlog = group.Backlog = new GroupBacklog(group.Position.Value, reader.Number());
+        group.Missed = reader.Number();
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            backlog.Members.Add(reader.Text(), reader.Number()).HeardUnixMs = reader.Number();
+        }
+
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            backlog.Add(ReadOpen(ref reader, backlog.Members));
+        }
+
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            group.DeadLetters[reader.Number()] = ReadCopy(ref reader) ?? throw new FormatException("a dead letter has no topic");
+        }
+    }
+
+    private static void Write(RecordWriter writer, GroupOptions options)
+    {
+        writer.Numbers(options.RedeliverAfterMs, options.SessionTimeoutMs, options.MaxAttempts, options.BackoffMs, options.MaxBackoffMs);
+        writer.Number(options.BlockKey ? 1 : 0);
+        writer.Text(options.DeadLetterTopic ?? "");
+        writer.Text(options.Webhook?.Url ?? "");
+        if (options.Webhook is { } webhook)
+        {
+            writer.Text(webhook.Secret);
+            writer.Number(webhook.CloudEvents ? 1 : 0);
+        }
+    }
+
+    private static GroupOptions ReadOptions(ref CompactReader reader) => new()
+    {
+        RedeliverAfterMs = reader.Number(),
+        SessionTimeoutMs = reader.Number(),
+        MaxAttempts = (int)reader.Number(),
+        BackoffMs = reader.Number(),
+        MaxBackoffMs = reader.Number(),
+        BlockKey = reader.Flag(),
+        DeadLetterTopic = reader.Text() is { Length: > 0 } topic ? topic : null,
+        Webhook = reader.Text() is { Length: > 0 } url ? new Webhook(url, reader.Text(), reader.Flag()) : null,
+    };
+
+    private static void Write(RecordWriter writer, OpenEvent open)
+    {
+        writer.Numbers(open.Offset, (long)open.Key, open.DueUnixMs, open.IsBlocking ? 1 : 0, open.Deliveries, open.Failures);
+        writer.Text(open.Holder?.Name ?? "");
+        Write(writer, open.Copy);
+        writer.Number(open.History.Count);
+        foreach (var attempt in open.History)
+        {
+            writer.Number(attempt.AtUnixMs);
+            writer.Text(attempt.Member);
+            writer.Text(attempt.Reason);
+            writer.Number(attempt.IsSilent ? 1 : 0);
+        }
+    }
+
+    private static OpenEvent ReadOpen(ref CompactReader reader, GroupMembers members)
+    {
+        var open = new OpenEvent(reader.Number(), (ulong)reader.Number())
+        {
+            DueUnixMs = reader.Number(),
+            IsBlocking = reader.Flag(),
+            Deliveries = (int)reader.Number(),
+            Failures = (int)reader.Number(),
+            Holder = members.Find(reader.Text()),
+            Copy = ReadCopy(ref reader),
+        };
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            open.History = [.. open.History, new FailedAttempt(reader.Number(), reader.Text(), reader.Text(), reader.Flag())];
+        }
+
+        return open;
+    }
+
+    private static void Write(RecordWriter writer, DeadLetter? copy)
+    {
+        writer.Text(copy?.Topic ?? "");
+        if (copy is not null)
+        {
+            writer.Numbers(copy.Offset, (long)copy.Key);
+        }
+    }
+
+    private static DeadLetter? ReadCopy(ref CompactReader reader) =>
+        reader.Text() is { Length: > 0 } topic ? new DeadLetter(topic, reader.Number(), (ulong)reader.Number()) : null;
+}

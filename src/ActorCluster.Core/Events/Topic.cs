@@ -1,0 +1,141 @@
+using System.Collections.Immutable;
+
+namespace ActorCluster.Core.Events;
+
+/// <summary>A topic's events, options and groups. It stays after its deletion, so that no offset or generation is used twice.</summary>
+internal sealed class Topic(string name, EventStore store)
+{
+    private volatile ImmutableSortedDictionary<string, ConsumerGroup> _groups =
+        ImmutableSortedDictionary.Create<string, ConsumerGroup>(StringComparer.Ordinal);
+
+    public string Name => name;
+
+    public EventStore Store => store;
+
+    public EventLog Log { get; } = new(store.Archive);
+
+    public MessageIds Ids { get; } = new();
+
+    public TopicOptions Options { get; set; } = TopicOptions.Default;
+
+    /// <summary>False after its deletion, and while only groups wait for it.</summary>
+    public bool Exists { get; set; }
+
+    /// <summary>The last generation that was given to a member of any of its groups.</summary>
+    public long Generation { get; set; }
+
+    /// <summary>Any thread may read it.</summary>
+    public ImmutableSortedDictionary<string, ConsumerGroup> Groups => _groups;
+
+    /// <summary>When <see cref="Maintain"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
+    public long DueUnixMs => _groups.Values.Select(group => group.DueUnixMs)
+        .Append(ExpiresUnixMs).Append((Ids.NewestUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue).Min();
+
+    private long ExpiresUnixMs => Options.MaxAgeMs > 0 && Log.First <= Log.Last ? Log.OldestUnixMs + Options.MaxAgeMs : long.MaxValue;
+
+    public ConsumerGroup AddGroup(string group, long position)
+    {
+        _groups = _groups.SetItem(group, new ConsumerGroup(this, group, position));
+        return _groups[group];
+    }
+
+    public void RemoveGroup(string group) => _groups = _groups.Remove(group);
+
+    /// <summary>A repeated publish is no conflict: its own events have moved the last offset.</summary>
+    public Rejection? Check(Publish publish, long nowUnixMs) =>
+        publish.ExpectedLast is not { } expected || expected.Value == Log.Last || (expected == Offset.Zero && !Exists)
+        || publish.Events.All(each => Ids.Find(each.MessageId, nowUnixMs - Options.DuplicateWindowMs) is not null)
+            ? null
+            : new(RejectionReason.Conflict, $"the last offset of topic '{name}' is {Log.Last}, not {expected}: nothing was published");
+
+    /// <summary>Whether a group can stand there.</summary>
+    public Rejection? Check(StartAt start) =>
+        start.Kind != StartKind.Offset ? null
+        : start.Value < Log.First ? EventRules.Removed(name, new(start.Value), new(Log.First))
+        : TopicChangeRules.Range($"the offset in topic '{name}'", start.Value, Log.First, Log.Last + 1);
+
+    public Published Publish(Publish publish, long nowUnixMs)
+    {
+        var windowBegin = nowUnixMs - Options.DuplicateWindowMs;
+        Ids.Forget(windowBegin);
+        var (before, offsets) = (Log.Last, new long[publish.Events.Count]);
+        for (var i = 0; i < offsets.Length; i++)
+        {
+            var added = publish.Events[i];
+            if (Ids.Find(added.MessageId, windowBegin) is { } known)
+            {
+                offsets[i] = known;
+                continue;
+            }
+
+            offsets[i] = Append(added, publish.Trace, nowUnixMs);
+            if (added.MessageId.Length > 0)
+            {
+                Ids.Add(new SeenId(added.MessageId, offsets[i], nowUnixMs));
+            }
+        }
+
+        var duplicates = offsets.Length - (int)(Log.Last - before);
+        var published = new Published(new(offsets[0]), new(offsets[^1]));
+        Retain(nowUnixMs);
+        return duplicates == 0 ? published : published with { Duplicates = duplicates, Offsets = offsets };
+    }
+
+    public long Append(NewEvent added, TraceContext? trace, long nowUnixMs)
+    {
+        Exists = true;
+        Log.Append(new Event(new(Log.Last + 1), nowUnixMs, added.Type, added.Key, added.Data)
+        {
+            Trace = trace,
+            MessageId = added.MessageId,
+            Headers = added.Headers,
+        });
+        store.Touch(this);
+        return Log.Last;
+    }
+
+    /// <summary>Removes what the options do not keep, and moves groups past it.</summary>
+    public void Retain(long nowUnixMs)
+    {
+        var first = Log.First;
+        var through = Options.MaxEvents > 0 ? Log.Last - Options.MaxEvents : 0;
+        if (ExpiresUnixMs <= nowUnixMs)
+        {
+            through = Math.Max(through, Log.FirstSince(nowUnixMs - Options.MaxAgeMs + 1) - 1);
+        }
+
+        if (Options.RemoveConsumed && !_groups.IsEmpty)
+        {
+            through = Math.Max(through, _groups.Values.Min(group => group.Position.Value));
+        }
+
+        Log.Trim(through, Options.MaxBytes > 0 ? Options.MaxBytes : long.MaxValue);
+        if (Log.First == first)
+        {
+            return;
+        }
+
+        foreach (var group in _groups.Values)
+        {
+            group.PassRemoved();
+        }
+    }
+
+    public void Maintain(long nowUnixMs)
+    {
+        Ids.Forget(nowUnixMs - Options.DuplicateWindowMs);
+        foreach (var group in _groups.Values)
+        {
+            group.Expire(nowUnixMs);
+        }
+    }
+
+    public void Delete()
+    {
+        Log.Trim(Log.Last);
+        Ids.Forget(long.MaxValue);
+        (Exists, Options, _groups) = (false, TopicOptions.Default, _groups.Clear());
+    }
+
+    public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. _groups.Keys], Options);
+}

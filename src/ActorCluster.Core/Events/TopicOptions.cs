@@ -1,0 +1,23 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>What a topic keeps. An event is removed as soon as one of the limits says so; by default none is.</summary>
+public sealed record TopicOptions
+{
+    /// <summary>Older events are removed, in milliseconds; 0: no limit.</summary>
+    public long MaxAgeMs { get; init; }
+
+    /// <summary>The oldest events are removed while all have more bytes; the newest one stays. 0: no limit.</summary>
+    public long MaxBytes { get; init; }
+
+    /// <summary>The oldest events are removed while there are more; 0: no limit.</summary>
+    public long MaxEvents { get; init; }
+
+    /// <summary>Events are removed once every group's position has passed them. A topic without groups keeps them.</summary>
+    public bool RemoveConsumed { get; init; }
+
+    /// <summary>How long a message ID is remembered, in milliseconds; at most a week.</summary>
+    public long DuplicateWindowMs { get; init; } = 120_000;
+
+    // Entries of the log rely on these values: other defaults would replay to another state.
+    internal static TopicOptions Default { get; } = new();
+}

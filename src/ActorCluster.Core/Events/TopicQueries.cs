@@ -1,0 +1,70 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>Questions that <see cref="EventStore.Ask(EventQuery)"/> answers.</summary>
+public abstract record EventQuery : Query;
+
+/// <summary>Asks for <see cref="TopicStatuses"/>: of one topic, which must exist, or of all.</summary>
+public sealed record TopicStatusQuery(string? Topic = null) : EventQuery;
+
+/// <summary>Topics, ordered by name.</summary>
+public sealed record TopicStatuses(IReadOnlyList<TopicStatus> Topics) : QueryResult;
+
+/// <summary>What a topic holds.</summary>
+/// <param name="Topic">Its name.</param>
+/// <param name="FirstOffset">The first event that it still has; one more than the last if it has none.</param>
+/// <param name="LastOffset">The last offset that was given to an event.</param>
+/// <param name="Bytes">Of its events' data, types, keys, IDs and headers.</param>
+/// <param name="Groups">The names of its groups.</param>
+/// <param name="Options">What it keeps.</param>
+public sealed record TopicStatus(
+    string Topic, long FirstOffset, long LastOffset, long Bytes, IReadOnlyList<string> Groups, TopicOptions Options)
+{
+    /// <summary>How many events it has.</summary>
+    public long Events => LastOffset - FirstOffset + 1;
+}
+
+/// <summary>Asks for <see cref="GroupStatuses"/>: of the group with this name, if there is one, or of all of a topic.</summary>
+public sealed record GroupStatusQuery(string Topic, string? Group = null) : EventQuery;
+
+/// <summary>Groups, ordered by name, and their topic's last offset.</summary>
+public sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Last) : QueryResult;
+
+/// <summary>Where a consumer group stands.</summary>
+/// <param name="Group">Its name.</param>
+/// <param name="Position">Every event up to this offset is acknowledged, a dead letter, or removed.</param>
+/// <param name="Lag">How many events are still to be done.</param>
+/// <param name="DeadLetters">How many dead letters can be redriven.</param>
+/// <param name="Missed">How many events retention removed before the group had done them.</param>
+/// <param name="Members">Ordered by name.</param>
+/// <param name="Delivery">What keeps an exclusive fetch waiting.</param>
+/// <param name="Options">With the name of the dead-letter topic, and without the web hook's secret.</param>
+public sealed record GroupStatus(
+    string Group, long Position, long Lag, int DeadLetters, long Missed, IReadOnlyList<GroupMemberStatus> Members,
+    GroupDelivery? Delivery, GroupOptions Options);
+
+/// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
+public sealed record GroupMemberStatus(string Member, long Generation, int Held);
+
+/// <summary>Asks for the offset that a start stands for now.</summary>
+public sealed record OffsetQuery(string Topic, StartAt Start) : EventQuery;
+
+/// <summary>The answer to an <see cref="OffsetQuery"/>, with the first offset that the topic still has.</summary>
+public sealed record OffsetResult(Offset Offset, Offset First) : QueryResult;
+
+/// <summary>Asks when a member's next <see cref="ReceiveEvents"/> is worth an entry of the log.</summary>
+public sealed record ReceiveDueQuery(string Topic, string Group, string Member) : EventQuery;
+
+/// <param name="AtUnixMs">0: at once; <see cref="long.MaxValue"/>: not before the topic changes.</param>
+/// <param name="Generation">The member's; 0 if it is none.</param>
+public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult;
+
+/// <summary>Asks what the leader has to do for topics.</summary>
+public sealed record TopicDutiesQuery : EventQuery;
+
+/// <param name="Maintenance">When each topic that waits for the clock needs a <see cref="MaintainTopic"/>.</param>
+/// <param name="Webhooks">The groups whose events are pushed.</param>
+public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Maintenance, IReadOnlyList<WebhookGroup> Webhooks)
+    : QueryResult;
+
+/// <summary>A group whose events are pushed, and how long one request may take.</summary>
+public sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs);

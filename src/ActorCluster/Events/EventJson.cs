@@ -1,0 +1,65 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.Events;
+
+/// <summary>An event as it goes out: JSON data as they came, on one line; other data as base64 text.</summary>
+internal static class EventJson
+{
+    public static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <param name="writer">Where to.</param>
+    /// <param name="each">The event.</param>
+    /// <param name="delivery">How often its group was handed it; 0 without a group.</param>
+    public static void Write(Utf8JsonWriter writer, Event each, int delivery = 0)
+    {
+        writer.WriteStartObject();
+        writer.WriteNumber("offset"u8, each.Offset.Value);
+        writer.WriteString("at"u8, DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs));
+        writer.WriteString("type"u8, each.Type);
+        writer.WriteString("key"u8, each.Key);
+        writer.WritePropertyName("data"u8);
+        if (JsonOf(each) is { } json)
+        {
+            writer.WriteRawValue(json.Span, skipInputValidation: true);
+        }
+        else
+        {
+            writer.WriteBase64StringValue(each.Data.Span);
+        }
+
+        WriteUnlessEmpty(writer, "messageId", each.MessageId);
+        if (each.Headers.Count > 0)
+        {
+            writer.WriteStartObject("headers");
+            foreach (var (name, value) in each.Headers)
+            {
+                writer.WriteString(name, value);
+            }
+
+            writer.WriteEndObject();
+        }
+
+        WriteUnlessEmpty(writer, "traceparent", each.Trace?.Parent);
+        WriteUnlessEmpty(writer, "tracestate", each.Trace?.State);
+        if (delivery > 0)
+        {
+            writer.WriteNumber("delivery", delivery);
+        }
+
+        writer.WriteEndObject();
+    }
+
+    /// <summary>The data on one line; null if they are not JSON, or a CloudEvent's media type says that they only look like it.</summary>
+    public static ReadOnlyMemory<byte>? JsonOf(Event each) =>
+        CloudEventJson.IsJson(each.Headers.GetValueOrDefault(CloudEventJson.ContentTypeHeader)) ? JsonText.OneLine(each.Data) : null;
+
+    private static void WriteUnlessEmpty(Utf8JsonWriter writer, string name, string? value)
+    {
+        if (!string.IsNullOrEmpty(value))
+        {
+            writer.WriteString(name, value);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Machine;
+using ActorCluster.Settings;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Events;
+
+/// <summary>Changes of topics and groups, and waiting for events. Failures are a <see cref="CommandFailedException"/>.</summary>
+internal sealed class GroupCalls(IReplica replica, Signals signals, EventSettings settings, TimeProvider time)
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+
+    public TimeProvider Time => time;
+
+    /// <summary>Whether the same call can succeed later: a leader was lost, or the cluster is overloaded.</summary>
+    public static bool IsPassing(Exception failure) =>
+        failure is ReadUnavailableException
+            or CommandFailedException { Code: Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests };
+
+    public async Task<T> AskAsync<T>(EventQuery query, ReadDemand level, CancellationToken cancellationToken)
+        where T : QueryResult
+    {
+        var answer = await replica.ReadAsync(query, level, cancellationToken);
+        return answer.Rejection is { } rejection ? throw new CommandFailedException(Failures.Of(rejection)) : (T)answer.Result!;
+    }
+
+    public async Task<TopicChanged> ChangeAsync(TopicChange change, CancellationToken cancellationToken) =>
+        TopicChangeTranslation.ToCore((await ExecuteAsync([change], cancellationToken)).TopicChanged);
+
+    /// <summary>Several changes as one command.</summary>
+    /// <returns>The result of the first.</returns>
+    public async Task<Machine.Wire.OperationResult> ExecuteAsync(IEnumerable<TopicChange> changes, CancellationToken cancellationToken)
+    {
+        var operations = changes
+            .Select(change => new Machine.Wire.Operation { TopicChange = TopicChangeTranslation.ToWire(Checked(change)) });
+        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), [.. operations]), cancellationToken);
+        return answer.EnsureSuccess().Results[0];
+    }
+
+    /// <summary>
+    /// Waits for events. It goes through the log only when this node's state says that there may be some, or that the member has to show
+    /// that it lives. A call that does not wait always does: this node may not yet have what was just published.
+    /// </summary>
+    public async Task<Received> ReceiveAsync(ReceiveEvents receive, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        var query = new ReceiveDueQuery(receive.Topic, receive.Group, receive.Member);
+        receive = Checked(receive) with
+        {
+            MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),
+            FallbackRedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds,
+        };
+        for (var mustAsk = receive.Rejoin || wait <= TimeSpan.Zero; ; mustAsk = false)
+        {
+            var news = signals.Next(receive.Topic);
+            var due = await AskAsync<ReceiveDue>(query, Consistency.Local, cancellationToken);
+            var dueInMs = due.AtUnixMs - time.GetUtcNow().ToUnixTimeMilliseconds();
+            var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;
+            if (mustAsk || dueInMs <= 0)
+            {
+                var received = TopicChangeTranslation.ToCore((await ExecuteAsync([receive], cancellationToken)).Received);
+                if (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0))
+                {
+                    return received;
+                }
+            }
+            else if (leftMs <= 0)
+            {
+                return new Received(due.Generation, [], 0);
+            }
+            else
+            {
+                await news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(dueInMs, Math.Ceiling(leftMs))), time, cancellationToken);
+            }
+
+            // A group that is deleted meanwhile stays deleted.
+            receive = receive with { Rejoin = false, CreateAt = null };
+        }
+    }
+
+    /// <summary>Makes a call until it ends otherwise than by a passing failure. The call is told whether it is a repetition.</summary>
+    public async Task<T> RepeatAsync<T>(Func<bool, Task<T>> call, CancellationToken cancellationToken)
+    {
+        for (var isRepeated = false; ; isRepeated = true)
+        {
+            try
+            {
+                return await call(isRepeated);
+            }
+            catch (Exception failure) when (IsPassing(failure) && !signals.IsClosed)
+            {
+                await Task.Delay(RetryPause, time, cancellationToken);
+            }
+        }
+    }
+
+    private static T Checked<T>(T change)
+        where T : TopicChange
+    {
+        var rejection = TopicChangeRules.Check(change)
+            ?? (change is ConfigureGroup { Options.Webhook: { } webhook } ? WebhookRequests.Check(webhook.Url) : null);
+        return rejection is null ? change : throw new CommandFailedException(Failures.Of(rejection));
+    }
+}

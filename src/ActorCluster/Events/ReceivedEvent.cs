@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.Events;
+
+/// <summary>
+/// An event that a member of a group holds. Each call is repeated until the cluster has taken it, and throws a
+/// <see cref="CommandFailedException"/> if the member has lost the event meanwhile.
+/// </summary>
+public sealed class ReceivedEvent
+{
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
+
+    private readonly Event _event;
+    private readonly GroupReceiver.Batch _batch;
+
+    internal ReceivedEvent(DeliveredEvent delivered, GroupReceiver.Batch batch) =>
+        (_event, Delivery, _batch) = (delivered.Event, delivered.Delivery, batch);
+
+    /// <inheritdoc cref="ConsumedEvent.Offset"/>
+    public Offset Offset => _event.Offset;
+
+    /// <inheritdoc cref="ConsumedEvent.At"/>
+    public DateTimeOffset At => DateTimeOffset.FromUnixTimeMilliseconds(_event.AtUnixMs);
+
+    /// <inheritdoc cref="ConsumedEvent.Type"/>
+    public string Type => _event.Type;
+
+    /// <inheritdoc cref="ConsumedEvent.Key"/>
+    public string Key => _event.Key;
+
+    /// <inheritdoc cref="ConsumedEvent.Data"/>
+    public ReadOnlyMemory<byte> Data => _event.Data;
+
+    /// <inheritdoc cref="Event.MessageId"/>
+    public string MessageId => _event.MessageId;
+
+    /// <inheritdoc cref="Event.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers => _event.Headers;
+
+    /// <inheritdoc cref="ConsumedEvent.TraceContext"/>
+    public ActivityContext TraceContext => _event.TraceContext;
+
+    /// <summary>How often the group was handed it, from 1.</summary>
+    public int Delivery { get; }
+
+    /// <summary>What the application has said of it; null while it has not.</summary>
+    internal Settlement? Outcome { get; private set; }
+
+    /// <inheritdoc cref="ConsumedEvent.DataAs"/>
+    public T? DataAs<T>() => JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(Data).Span, Json);
+
+    /// <summary>This event, and no other, is done.</summary>
+    public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>
+        SettleAsync(Settlement.Acknowledge, "", null, cancellationToken);
+
+    /// <summary>The attempt has failed. The event comes again after the delay or the group's back-off, or becomes a dead letter.</summary>
+    public Task RefuseAsync(string reason, TimeSpan? delay = null, CancellationToken cancellationToken = default) =>
+        SettleAsync(Settlement.Refuse, reason, delay, cancellationToken);
+
+    /// <summary>No attempt can succeed: the event becomes a dead letter at once.</summary>
+    public Task DeadLetterAsync(string reason, CancellationToken cancellationToken = default) =>
+        SettleAsync(Settlement.DeadLetter, reason, null, cancellationToken);
+
+    /// <summary>Keeps the event, and those that wait behind it at this member, for so long from now; null: the group's time.</summary>
+    public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
+        _batch.SettleAsync(Settlement.Extend, _batch.From(Offset), "", time, cancellationToken);
+
+    private Task SettleAsync(Settlement outcome, string reason, TimeSpan? delay, CancellationToken cancellationToken)
+    {
+        Outcome = outcome;
+        return _batch.SettleAsync(outcome, [Offset.Value], reason, delay, cancellationToken);
+    }
+}

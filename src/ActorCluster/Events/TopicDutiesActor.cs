@@ -1,0 +1,136 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Machine;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorCluster.Events;
+
+/// <summary>
+/// /user/topic-duties: at the leader, lets the clock reach topics that no command touches, and runs a sender for each web hook. It sleeps
+/// while no topic waits for the clock.
+/// </summary>
+internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
+{
+    public const string Name = "topic-duties";
+
+    private const int TopicsOfOneCommand = 100;
+
+    private static readonly TimeSpan AfterNews = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly GroupCalls _calls;
+    private readonly HttpClient _http;
+    private readonly ICallGuard _guard;
+    private readonly Dictionary<WebhookGroup, CancellationTokenSource> _senders = [];
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private bool _isLeader;
+    private bool _isBusy;
+    private bool _hasNews;
+
+    public TopicDutiesActor(GroupCalls calls, HttpClient http, ICallGuard guard)
+    {
+        (_calls, _http, _guard) = (calls, http, guard);
+        Receive<LeadershipChanged>(changed => Lead(changed.IsSelf));
+        Receive<TopicAdvanced>(_ => LookAfter(AfterNews));
+        Receive<Look>(_ =>
+        {
+            _hasNews = false;
+            MaintainAsync().PipeTo(Self, useConfigureAwait: true);
+        });
+        Receive<TopicDuties>(duties =>
+        {
+            _isBusy = false;
+            RunSenders(_isLeader ? duties.Webhooks : []);
+            if (_hasNews || duties.Maintenance.Count > 0 || duties.Webhooks.Count > 0)
+            {
+                LookAfter(Interval);
+            }
+        });
+        Receive<Status.Failure>(failure =>
+        {
+            _log.Info("Topics are not maintained for now: {0}", failure.Cause.Message);
+            _isBusy = false;
+            LookAfter(Interval);
+        });
+        Receive<SenderEnded>(Forget);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(Topics topics, HttpClient http, ICallGuard guard) =>
+        Akka.Actor.Props.Create<TopicDutiesActor>(topics.Calls, http, guard);
+
+    protected override void PostStop() => Lead(false);
+
+    private void Lead(bool isLeader)
+    {
+        _isLeader = isLeader;
+        if (isLeader)
+        {
+            Context.System.EventStream.Subscribe(Self, typeof(TopicAdvanced));
+            LookAfter(AfterNews);
+        }
+        else
+        {
+            Context.System.EventStream.Unsubscribe(Self, typeof(TopicAdvanced));
+            RunSenders([]);
+        }
+    }
+
+    private void LookAfter(TimeSpan pause)
+    {
+        _hasNews = true;
+        if (_isLeader && !_isBusy)
+        {
+            _isBusy = true;
+            Timers.StartSingleTimer(Name, new Look(), pause);
+        }
+    }
+
+    private async Task<TopicDuties> MaintainAsync()
+    {
+        var duties = await _calls.AskAsync<TopicDuties>(new TopicDutiesQuery(), Consistency.Local, CancellationToken.None);
+        var now = _calls.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var due = duties.Maintenance.Where(each => each.AtUnixMs <= now).Select(each => new MaintainTopic(each.Topic));
+        foreach (var topics in due.Chunk(TopicsOfOneCommand))
+        {
+            await _calls.ExecuteAsync(topics, CancellationToken.None);
+        }
+
+        return duties;
+    }
+
+    /// <summary>The sender for new options starts only after the old one has ended: both are the same member.</summary>
+    private void RunSenders(IReadOnlyList<WebhookGroup> wanted)
+    {
+        foreach (var outdated in _senders.Keys.Except(wanted))
+        {
+            _senders[outdated].Cancel();
+        }
+
+        foreach (var group in wanted.ExceptBy([.. _senders.Keys.Select(NameOf)], NameOf))
+        {
+            var stop = _senders[group] = new CancellationTokenSource();
+            new WebhookSender(_calls, _http, _guard, group).RunAsync(stop.Token)
+                .PipeTo(Self, useConfigureAwait: true, failure: cause => new SenderEnded(group, cause));
+        }
+
+        static (string, string) NameOf(WebhookGroup group) => (group.Topic, group.Group);
+    }
+
+    private void Forget(SenderEnded ended)
+    {
+        using var stop = _senders[ended.Group];
+        _senders.Remove(ended.Group);
+        if (!stop.IsCancellationRequested)
+        {
+            _log.Info("The web hook of group {0} of topic {1} has stopped: {2}", ended.Group.Group, ended.Group.Topic, ended.Cause.Message);
+        }
+
+        LookAfter(Interval);
+    }
+
+    private sealed record Look;
+
+    private sealed record SenderEnded(WebhookGroup Group, Exception Cause);
+}

@@ -1,0 +1,134 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
+
+namespace ActorCluster.Http;
+
+/// <summary>Reads CloudEvents 1.0 in the three modes of their HTTP binding: binary, structured and batched.</summary>
+internal static class CloudEventBodies
+{
+    private const string BatchType = "application/cloudevents-batch+json";
+
+    private static readonly string[] Required = ["specversion", "id", "source", "type"];
+
+    public static bool Takes(HttpRequest request) => IsStructured(request) || request.Headers.ContainsKey("ce-specversion");
+
+    /// <exception cref="BadRequestException">They are no CloudEvents.</exception>
+    public static async Task<IReadOnlyList<NewEvent>> ReadAsync(HttpContext context)
+    {
+        if (!IsStructured(context.Request))
+        {
+            return [await BinaryAsync(context)];
+        }
+
+        return context.Request.ContentType!.Split(';')[0].Trim().ToLowerInvariant() switch
+        {
+            CloudEventJson.MediaType => [Structured(await JsonBodies.ReadAsync(context))],
+            BatchType => await JsonBodies.ReadAsync(context) is { ValueKind: JsonValueKind.Array } batch
+                ? [.. batch.EnumerateArray().Select(Structured)]
+                : throw new BadRequestException("a batch of CloudEvents must be a JSON array"),
+            var other => throw new BadRequestException(
+                $"{other} is not served: send {CloudEventJson.MediaType} or {BatchType}", StatusCodes.Status415UnsupportedMediaType),
+        };
+    }
+
+    private static bool IsStructured(HttpRequest request) =>
+        request.ContentType?.StartsWith("application/cloudevents", StringComparison.OrdinalIgnoreCase) == true;
+
+    private static async Task<NewEvent> BinaryAsync(HttpContext context)
+    {
+        var request = context.Request;
+        if (request.Headers.ContentEncoding.ToString() is not ("" or "identity"))
+        {
+            throw new BadRequestException("the body is packed; send it as it is", StatusCodes.Status415UnsupportedMediaType);
+        }
+
+        var attributes = request.Headers.Where(header => header.Key.StartsWith(CloudEventJson.Prefix, StringComparison.OrdinalIgnoreCase))
+            .ToDictionary(each => each.Key[CloudEventJson.Prefix.Length..].ToLowerInvariant(), each => Decode(each.Value.ToString()));
+        using var body = new MemoryStream();
+        await request.Body.CopyToAsync(body, context.RequestAborted);
+        if (request.ContentType is not { Length: > 0 } type)
+        {
+            return EventOf(attributes, body.ToArray());
+        }
+
+        var isJson = CloudEventJson.IsJson(type) && body.Length > 0;
+        attributes["datacontenttype"] = isJson ? type.Split(';')[0].Trim() : type;
+        (request.Body, body.Position) = (body, 0);
+        return EventOf(attributes, isJson ? JsonMarshal.GetRawUtf8Value(await JsonBodies.ReadAsync(context)).ToArray() : body.ToArray());
+    }
+
+    private static string Decode(string header) =>
+        Uri.UnescapeDataString(HeaderUtilities.IsQuoted(header) ? HeaderUtilities.UnescapeAsQuotedString(header).ToString() : header);
+
+    private static NewEvent Structured(JsonElement json)
+    {
+        if (json.ValueKind != JsonValueKind.Object)
+        {
+            throw new BadRequestException("a CloudEvent must be a JSON object");
+        }
+
+        Dictionary<string, string> attributes = [];
+        foreach (var property in json.EnumerateObject())
+        {
+            if (JsonBodies.NameOf(property) is not ("data" or "data_base64") and var name && property.Value.ValueKind != JsonValueKind.Null)
+            {
+                attributes[name] = property.Value.ValueKind switch
+                {
+                    JsonValueKind.String => JsonBodies.TextOf(property.Value, name),
+                    JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => property.Value.GetRawText(),
+                    _ => throw new BadRequestException($"the attribute \"{name}\" of a CloudEvent must be a string, number or boolean"),
+                };
+            }
+        }
+
+        return EventOf(attributes, DataOf(json, attributes.GetValueOrDefault("datacontenttype")));
+    }
+
+    private static byte[] DataOf(JsonElement json, string? contentType)
+    {
+        if (JsonBodies.Optional(json, "data_base64") is { } encoded)
+        {
+            return JsonBodies.Optional(json, "data") is null && encoded.ValueKind == JsonValueKind.String
+                && System.Buffers.Text.Base64.IsValid(JsonBodies.TextOf(encoded, "data_base64"))
+                ? Convert.FromBase64String(encoded.GetString()!)
+                : throw new BadRequestException("\"data_base64\" must be a string in base64, and there must be no \"data\" beside it");
+        }
+
+        return !json.TryGetProperty("data", out var data) ? []
+            : data.ValueKind == JsonValueKind.String && !CloudEventJson.IsJson(contentType)
+            ? Encoding.UTF8.GetBytes(JsonBodies.TextOf(data, "data"))
+            : JsonMarshal.GetRawUtf8Value(data).ToArray();
+    }
+
+    /// <summary>A CloudEvent is named by its source and its ID together.</summary>
+    private static NewEvent EventOf(Dictionary<string, string> attributes, byte[] data)
+    {
+        if (Required.FirstOrDefault(name => attributes.GetValueOrDefault(name, "").Length == 0) is { } missing)
+        {
+            throw new BadRequestException($"a CloudEvent needs the attribute \"{missing}\"");
+        }
+
+        if (attributes["specversion"] != "1.0")
+        {
+            throw new BadRequestException($"the CloudEvent's specversion is '{attributes["specversion"]}'; 1.0 is served");
+        }
+
+        if (attributes.Keys.FirstOrDefault(name => !CloudEventJson.IsAttribute(name)) is { } wrong)
+        {
+            throw new BadRequestException($"\"{wrong}\" cannot be an attribute of a CloudEvent: use lower-case letters and digits");
+        }
+
+        var key = attributes.GetValueOrDefault("partitionkey") ?? attributes.GetValueOrDefault("subject", "");
+        return new NewEvent(attributes["type"], key, data)
+        {
+            MessageId = $"{attributes["source"].Replace(" ", "%20", StringComparison.Ordinal)} {attributes["id"]}",
+            Headers = attributes.Where(each => each.Key != "type")
+                .ToDictionary(each => CloudEventJson.Prefix + each.Key, each => each.Value),
+        };
+    }
+}

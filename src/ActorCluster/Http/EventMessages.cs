@@ -1,0 +1,108 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+
+namespace ActorCluster.Http;
+
+// The bodies of the routes of topics and groups. The OpenAPI document is made from them.
+internal sealed record PublishBody(IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null);
+
+internal sealed record NewEventBody(
+    JsonElement Data, string Type = "", string Key = "", string? MessageId = null, Dictionary<string, string>? Headers = null);
+
+internal sealed record BatchesBody(IReadOnlyList<BatchBody> Batches);
+
+internal sealed record BatchBody(string Topic, IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null);
+
+internal sealed record FetchBody(string Member, int Max = EventRequests.DefaultPage, long WaitMs = 0, long? RedeliverAfterMs = null);
+
+internal sealed record AckBody(string Member, long Offset);
+
+internal sealed record ReceiveBody(
+    string Member, int Max = EventRequests.DefaultPage, long WaitMs = 0, long RedeliverAfterMs = 0, bool OnePerKey = false,
+    bool Rejoin = false, bool Create = true, JsonElement? From = null);
+
+internal sealed record SettleBody(
+    string Member, long Generation, long[]? Offsets = null, long UpTo = 0, long? DelayMs = null, string? Reason = null);
+
+internal sealed record LeaveBody(string Member, long Generation = 0);
+
+internal sealed record SeekBody(JsonElement To);
+
+internal sealed record RedriveBody(long[]? Offsets = null, bool Discard = false);
+
+internal sealed record PublishedReply(
+    long FirstOffset,
+    long LastOffset,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Duplicates = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] IReadOnlyList<long>? Offsets = null)
+{
+    public static PublishedReply Of(Published published) =>
+        new(published.First.Value, published.Last.Value, published.Duplicates, published.Duplicates > 0 ? published.Offsets : null);
+}
+
+internal sealed record BatchesReply(IEnumerable<PublishedReply> Batches);
+
+internal sealed record PageReply(IEnumerable<EventReply> Events, long LastOffset, long FirstOffset);
+
+internal sealed record OffsetReply(long Offset);
+
+internal sealed record ConfiguredReply(bool Created);
+
+internal sealed record DeletedReply(bool Deleted = true);
+
+internal sealed record PositionReply(long Position);
+
+internal sealed record RedrivenReply(int Count);
+
+internal sealed record SettledReply(long Position, int Count, IReadOnlyList<long> NotHeld);
+
+internal sealed record FetchedReply(IEnumerable<EventReply> Events, long Position, string? BusyWith, DateTimeOffset? BusyUntil);
+
+internal sealed record ReceivedReply(long Generation, long RedeliverAfterMs, IEnumerable<EventReply> Events);
+
+internal sealed record GroupsReply(IEnumerable<GroupReply> Groups);
+
+internal sealed record DeliveryReply(string Member, long LastOffset, DateTimeOffset Until);
+
+internal sealed record GroupReply(
+    long Position, long LastOffset, DeliveryReply? Delivery, string Group, bool Exists, long Lag, int DeadLetters, long Missed,
+    IReadOnlyList<GroupMemberStatus> Members, GroupOptions? Options)
+{
+    public static GroupReply Of(GroupStatus group, Offset last) => new(
+        group.Position,
+        last.Value,
+        group.Delivery is { } held ? new(held.Member, held.Last.Value, DateTimeOffset.FromUnixTimeMilliseconds(held.UntilUnixMs)) : null,
+        group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options);
+}
+
+/// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>
+[JsonConverter(typeof(Converter))]
+internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEventOf = null)
+{
+    public void WriteTo(Utf8JsonWriter writer)
+    {
+        if (CloudEventOf is { } topic)
+        {
+            CloudEventJson.Write(writer, topic, Event);
+        }
+        else
+        {
+            EventJson.Write(writer, Event, Delivery);
+        }
+    }
+
+    /// <summary>What <see cref="EventJson"/> writes.</summary>
+    internal sealed record Shape(
+        long Offset, DateTimeOffset At, string Type, string Key, JsonElement Data, string? MessageId = null,
+        Dictionary<string, string>? Headers = null, string? Traceparent = null, string? Tracestate = null, int? Delivery = null);
+
+    internal sealed class Converter : JsonConverter<EventReply>
+    {
+        public override EventReply Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+            throw new NotSupportedException();
+
+        public override void Write(Utf8JsonWriter writer, EventReply value, JsonSerializerOptions options) => value.WriteTo(writer);
+    }
+}

@@ -1,0 +1,119 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Http;
+
+/// <summary>Consumer groups over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
+internal sealed class GroupsApi(ClusterNode node)
+{
+    public async Task ListAsync(HttpContext context)
+    {
+        var answer = await node.ReadAsync(context, new GroupStatusQuery(context.Topic()));
+        var (groups, last) = (GroupStatuses)answer.Result!;
+        await HttpReads.WriteAsync(context, answer, new GroupsReply(groups.Select(group => GroupReply.Of(group, last))));
+    }
+
+    /// <summary>A group that does not exist stands at 0.</summary>
+    public async Task ShowAsync(HttpContext context)
+    {
+        var answer = await node.ReadAsync(context, new GroupStatusQuery(context.Topic(), context.Group()));
+        var (groups, last) = (GroupStatuses)answer.Result!;
+        await HttpReads.WriteAsync(context, answer, groups is [var group]
+            ? GroupReply.Of(group, last)
+            : new GroupReply(0, last.Value, null, context.Group(), Exists: false, last.Value, 0, 0, [], null));
+    }
+
+    public async Task ConfigureAsync(HttpContext context)
+    {
+        var configure = new ConfigureGroup(context.Topic(), context.Group(), await context.BodyAsync<GroupOptions>(), context.From());
+        var isNew = (await ChangeAsync(context, configure)).IsNew;
+        await HttpReplies.WriteAsync(context, new ConfiguredReply(isNew), isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+    }
+
+    public async Task DeleteAsync(HttpContext context)
+    {
+        await ChangeAsync(context, new DeleteGroup(context.Topic(), context.Group()));
+        await HttpReplies.WriteAsync(context, new DeletedReply());
+    }
+
+    public async Task ReceiveAsync(HttpContext context)
+    {
+        var body = await context.BodyAsync<ReceiveBody>();
+        var receive = new ReceiveEvents(context.Topic(), context.Group(), body.Member, body.Max)
+        {
+            RedeliverAfterMs = body.RedeliverAfterMs,
+            OnePerKey = body.OnePerKey,
+            Rejoin = body.Rejoin,
+            CreateAt = !body.Create ? null : body.From is { } from ? EventRequests.StartOf("from", from) : StartAt.First,
+        };
+        var received = await node.Topics.Calls.ReceiveAsync(receive, EventRequests.WaitOf(body.WaitMs), context.RequestAborted);
+        var events = received.Events.Select(each => new EventReply(each.Event, each.Delivery));
+        await HttpReplies.WriteAsync(context, new ReceivedReply(received.Generation, received.RedeliverAfterMs, events));
+    }
+
+    public async Task SettleAsync(HttpContext context, Settlement outcome)
+    {
+        var body = await context.BodyAsync<SettleBody>();
+        var settle = new SettleEvents(context.Topic(), context.Group(), body.Member, body.Generation, outcome, body.Offsets ?? [])
+        {
+            UpTo = body.UpTo,
+            DelayMs = body.DelayMs,
+            Reason = body.Reason ?? "",
+        };
+        var settled = await ChangeAsync(context, settle);
+        await HttpReplies.WriteAsync(context, new SettledReply(settled.Position.Value, settled.Count, settled.NotHeld));
+    }
+
+    public async Task LeaveAsync(HttpContext context)
+    {
+        var body = await context.BodyAsync<LeaveBody>();
+        var left = await ChangeAsync(context, new LeaveGroup(context.Topic(), context.Group(), body.Member, body.Generation));
+        await HttpReplies.WriteAsync(context, new PositionReply(left.Position.Value));
+    }
+
+    public async Task SeekAsync(HttpContext context)
+    {
+        var to = EventRequests.StartOf("to", (await context.BodyAsync<SeekBody>()).To);
+        var moved = await ChangeAsync(context, new SeekGroup(context.Topic(), context.Group(), to));
+        await HttpReplies.WriteAsync(context, new PositionReply(moved.Position.Value));
+    }
+
+    public async Task RedriveAsync(HttpContext context)
+    {
+        var body = await context.BodyAsync<RedriveBody>();
+        var count = await node.Topics.RedriveAsync(context.Topic(), context.Group(), body.Offsets, body.Discard, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new RedrivenReply(count));
+    }
+
+    public async Task FetchAsync(HttpContext context)
+    {
+        var body = await JsonBodies.ReadAsync(context);
+        var wait = EventRequests.WaitOf(JsonBodies.Number(body, "waitMs", 0));
+        var redeliverAfter = JsonBodies.Optional(body, "redeliverAfterMs") is null
+            ? (TimeSpan?)null
+            : TimeSpan.FromMilliseconds(JsonBodies.Number(body, "redeliverAfterMs", 1, EventRules.MaxRedeliverAfterMs));
+        var member = JsonBodies.Text(body, "member");
+        var max = (int)Math.Clamp(JsonBodies.Number(body, "max", EventRequests.DefaultPage), 1, int.MaxValue);
+        var answer = await node.Topics.FetchAsync(
+            context.Topic(), context.Group(), member, max, wait, redeliverAfter, context.RequestAborted);
+        var fetched = answer.EnsureSuccess().Results[0].Fetched;
+        var isBusy = fetched.BusyWith.Length > 0;
+        await HttpReplies.WriteAsync(context, new FetchedReply(
+            fetched.Events.Select(each => new EventReply(EventsTranslation.ToCore(each))),
+            fetched.Position,
+            isBusy ? fetched.BusyWith : null,
+            isBusy ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : null));
+    }
+
+    public async Task AcknowledgeAsync(HttpContext context)
+    {
+        var body = await JsonBodies.ReadAsync(context);
+        var (member, offset) = (JsonBodies.Text(body, "member"), new Offset(JsonBodies.Number(body, "offset", null)));
+        var answer = await node.Topics.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
+    }
+
+    private Task<TopicChanged> ChangeAsync(HttpContext context, GroupChange change) =>
+        node.Topics.Calls.ChangeAsync(change, context.RequestAborted);
+}

@@ -1,0 +1,67 @@
+using System.Buffers.Binary;
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.Snapshots;
+
+/// <summary>
+/// A file of events beside the snapshots: chunks of any topics, each followed by its CRC-32C. It is written once and named by its
+/// content, so a file from another member never takes the place of a different one. Safe for use by many threads at once.
+/// </summary>
+internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length) : IEventFile
+{
+    public const string Suffix = ".events";
+
+    /// <summary>So many bytes of the content's SHA-256 are its name.</summary>
+    public const int HashSize = 16;
+
+    private readonly Lock _gate = new();
+    private Stream? _open;
+    private int _holds;
+
+    public ReadOnlySpan<byte> Hash => hash;
+
+    public string Name { get; } = Convert.ToHexStringLower(hash) + Suffix;
+
+    public long Length => length;
+
+    /// <exception cref="IOException">The file is lost or damaged.</exception>
+    public ReadOnlyMemory<byte> Read(long position, int count)
+    {
+        var bytes = GC.AllocateUninitializedArray<byte>(count + SnapshotFiles.ChecksumSize);
+        lock (_gate)
+        {
+            using var hold = Hold();
+            _open!.Position = position;
+            var isWhole = _open.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length
+                && Crc32C.Of(bytes.AsSpan(0, count)) == BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(count));
+            return isWhole ? bytes.AsMemory(0, count) : throw new IOException(
+                $"{Path.Combine(folder.Path, Name)} is damaged after byte {position}; "
+                + "'actorcluster member repair' gets this node's data from the other members");
+        }
+    }
+
+    public IDisposable Hold()
+    {
+        lock (_gate)
+        {
+            _open ??= folder.Open(Name);
+            _holds++;
+            return new Held(this);
+        }
+    }
+
+    private sealed class Held(EventFile file) : IDisposable
+    {
+        public void Dispose()
+        {
+            lock (file._gate)
+            {
+                if (--file._holds == 0)
+                {
+                    file._open!.Dispose();
+                    file._open = null;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,41 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+
+namespace ActorCluster.Snapshots;
+
+/// <summary>An <see cref="EventFile"/> while it is written. If it is disposed before it is complete, it is deleted.</summary>
+internal sealed class EventFilePart(ISnapshotFolder folder, string purpose) : IDisposable
+{
+    private readonly PartFile _file = new(folder, $"{purpose}{EventFile.Suffix}{PartFile.Suffix}");
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+
+    public long Length => _file.Length;
+
+    public void AppendChunk(ReadOnlySpan<byte> chunk)
+    {
+        Span<byte> checksum = stackalloc byte[SnapshotFiles.ChecksumSize];
+        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Of(chunk));
+        Append(chunk);
+        Append(checksum);
+    }
+
+    public void Append(ReadOnlySpan<byte> bytes)
+    {
+        _hash.AppendData(bytes);
+        _file.Write(bytes);
+    }
+
+    /// <summary>The file is on the disk under its name when this returns.</summary>
+    public EventFile Complete()
+    {
+        var file = new EventFile(folder, _hash.GetHashAndReset()[..EventFile.HashSize], Length);
+        _file.Publish(file.Name);
+        return file;
+    }
+
+    public void Dispose()
+    {
+        _hash.Dispose();
+        _file.Dispose();
+    }
+}

@@ -1,0 +1,78 @@
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.Snapshots;
+
+/// <summary>Writes a member's event files, and deletes those that neither a snapshot nor the running state refers to.</summary>
+internal sealed class EventFiles(ISnapshotFolder folder)
+{
+    private const long FullBytes = 64 << 20;
+
+    private readonly HashSet<string> _inUse = [];
+
+    /// <summary>Writes chunks, and adds the places of those that are on the disk. If it throws, the others stay where they are.</summary>
+    public void Write(IReadOnlyList<EventChunk> chunks, Dictionary<EventChunk, ChunkPlace> places)
+    {
+        IOException? unreadable = null;
+        for (var next = 0; next < chunks.Count;)
+        {
+            using var part = new EventFilePart(folder, "new");
+            List<(EventChunk Chunk, long Position, int Length)> written = [];
+            for (; next < chunks.Count && part.Length < FullBytes; next++)
+            {
+                if (ContentOf(chunks[next], ref unreadable) is { } content)
+                {
+                    written.Add((chunks[next], part.Length, content.Length));
+                    part.AppendChunk(content.Span);
+                }
+            }
+
+            var file = part.Complete();
+            _inUse.Add(file.Name);
+            written.ForEach(each => places[each.Chunk] = new ChunkPlace(file, each.Position, each.Length));
+        }
+
+        if (unreadable is not null)
+        {
+            throw new IOException(unreadable.Message, unreadable);
+        }
+    }
+
+    /// <summary>The running state refers to these files, and to those that are written from now on.</summary>
+    public void UseOnly(IEnumerable<EventFile> files)
+    {
+        _inUse.Clear();
+        _inUse.UnionWith(files.Select(file => file.Name));
+    }
+
+    /// <param name="receiving">The files of a snapshot that is on its way here.</param>
+    public void Prune(IEnumerable<EventFile> receiving)
+    {
+        var unused = folder.Names().Where(name => name.EndsWith(EventFile.Suffix, StringComparison.Ordinal)).Except(_inUse).ToHashSet();
+        unused.ExceptWith(receiving.Select(file => file.Name));
+        var snapshots = new SnapshotFiles(folder);
+        foreach (var id in snapshots.List().TakeWhile(_ => unused.Count > 0))
+        {
+            using var snapshot = snapshots.Open(id);
+            unused.ExceptWith((EventManifest.Read(snapshot, folder) ?? []).Select(file => file.Name));
+        }
+
+        foreach (var name in unused)
+        {
+            folder.Delete(name);
+        }
+    }
+
+    /// <summary>A damaged old chunk must not keep all new ones in memory.</summary>
+    private static ReadOnlyMemory<byte>? ContentOf(EventChunk chunk, ref IOException? failure)
+    {
+        try
+        {
+            return chunk.Content();
+        }
+        catch (IOException cause)
+        {
+            failure = cause;
+            return null;
+        }
+    }
+}

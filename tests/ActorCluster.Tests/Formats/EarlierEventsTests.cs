@@ -1,0 +1,34 @@
+using System.IO.Compression;
+using ActorCluster.Core.Events;
+using ActorCluster.Hosting;
+using Xunit;
+
+namespace ActorCluster.Tests.Formats;
+
+/// <summary>Event files and shared groups that earlier releases have written: see README.md.</summary>
+public sealed class EarlierEventsTests
+{
+    [Theory]
+    [InlineData("3")]
+    public async Task Topics_and_groups_of_an_earlier_release_are_there_and_go_on(string format)
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Formats", format, "events.zip"), folder);
+        await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1")], "");
+        var node = cluster.Nodes[0];
+        await using var listener = await ClientListener.StartAsync(node);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Accept.ParseAdd("application/json");
+        foreach (var recorded in File.ReadLines(Path.Combine(folder, "answers")).Select(line => line.Split(' ', 2)))
+        {
+            Assert.StartsWith(recorded[1], await http.GetStringAsync($"http://{node.Settings.Self.Http}/v1/topics/{recorded[0]}"));
+        }
+
+        foreach (var topic in new[] { "snapshot", "log" })
+        {
+            Assert.Equal(1, await node.Topics.RedriveAsync(topic, "g"));
+            var received = await node.Topics.Calls.ReceiveAsync(new ReceiveEvents(topic, "g", "m", 10), TimeSpan.Zero, default);
+            Assert.Equal(["a2", "a3", "c5"], received.Events.Select(each => each.Event.MessageId));
+        }
+    }
+}

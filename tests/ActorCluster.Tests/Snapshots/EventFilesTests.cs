@@ -1,0 +1,165 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Raft;
+using ActorCluster.Snapshots;
+using Xunit;
+
+namespace ActorCluster.Tests.Snapshots;
+
+public sealed class EventFilesTests
+{
+    private const int Count = 150;
+
+    private readonly SeededFolder _folder = new("n1");
+    private readonly SeededFolder _other = new("n2");
+    private readonly ReplicatedState _state = new();
+    private readonly List<SnapshotId> _written = [];
+    private readonly EventFiles _events;
+
+    public EventFilesTests() => _events = new EventFiles(_folder);
+
+    private IEnumerable<string> EventNames => _folder.Names().Where(name => name.EndsWith(EventFile.Suffix, StringComparison.Ordinal));
+
+    [Fact]
+    public void Events_are_written_once_and_survive_a_power_failure()
+    {
+        Publish("t");
+        Snapshot();
+        var first = Assert.Single(EventNames);
+        Publish("t");
+        var id = Snapshot();
+        Assert.Contains(first, EventNames);
+        Assert.InRange(new SnapshotFiles(_folder).Open(id).Length, 1, 2000);
+        _folder.Crash(new Random(1));
+        AssertEvents(new SnapshotFiles(_folder).Load(id).State, 2 * Count);
+    }
+
+    [Theory]
+    [InlineData(11)]
+    [InlineData(1 << 20)]
+    [InlineData(int.MaxValue)]
+    public void Another_member_gets_the_files_with_the_snapshot(int pieceBytes)
+    {
+        Publish("t");
+        Snapshot();
+        Publish("t");
+        var info = Send(Snapshot(), pieceBytes);
+        _other.Crash(new Random(1));
+        var loaded = new SnapshotFiles(_other).Load(info.Id);
+        Assert.True(loaded.Info.IsSameFile(info));
+        AssertEvents(loaded.State, 2 * Count);
+    }
+
+    [Fact]
+    public void A_damaged_file_is_neither_read_nor_passed_on()
+    {
+        Publish("t");
+        var id = Snapshot();
+        var bytes = ((MemoryStream)_folder.Open(EventNames.Single())).ToArray();
+        bytes[5000] ^= 1;
+        _folder.Create(EventNames.Single()).Write(bytes);
+        Assert.Contains("is damaged", Assert.Throws<IOException>(() => AssertEvents(_state, Count)).Message);
+        Assert.Throws<IOException>(() => Send(id, 1 << 20));
+        Assert.Empty(new SnapshotFiles(_other).List());
+        _folder.Create(EventNames.Single()).Write(bytes.AsSpan(1));
+        Assert.Throws<FormatException>(() => new SnapshotFiles(_folder).Load(id));
+    }
+
+    [Fact]
+    public void A_full_disk_leaves_the_events_in_memory_and_no_part_behind()
+    {
+        Publish("t");
+        _folder.WritesUntilFailure = 5;
+        Assert.Throws<IOException>(() => Snapshot());
+        Assert.Empty(_folder.Names());
+        AssertEvents(new SnapshotFiles(_folder).Load(Snapshot()).State, Count);
+    }
+
+    [Fact]
+    public void A_mostly_removed_file_is_rewritten_and_deleted_with_the_last_snapshot_that_needs_it()
+    {
+        Publish("t", "gone", "gone");
+        var old = Snapshot();
+        var shared = EventNames.Single();
+        Apply(new DeleteTopic("gone"));
+        Snapshot();
+        AssertEvents(new SnapshotFiles(_folder).Load(old).State, Count);
+        Snapshot();
+        Assert.NotEqual(shared, EventNames.Single());
+        AssertEvents(_state, Count);
+    }
+
+    [Fact]
+    public void The_whole_state_can_be_streamed_while_its_files_are_deleted()
+    {
+        Publish("t");
+        Snapshot();
+        using var cursor = _state.BeginSnapshot();
+        Apply(new DeleteTopic("t"));
+        Snapshot();
+        Snapshot();
+        Assert.Empty(EventNames);
+        AssertEvents(new SnapshotFiles(_other).Load(Write(_other, [], cursor)).State, Count);
+    }
+
+    private static void AssertEvents(ReplicatedState state, int count)
+    {
+        var events = ((EventsResult)state.Ask(new EventsQuery("t", Offset.First, int.MaxValue, int.MaxValue)).Result!).Events;
+        Assert.Equal(Enumerable.Range(0, count).Select(i => $"{i % Count}"), events.Select(each => each.Headers["n"]));
+    }
+
+    private static SnapshotId Write(SeededFolder folder, byte[] manifest, StateCursor cursor)
+    {
+        using var part = new SnapshotFiles(folder).Write(new(cursor.Applied));
+        part.Append(manifest);
+        while (cursor.Next() is { } block)
+        {
+            part.Append(block.Span);
+        }
+
+        return part.Complete(new(cursor.Applied), cursor.Configuration).Id;
+    }
+
+    private void Apply(Operation operation) =>
+        Assert.Null(_state.Apply(new(new(1), _state.Applied.Index.Next), new Command(_state.NowUnixMs + 1, [operation])).Rejection);
+
+    private void Publish(params string[] topics)
+    {
+        var events = Enumerable.Range(0, Count)
+            .Select(i => new NewEvent("", "", new byte[8000]) { Headers = new Dictionary<string, string> { ["n"] = $"{i}" } });
+        foreach (var topic in topics)
+        {
+            Apply(new Publish(topic, [.. events]));
+        }
+    }
+
+    private SnapshotId Snapshot()
+    {
+        Apply(new MaintainTopic("t"));
+        Dictionary<EventChunk, ChunkPlace> places = [];
+        _events.Write(_state.EventArchive.Plan(), places);
+        _state.EventArchive.Moved(places);
+        EventFile[] files = [.. _state.EventArchive.Files.Cast<EventFile>()];
+        _events.UseOnly(files);
+        using var cursor = _state.BeginSnapshotBeside(files);
+        _written.Add(Write(_folder, EventManifest.Encode(files), cursor));
+        new SnapshotFiles(_folder).Prune(_written, _written[^1]);
+        _events.Prune([]);
+        return _written[^1];
+    }
+
+    private SnapshotInfo Send(SnapshotId id, int pieceBytes)
+    {
+        var info = new SnapshotFiles(_folder).Load(id).Info;
+        using var source = new SnapshotSource(_folder, id);
+        using var receipt = new SnapshotReceipt(_other, info);
+        while (receipt.Length < info.Size)
+        {
+            receipt.Append(source.Read(receipt.Length, (int)Math.Min(pieceBytes, info.Size - receipt.Length)));
+        }
+
+        Assert.True(receipt.Complete());
+        return info;
+    }
+}
