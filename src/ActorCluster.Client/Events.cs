@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
@@ -10,6 +11,12 @@ namespace ActorCluster.Client;
 /// <param name="Data">JSON.</param>
 public sealed record NewEvent(string Type, string Key, Bytes Data)
 {
+    /// <summary>Events with the same ID are stored once within the topic's window, so a publish whose answer is lost is repeated.</summary>
+    public string? MessageId { get; init; }
+
+    /// <summary>Texts of your own.</summary>
+    public IReadOnlyDictionary<string, string>? Headers { get; init; }
+
     /// <summary>An event with an object as its data, whose names become camelCase.</summary>
     /// <param name="type">What happened.</param>
     /// <param name="key">What it happened to.</param>
@@ -27,6 +34,10 @@ public class Event
         Type = json.GetProperty("type").GetString()!;
         Key = json.GetProperty("key").GetString()!;
         Data = Json.Raw(json.GetProperty("data"));
+        MessageId = json.TryGetProperty("messageId", out var id) ? id.GetString() : null;
+        Headers = json.TryGetProperty("headers", out var headers)
+            ? headers.Deserialize<Dictionary<string, string>>()!
+            : ReadOnlyDictionary<string, string>.Empty;
         if (json.TryGetProperty(ActivityHeaders.Parent, out var parent))
         {
             var state = json.TryGetProperty(ActivityHeaders.State, out var found) ? found.GetString() : null;
@@ -48,6 +59,12 @@ public class Event
 
     /// <summary>JSON; <c>ToString()</c> gives its text.</summary>
     public Bytes Data { get; }
+
+    /// <summary>The publisher's; null for none.</summary>
+    public string? MessageId { get; }
+
+    /// <summary>The publisher's.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; }
 
     /// <summary>
     /// The trace in which it was published, as the parent of an <see cref="Activity"/> in which it is processed; the default for none.

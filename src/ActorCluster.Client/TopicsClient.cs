@@ -5,7 +5,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <summary>Topics, which are lists of events, and the groups that consume them.</summary>
-public sealed class TopicsClient
+public sealed partial class TopicsClient
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RedeliveryPause = TimeSpan.FromSeconds(1);
@@ -33,23 +33,8 @@ public sealed class TopicsClient
     /// <exception cref="ActorClusterException">They were not published.</exception>
     public async Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default)
     {
-        var body = Json.Write(writer =>
-        {
-            writer.WriteStartArray("events");
-            foreach (var each in events)
-            {
-                writer.WriteStartObject();
-                writer.WriteText("type", each.Type);
-                writer.WriteText("key", each.Key);
-                writer.WriteJson("data", each.Data);
-                writer.WriteEndObject();
-            }
-
-            writer.WriteEndArray();
-        });
-        var request = new ApiRequest(HttpMethod.Post, $"{PathOf(topic)}/events", body);
-        var answer = await _calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false);
-        return answer.GetProperty("lastOffset").GetInt64();
+        var published = await PublishBatchAsync(new EventBatch(topic, events), cancellationToken).ConfigureAwait(false);
+        return published.LastOffset;
     }
 
     /// <summary>
@@ -59,11 +44,20 @@ public sealed class TopicsClient
     /// <param name="topic">The topic; it need not exist yet.</param>
     /// <param name="from">The first offset. To go on later, give the offset after the last one that was done.</param>
     /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="ActorClusterException">The topic is no name, or no node could be reached for a while.</exception>
+    /// <exception cref="ActorClusterException">The topic is no name, the next event was removed, or no node can be reached.</exception>
     public async IAsyncEnumerable<Event> SubscribeAsync(
         string topic, long from = 1, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(from, 1);
+        await foreach (var next in FollowAsync(topic, from, cancellationToken).ConfigureAwait(false))
+        {
+            yield return next;
+        }
+    }
+
+    /// <summary>From 0: from the first event that the topic still has.</summary>
+    private async IAsyncEnumerable<Event> FollowAsync(string topic, long from, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         var attempts = new Attempts(_calls, Repetition.Read);
         while (true)
         {
@@ -89,14 +83,14 @@ public sealed class TopicsClient
     /// handed out again, here or to another member: each event comes at least once.
     /// </summary>
     /// <param name="topic">The topic; it need not exist yet.</param>
-    /// <param name="group">The group, which begins at offset 1.</param>
+    /// <param name="group">The group, which begins at the first event.</param>
     /// <param name="options">How this program takes part.</param>
     /// <param name="cancellationToken">Ends it, with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ActorClusterException">A name is wrong, or no node could be reached for a while.</exception>
     public async IAsyncEnumerable<ConsumedEvent> ConsumeAsync(
         string topic, string group, ConsumerOptions options, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var member = new GroupMember(_calls, $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}", options);
+        var member = new GroupMember(_calls, PathOf(topic, group), options);
         var handedOut = 0L;
         try
         {

@@ -30,6 +30,8 @@ internal static class CommandTree
             AuthCommand.Create(),
             PublishCommand.Create(),
             SubscribeCommand.Create(),
+        TopicCommand.Create(),
+        GroupCommand.Create(),
             SagaCommand.Create(),
             BreakerCommand.Create(),
             QueryCommand.Create(),

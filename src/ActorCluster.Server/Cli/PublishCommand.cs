@@ -1,71 +1,84 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
+using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>actorcluster publish TOPIC [DATA]</c>.</summary>
-internal static class PublishCommand
+internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
 {
+    private static readonly Argument<string?> Data = new("data")
+    {
+        Description = "The event's data, JSON or text; without it each line of standard input that is not blank is an event",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private static readonly Option<string?> Type = Text("--type", "What kind of event it is");
+    private static readonly Option<string?> Key = Text("--key", "What the event is about; a group keeps the order of each key");
+    private static readonly Option<string?> Id = Text("--id", "A message ID, which is stored once; further events get ID#2, ID#3, ...");
+    private static readonly Option<string[]> Header = new("--header") { Description = "NAME=VALUE; repeatable" };
+    private static readonly Option<string?> Put = Text("--put", "KEY=VALUE: write this key too, in one transaction with all events");
+    private static readonly Option<string> Output = CommandRun.OutputOption();
+
+    private static readonly Option<long?> Expected =
+        new Option<long?>("--expected-last-offset") { Description = "Publish only if this is the topic's last offset" }.AtLeast(0);
+
+    private static readonly Option<long?> IfVersion =
+        new Option<long?>("--if-version") { Description = "With --put: only if the key has this version; 0: if it is new" }.AtLeast(0);
+
+    private readonly string _path = $"{parsed.TopicPath()}/events";
+    private readonly Dictionary<string, string> _headers = [];
+    private long? _expected = parsed.GetValue(Expected);
+    private long _count;
+
     public static Command Create()
     {
-        var topic = new Argument<string>("topic") { Description = "The topic; it comes into being with its first event" };
-        var data = new Argument<string?>("data")
+        var command = new Command("publish", "Publishes events to a topic, which begins with its first event")
         {
-            Description = "The event's data, JSON or text; without it each line of standard input that is not blank is an event",
-            Arity = ArgumentArity.ZeroOrOne,
+            Topic, Data, Type, Key, Id, Header, Expected, Put, IfVersion, Output,
         };
-        var type = new Option<string?>("--type") { Description = "What kind of event it is" };
-        var key = new Option<string?>("--key") { Description = "What the event is about" };
-        var output = CommandRun.OutputOption();
-        var command = new Command("publish", "Publishes events to a topic") { topic, data, type, key, output };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
-        {
-            var path = $"/v1/topics/{SubscribeCommand.NameOf("topic", parsed.GetValue(topic)!)}/events";
-            var about = $"\"type\":{Json(parsed.GetValue(type))},\"key\":{Json(parsed.GetValue(key))}";
-            var isJson = parsed.GetValue(output) == "json";
-            await foreach (var texts in TextBatches.ReadAsync(Texts(parsed.GetValue(data), cancellation), cancellation))
-            {
-                await PublishAsync(client, path, [.. texts.Select(text => $"{{{about},\"data\":{Data(text)}}}")], isJson, cancellation);
-            }
-
-            return ExitCodes.Ok;
-        });
+        command.OnCluster(CommandRun.EndpointsOption(), (to, line, stop) => new PublishCommand(to, line, stop).RunAsync());
         return command;
     }
 
-    private static async Task PublishAsync(ClusterClient client, string path, IReadOnlyList<string> events, bool isJson, CancellationToken cancellation)
+    private static (string Name, string Value) Pair(Option option, string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]
+        ? (name, value)
+        : throw new FormatException($"{option.Name}: give NAME=VALUE, not '{PlainText.OneLine(text)}'");
+
+    private async Task<int> RunAsync()
     {
-        var body = events.Count == 1 ? events[0] : $"{{\"events\":[{string.Join(',', events)}]}}";
-        JsonElement answer;
-        try
+        foreach (var (name, value) in (parsed.GetValue(Header) ?? []).Select(text => Pair(Header, text)))
         {
-            answer = await client.CallAsync(HttpMethod.Post, path, body, cancellation);
-        }
-        catch (GrpcException e) when (events.Count > 1 && e.Code == GrpcStatusCode.InvalidArgument)
-        {
-            // None of them is published. Those before the one that is refused have to be.
-            foreach (var each in events)
-            {
-                await PublishAsync(client, path, [each], isJson, cancellation);
-            }
-
-            return;
+            _headers[name] = value;
         }
 
-        var last = answer.GetProperty("lastOffset").GetInt64();
-        for (var offset = answer.GetProperty("firstOffset").GetInt64(); offset <= last; offset++)
+        if (parsed.GetValue(Put) is { } put)
         {
-            Console.WriteLine(isJson ? $"{{\"firstOffset\":{offset},\"lastOffset\":{offset}}}" : $"{offset}");
+            await PutAndPublishAsync(Pair(Put, put));
+            return ExitCodes.Ok;
         }
+
+        if (parsed.GetValue(IfVersion) is not null)
+        {
+            throw new FormatException("--if-version needs --put");
+        }
+
+        await foreach (var batch in TextBatches.ReadAsync(TextsAsync(), cancellation))
+        {
+            await PublishAsync([.. batch.Select(EventOf)]);
+        }
+
+        return ExitCodes.Ok;
     }
 
-    private static async IAsyncEnumerable<string> Texts(string? data, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<string> TextsAsync()
     {
-        if (data is not null)
+        if (parsed.GetValue(Data) is { } data)
         {
             yield return data;
             yield break;
@@ -77,12 +90,71 @@ internal static class PublishCommand
         }
     }
 
-    private static string Json(string? text) => JsonSerializer.Serialize(text ?? "");
-
     /// <summary>JSON as it stands there; other text as a JSON string. A shell can leave a byte order mark before it.</summary>
-    private static string Data(string text)
+    private NewEvent EventOf(string text)
     {
         text = text.TrimStart('\uFEFF');
-        return JsonText.OneLine(Encoding.UTF8.GetBytes(text)) is null ? Json(text) : text;
+        var json = JsonText.OneLine(Encoding.UTF8.GetBytes(text)) is null ? JsonSerializer.Serialize(text) : text;
+        _count++;
+        return new NewEvent(parsed.GetValue(Type) ?? "", parsed.GetValue(Key) ?? "", json)
+        {
+            MessageId = parsed.GetValue(Id) is not { Length: > 0 } id ? null : _count == 1 ? id : $"{id}#{_count}",
+            Headers = _headers.Count > 0 ? _headers : null,
+        };
+    }
+
+    private async Task PublishAsync(IReadOnlyList<NewEvent> events)
+    {
+        // The data go out as they are: the node says what is wrong with them.
+        var objects = string.Join(',', events.Select(each =>
+            $"{EventOptions.Json(new { each.Type, each.Key, each.MessageId, each.Headers })[..^1]},\"data\":{each.Data}}}"));
+        var path = _expected is null ? _path : $"{_path}?expectedLastOffset={_expected}";
+        try
+        {
+            Print(await client.CallAsync(HttpMethod.Post, path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}", cancellation));
+            _expected += events.Count;
+        }
+        catch (GrpcException e) when (events.Count > 1 && e.Code == GrpcStatusCode.InvalidArgument)
+        {
+            // None of them is published. Those before the one that is refused have to be.
+            foreach (var each in events)
+            {
+                await PublishAsync([each]);
+            }
+        }
+    }
+
+    private async Task PutAndPublishAsync((string Key, string Value) put)
+    {
+        List<NewEvent> events = [];
+        await foreach (var text in TextsAsync())
+        {
+            events.Add(EventOf(text));
+        }
+
+        var version = parsed.GetValue(IfVersion);
+        var command = PublishBodies.Transaction(put.Key, put.Value, version, [new(parsed.GetValue(Topic)!, events, _expected)]);
+        var answer = await client.CallAsync(HttpMethod.Post, "/v1/commands", EventOptions.Json(command), cancellation);
+        if (!PublishBodies.HasSucceeded(answer))
+        {
+            throw new GrpcException(GrpcStatusCode.FailedPrecondition, $"key '{put.Key}' is not at version {version}: nothing was done");
+        }
+
+        Print(answer.GetProperty("results")[1].GetProperty("published"));
+    }
+
+    private void Print(JsonElement published)
+    {
+        var offsets = published.TryGetProperty("offsets", out var listed)
+            ? listed.EnumerateArray().Select(Number)
+            : Enumerable.Sequence(Number(published.GetProperty("firstOffset")), Number(published.GetProperty("lastOffset")), 1);
+        var isJson = parsed.GetValue(Output) == "json";
+        foreach (var offset in offsets)
+        {
+            Console.WriteLine(isJson ? $"{{\"firstOffset\":{offset},\"lastOffset\":{offset}}}" : $"{offset}");
+        }
+
+        // The answer to a command has its numbers as strings.
+        static long Number(JsonElement json) => long.Parse(json.ToString(), CultureInfo.InvariantCulture);
     }
 }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
 using ActorCluster.Core;
+using ActorCluster.Core.Events;
 using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
@@ -20,24 +21,46 @@ internal static class SubscribeCommand
     public static Command Create()
     {
         var topic = new Argument<string>("topic") { Description = "The topic" };
-        var from = new Option<long>("--from") { Description = "The first offset wanted", DefaultValueFactory = _ => 1 }.AtLeast(0);
+        var from = EventOptions.Text("--from", $"Where to begin, also for a group that is new: {EventOptions.Starts}; default: first");
+        var exclusive = new Option<bool>("--exclusive") { Description = "With --group: one member at a time gets all events, in order" };
         var group = new Option<string?>("--group") { Description = "Share the topic in this consumer group: what was read from the output is acknowledged" };
         var member = new Option<string?>("--member") { Description = "This member's name in the group; default: machine and process" };
         var count = new Option<long>("--count") { Description = "End after so many events; 0: never", DefaultValueFactory = _ => 0 }.AtLeast(0);
-        var command = new Command("subscribe", "Prints a topic's events as they come, until Ctrl-C") { topic, from, group, member, count };
+        var command = new Command("subscribe", "Prints a topic's events as they come, until Ctrl-C")
+        {
+            topic, from, group, member, exclusive, count,
+        };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
             var name = NameOf("topic", parsed.GetValue(topic)!);
             var path = parsed.GetValue(group) is { } g ? $"/v1/topics/{name}/groups/{NameOf("group", g)}" : null;
+            var start = EventOptions.Start(from.Name, parsed.GetValue(from));
+            if (parsed.GetValue(exclusive) && (path is null || parsed.GetValue(from) is not null))
+            {
+                throw new FormatException("--exclusive needs --group, and takes no --from: 'group create' and 'group seek' set that");
+            }
+
+            var first = path is null ? await OffsetAsync(client, name, start, cancellation) : 0;
             using var output = new OutputPipe();
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             var watch = EndWithReaderAsync(output, ending);
-            var printer = new Printer(output, parsed.GetValue(count), parsed.GetValue(from));
+            var printer = new Printer(output, parsed.GetValue(count), first);
+            var self = Member(parsed.GetValue(member));
+            var exitCode = ExitCodes.Ok;
             try
             {
-                await (path is null
-                    ? FollowAsync(client, name, printer, ending.Token)
-                    : ConsumeAsync(client, path, Member(parsed.GetValue(member)), printer, ending.Token, cancellation));
+                if (path is null)
+                {
+                    await FollowAsync(client, name, printer, ending.Token);
+                }
+                else if (parsed.GetValue(exclusive))
+                {
+                    await ConsumeAsync(client, path, self, printer, ending.Token, cancellation);
+                }
+                else
+                {
+                    exitCode = await new SubscribeMember(client, path, self, printer).RunAsync(start, ending.Token, cancellation);
+                }
             }
             catch (OperationCanceledException) when (output.IsClosed)
             {
@@ -46,7 +69,7 @@ internal static class SubscribeCommand
 
             await ending.CancelAsync();
             await watch;
-            return ExitCodes.Ok;
+            return exitCode;
         });
         return command;
     }
@@ -65,7 +88,19 @@ internal static class SubscribeCommand
             : Uri.EscapeDataString(name);
     }
 
-    private sealed class Printer(OutputPipe output, long limit, long from)
+    /// <summary>The start as a number, with which a lost connection goes on; 0 is the first event there is.</summary>
+    private static async Task<long> OffsetAsync(ClusterClient client, string topic, string start, CancellationToken cancellation)
+    {
+        if (StartAt.Parse(start) is { Kind: StartKind.First or StartKind.Offset } known)
+        {
+            return known.Value;
+        }
+
+        var path = $"/v1/topics/{topic}/offset?from={Uri.EscapeDataString(start)}";
+        return (await client.CallAsync(HttpMethod.Get, path, null, cancellation)).GetProperty("offset").GetInt64();
+    }
+
+    internal sealed class Printer(OutputPipe output, long limit, long from)
     {
         private long printed;
         private bool isClosed;
@@ -167,7 +202,7 @@ internal static class SubscribeCommand
     private static Task ReleaseAsync(ClusterClient client, string path, string member, CancellationToken cancellation) =>
         client.CallAsync(HttpMethod.Post, path + "/fetch", JsonSerializer.Serialize(new { member, max = 1, redeliverAfterMs = 1 }), cancellation);
 
-    private static async Task PauseAsync(Exception e, CancellationToken cancellation)
+    internal static async Task PauseAsync(Exception e, CancellationToken cancellation)
     {
         await Console.Error.WriteLineAsync($"connection lost ({e.Message}); going on");
         await Task.Delay(Pause, cancellation);

@@ -14,8 +14,9 @@ public sealed class WrongArgumentsSpec
     [InlineData("--data: give a folder", "up", "--data", "")]
     [InlineData("--orders: give a number from 30 to 10000, not 'x'", "demo", "orders", "--orders", "x")]
     [InlineData("--count: give a whole number, 0 or more, not '-1'", "subscribe", "t", "--count", "-1")]
-    [InlineData("--from: give a whole number, 0 or more, not '-1'", "subscribe", "t", "--from", "-1")]
-    [InlineData("--from: give a whole number, 0 or more, not 'x'", "subscribe", "t", "--from", "x")]
+    [InlineData("--from: give first, last, now, an offset, or a time like 2030-01-31T12:00:00Z, not '-1'",
+        "subscribe", "t", "--from", "-1")]
+    [InlineData("--from: give first, last, now, an offset, or a time like 2030-01-31T12:00:00Z, not 'x'", "subscribe", "t", "--from", "x")]
     [InlineData("--limit: give a number from 1 to 10000, not '0'", "saga", "list", "--limit", "0")]
     [InlineData("--version: give a whole number, 0 or more, not '-1'", "register", "delete", "a", "--version", "-1")]
     [InlineData("version: give a whole number, 0 or more, not 'x'", "register", "cas", "a", "x", "b")]

@@ -1,0 +1,89 @@
+using System.Text.Json;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <summary>The bodies of requests that publish.</summary>
+internal static class PublishBodies
+{
+    /// <summary>Events that all have IDs are stored once, however often they are sent.</summary>
+    public static Repetition RepetitionOf(IEnumerable<EventBatch> batches) =>
+        batches.All(batch => batch.Events.All(each => each.MessageId is { Length: > 0 }))
+            ? Repetition.Idempotent
+            : Repetition.OnlyIfNotDone;
+
+    public static ReadOnlyMemory<byte> Of(EventBatch batch) => Json.Write(writer => Write(writer, batch));
+
+    public static ReadOnlyMemory<byte> Of(IEnumerable<EventBatch> batches) => Json.Write(writer =>
+    {
+        writer.WriteStartArray("batches");
+        foreach (var batch in batches)
+        {
+            writer.WriteStartObject();
+            writer.WriteText("topic", batch.Topic);
+            Write(writer, batch);
+            writer.WriteEndObject();
+        }
+
+        writer.WriteEndArray();
+    });
+
+    /// <summary>A command in protobuf's JSON form: a put if the key has a version (null: any), and publishes in that branch.</summary>
+    public static object Transaction(Bytes key, Bytes value, long? version, IEnumerable<EventBatch> batches)
+    {
+        var txn = new
+        {
+            compare = version is null ? null : new[] { new { key = key.Span.ToArray(), version } },
+            success = new[] { new { requestPut = new { key = key.Span.ToArray(), value = value.Span.ToArray() } } },
+        };
+        var publishes = batches.Select(batch => new
+        {
+            batch.Topic,
+            batch.ExpectedLastOffset,
+            when = "TXN_SUCCEEDED",
+            events = batch.Events
+                .Select(each => new { each.Type, each.Key, data = each.Data.Span.ToArray(), each.MessageId, each.Headers }),
+        });
+        return new { operations = publishes.Select(publish => (object)new { publish }).Prepend(new { txn }) };
+    }
+
+    /// <summary>Whether the comparison of a <see cref="Transaction"/> held. That form leaves out what is false.</summary>
+    public static bool HasSucceeded(JsonElement answer) =>
+        answer.GetProperty("results")[0].GetProperty("txn").TryGetProperty("succeeded", out var succeeded) && succeeded.GetBoolean();
+
+    private static void Write(Utf8JsonWriter writer, EventBatch batch)
+    {
+        if (batch.ExpectedLastOffset is { } expected)
+        {
+            writer.WriteNumber("expectedLastOffset", expected);
+        }
+
+        writer.WriteStartArray("events");
+        foreach (var each in batch.Events)
+        {
+            writer.WriteStartObject();
+            writer.WriteText("type", each.Type);
+            writer.WriteText("key", each.Key);
+            writer.WriteJson("data", each.Data);
+            if (each.MessageId is { } id)
+            {
+                writer.WriteText("messageId", id);
+            }
+
+            if (each.Headers is { } headers)
+            {
+                writer.WriteStartObject("headers");
+                foreach (var (name, value) in headers)
+                {
+                    writer.WriteText(name, value);
+                }
+
+                writer.WriteEndObject();
+            }
+
+            writer.WriteEndObject();
+        }
+
+        writer.WriteEndArray();
+    }
+}

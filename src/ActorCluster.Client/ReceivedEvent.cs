@@ -1,0 +1,46 @@
+using System.Text.Json;
+
+namespace ActorCluster.Client;
+
+/// <summary>
+/// An event that a member of a group holds. Each call throws an <see cref="ActorClusterException"/> with
+/// <see cref="ErrorCodes.Conflict"/> if the member has lost the event meanwhile.
+/// </summary>
+public sealed class ReceivedEvent : Event
+{
+    private const string Complete = "complete";
+
+    private readonly GroupReceiver.Batch _batch;
+    private string? _outcome;
+
+    internal ReceivedEvent(JsonElement json, GroupReceiver.Batch batch)
+        : base(json) => (Delivery, _batch) = (json.GetProperty("delivery").GetInt32(), batch);
+
+    /// <summary>How often the group was handed it, from 1.</summary>
+    public int Delivery { get; }
+
+    internal bool IsSettled => _outcome is not null;
+
+    internal bool IsAcknowledged => _outcome == Complete;
+
+    /// <summary>This event, and no other, is done.</summary>
+    public Task AcknowledgeAsync(CancellationToken cancellationToken = default) => SettleAsync(Complete, null, null, cancellationToken);
+
+    /// <summary>The attempt has failed. The event comes again after the delay or the group's back-off, or becomes a dead letter.</summary>
+    public Task RefuseAsync(string reason, TimeSpan? delay = null, CancellationToken cancellationToken = default) =>
+        SettleAsync("refuse", reason, delay, cancellationToken);
+
+    /// <summary>No attempt can succeed: the event becomes a dead letter at once.</summary>
+    public Task DeadLetterAsync(string reason, CancellationToken cancellationToken = default) =>
+        SettleAsync("dead-letter", reason, null, cancellationToken);
+
+    /// <summary>Keeps the event, and those that wait behind it at this member, for so long from now; null: the group's time.</summary>
+    public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
+        _batch.SettleAsync("extend", _batch.From(Offset), null, time, cancellationToken);
+
+    private Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
+    {
+        _outcome = verb;
+        return _batch.SettleAsync(verb, [Offset], reason, delay, cancellationToken);
+    }
+}

@@ -1,0 +1,113 @@
+using System.Globalization;
+
+namespace ActorCluster.Client;
+
+/// <summary>Events for one topic.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="Events">At least one.</param>
+/// <param name="ExpectedLastOffset">Nothing is published unless this is the topic's last offset; null: any.</param>
+public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Events, long? ExpectedLastOffset = null);
+
+/// <summary>The offsets of a batch's first and last event, and how many events were not stored because their IDs are known.</summary>
+public sealed record PublishedBatch(long FirstOffset, long LastOffset, int Duplicates = 0);
+
+/// <summary>Where reading a topic begins. The default is the first event that the topic still has.</summary>
+public readonly record struct TopicStart
+{
+    private readonly string? _text;
+
+    private TopicStart(string text) => _text = text;
+
+    /// <summary>The first event that the topic still has.</summary>
+    public static TopicStart First => default;
+
+    /// <summary>The newest event.</summary>
+    public static TopicStart Last => new("last");
+
+    /// <summary>The next event that is published.</summary>
+    public static TopicStart Now => new("now");
+
+    /// <summary>The event with this offset.</summary>
+    public static TopicStart Offset(long offset) => new(offset.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>The first event that was published at this time or later.</summary>
+    public static TopicStart Time(DateTimeOffset time) => new(time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture));
+
+    /// <summary>As HTTP and the command line take it.</summary>
+    public override string ToString() => _text ?? "first";
+}
+
+/// <summary>What a topic keeps. An event is removed as soon as one of the limits says so. Null is the cluster's default.</summary>
+public sealed record TopicSettings
+{
+    /// <summary>Older events are removed, in milliseconds.</summary>
+    public long? MaxAgeMs { get; init; }
+
+    /// <summary>The oldest events are removed while all have more bytes.</summary>
+    public long? MaxBytes { get; init; }
+
+    /// <summary>The oldest events are removed while there are more.</summary>
+    public long? MaxEvents { get; init; }
+
+    /// <summary>Events are removed once every group has done them.</summary>
+    public bool? RemoveConsumed { get; init; }
+
+    /// <summary>How long a message ID is remembered, in milliseconds.</summary>
+    public long? DuplicateWindowMs { get; init; }
+}
+
+/// <summary>How a consumer group treats its members and failures. Times are milliseconds. Null is the cluster's default.</summary>
+public sealed record GroupSettings
+{
+    /// <summary>How long a member may hold an event.</summary>
+    public long? RedeliverAfterMs { get; init; }
+
+    /// <summary>A member that holds no event and is silent for so long loses its keys.</summary>
+    public long? SessionTimeoutMs { get; init; }
+
+    /// <summary>After so many failed attempts an event becomes a dead letter; 0: never.</summary>
+    public long? MaxAttempts { get; init; }
+
+    /// <summary>The pause after an event's first failure. It doubles with each further one.</summary>
+    public long? BackoffMs { get; init; }
+
+    /// <summary>The longest such pause.</summary>
+    public long? MaxBackoffMs { get; init; }
+
+    /// <summary>Where dead letters are published.</summary>
+    public string? DeadLetterTopic { get; init; }
+
+    /// <summary>Whether later events of a dead letter's key wait until it is redriven or discarded.</summary>
+    public bool? BlockKey { get; init; }
+
+    /// <summary>Where the cluster pushes the events.</summary>
+    public WebhookSettings? Webhook { get; init; }
+}
+
+/// <summary>A service that is sent each event of a group.</summary>
+/// <param name="Url">An http or https URL.</param>
+/// <param name="Secret">Signs the requests. Empty where a group is shown.</param>
+/// <param name="CloudEvents">Whether the body is a structured CloudEvent.</param>
+public sealed record WebhookSettings(string Url, string Secret, bool CloudEvents = false)
+{
+    /// <summary>The URL, without the secret.</summary>
+    public override string ToString() => Url;
+}
+
+/// <summary>What a topic holds. Without events its first offset is one more than its last.</summary>
+public sealed record TopicSummary(
+    string Topic, long FirstOffset, long LastOffset, long Events, long Bytes, IReadOnlyList<string> Groups, TopicSettings Options);
+
+/// <summary>Where a consumer group stands.</summary>
+/// <param name="Group">Its name.</param>
+/// <param name="Position">Every event up to this offset is acknowledged, a dead letter, or removed.</param>
+/// <param name="Lag">How many events are still to be done.</param>
+/// <param name="DeadLetters">How many dead letters can be redriven.</param>
+/// <param name="Missed">How many events retention removed before the group had done them.</param>
+/// <param name="Members">Ordered by name.</param>
+/// <param name="Options">Its settings.</param>
+public sealed record GroupSummary(
+    string Group, long Position, long Lag, int DeadLetters, long Missed, IReadOnlyList<GroupMemberSummary> Members, GroupSettings Options);
+
+/// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
+public sealed record GroupMemberSummary(string Member, long Generation, int Held);

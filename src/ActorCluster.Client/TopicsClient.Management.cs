@@ -1,0 +1,126 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <content>Batches, shared groups, and the settings of topics and groups. Failures are an <see cref="ActorClusterException"/>.</content>
+public sealed partial class TopicsClient
+{
+    /// <summary>What is null is left out, and gets the cluster's default.</summary>
+    internal static JsonSerializerOptions BodyOptions { get; } =
+        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
+    /// <summary>Publishes to one topic or several: all events, or none.</summary>
+    /// <returns>One result for each batch.</returns>
+    public async Task<IReadOnlyList<PublishedBatch>> PublishAllAsync(
+        IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
+    {
+        if (batches is [var only])
+        {
+            return [await PublishBatchAsync(only, cancellationToken).ConfigureAwait(false)];
+        }
+
+        var request = new ApiRequest(HttpMethod.Post, "/v1/events", PublishBodies.Of(batches));
+        var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf(batches), cancellationToken).ConfigureAwait(false);
+        return answer.GetProperty("batches").Deserialize<PublishedBatch[]>(BodyOptions)!;
+    }
+
+    /// <summary>Writes a key and publishes, both only if the key has a version (0: it must not exist).</summary>
+    /// <returns>False if the key has another version; then nothing has changed.</returns>
+    public async Task<bool> PutAndPublishAsync(
+        Bytes key, Bytes value, long version, IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
+    {
+        var command = PublishBodies.Transaction(key, value, version, batches);
+        var answer = await SendAsync(HttpMethod.Post, "/v1/commands", command, Repetition.OnlyIfNotDone, cancellationToken)
+            .ConfigureAwait(false);
+        return PublishBodies.HasSucceeded(answer);
+    }
+
+    /// <summary>As <see cref="SubscribeAsync"/>, from any start. The start is fixed when the enumeration begins.</summary>
+    public async IAsyncEnumerable<Event> SubscribeFromAsync(
+        string topic, TopicStart from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var offset = from == TopicStart.First
+            ? 0
+            : await ReadAsync<long>($"{PathOf(topic)}/offset?from={from}", "offset", cancellationToken).ConfigureAwait(false);
+        await foreach (var next in FollowAsync(topic, offset, cancellationToken).ConfigureAwait(false))
+        {
+            yield return next;
+        }
+    }
+
+    /// <summary>
+    /// Joins a consumer group, and gives the events of this member's keys until cancelled. Members work at the same time, and each event is
+    /// settled on its own. A key's next event comes once the one before it is acknowledged.
+    /// </summary>
+    /// <param name="topic">The topic; it need not exist yet.</param>
+    /// <param name="group">The group; a new one begins at the first event.</param>
+    /// <param name="member">A name that no other running member has; null: a random one. A restart under it keeps the keys.</param>
+    /// <param name="cancellationToken">Leaves the group.</param>
+    public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
+        new GroupReceiver(_calls, PathOf(topic, group), member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}")
+            .ReceiveAsync(cancellationToken);
+
+    /// <summary>Creates a topic, or replaces its settings. What they do not keep is removed at once.</summary>
+    public Task ConfigureAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Put, PathOf(topic), settings, Repetition.Idempotent, cancellationToken);
+
+    /// <summary>All topics, ordered by name.</summary>
+    public Task<IReadOnlyList<TopicSummary>> ListAsync(CancellationToken cancellationToken = default) =>
+        ReadAsync<IReadOnlyList<TopicSummary>>("/v1/topics", "topics", cancellationToken);
+
+    /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
+    public Task DeleteAsync(string topic, CancellationToken cancellationToken = default) =>
+        _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic)), Repetition.OnlyIfNotDone, cancellationToken);
+
+    /// <summary>Creates a group at <paramref name="from"/>, or replaces its settings and leaves it where it is.</summary>
+    public Task ConfigureGroupAsync(
+        string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from}", settings, Repetition.Idempotent, cancellationToken);
+
+    /// <summary>The groups of a topic with their lag and members, ordered by name.</summary>
+    public Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>
+        ReadAsync<IReadOnlyList<GroupSummary>>($"{PathOf(topic)}/groups", "groups", cancellationToken);
+
+    /// <summary>Moves a group, forwards or back. Its members cannot settle what they hold any more.</summary>
+    public Task SeekAsync(string topic, string group, TopicStart to, CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Post, $"{PathOf(topic, group)}/seek", new { to = to.ToString() }, Repetition.OnlyIfNotDone, cancellationToken);
+
+    /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
+    /// <returns>How many.</returns>
+    public async Task<int> RedriveAsync(
+        string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
+        CancellationToken cancellationToken = default)
+    {
+        var path = $"{PathOf(topic, group)}/redrive";
+        var answer = await SendAsync(HttpMethod.Post, path, new { offsets, discard }, Repetition.OnlyIfNotDone, cancellationToken)
+            .ConfigureAwait(false);
+        return answer.GetProperty("count").GetInt32();
+    }
+
+    /// <summary>Deletes a group. Its dead-letter topic stays.</summary>
+    public Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
+        _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic, group)), Repetition.OnlyIfNotDone, cancellationToken);
+
+    private static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
+
+    private async Task<PublishedBatch> PublishBatchAsync(EventBatch batch, CancellationToken cancellationToken)
+    {
+        var request = new ApiRequest(HttpMethod.Post, $"{PathOf(batch.Topic)}/events", PublishBodies.Of(batch));
+        var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf([batch]), cancellationToken).ConfigureAwait(false);
+        return answer.Deserialize<PublishedBatch>(BodyOptions)!;
+    }
+
+    private Task<JsonElement> SendAsync(
+        HttpMethod method, string path, object body, Repetition repetition, CancellationToken cancellation) =>
+        _calls.SendAsync(new ApiRequest(method, path, JsonSerializer.SerializeToUtf8Bytes(body, BodyOptions)), repetition, cancellation);
+
+    private async Task<T> ReadAsync<T>(string path, string field, CancellationToken cancellation)
+    {
+        var answer = await _calls.SendAsync(new ApiRequest(HttpMethod.Get, path), Repetition.Read, cancellation).ConfigureAwait(false);
+        return answer.GetProperty(field).Deserialize<T>(BodyOptions)!;
+    }
+}

@@ -1,0 +1,137 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ActorCluster.Client;
+using ActorCluster.Core.Events;
+using ActorCluster.Server.Client;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary>What the commands for topics and groups share. A wrong value is a <see cref="FormatException"/>.</summary>
+internal static partial class EventOptions
+{
+    public const string Starts = "first, last, now, an offset, or a time like 2030-01-31T12:00:00Z";
+
+    private static readonly Dictionary<string, long> Times = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["ms"] = 1,
+        ["s"] = 1000,
+        ["m"] = 60_000,
+        ["min"] = 60_000,
+        ["h"] = 3_600_000,
+        ["d"] = 86_400_000,
+    };
+
+    private static readonly Dictionary<string, long> Sizes = new(StringComparer.OrdinalIgnoreCase)
+    {
+        [""] = 1,
+        ["B"] = 1,
+        ["kB"] = 1000,
+        ["MB"] = 1_000_000,
+        ["GB"] = 1_000_000_000,
+        ["TB"] = 1_000_000_000_000,
+        ["KiB"] = 1L << 10,
+        ["MiB"] = 1L << 20,
+        ["GiB"] = 1L << 30,
+        ["TiB"] = 1L << 40,
+    };
+
+    public static Argument<string> Topic { get; } = new("topic") { Description = "The topic" };
+
+    public static string TopicPath(this ParseResult parsed) => $"/v1/topics/{SubscribeCommand.NameOf("topic", parsed.GetValue(Topic)!)}";
+
+    public static Option<string?> Text(string name, string description) => new(name) { Description = description };
+
+    /// <summary>A time needs its unit: a bare 7 must not remove all that is older than 7 ms.</summary>
+    public static long? Milliseconds(this ParseResult parsed, Option<string?> option) =>
+        Amount(option.Name, parsed.GetValue(option), Times, "a time like 500ms, 30s, 15m, 12h or 7d");
+
+    public static long? Size(this ParseResult parsed, Option<string?> option) =>
+        Amount(option.Name, parsed.GetValue(option), Sizes, "a size like 500MB or 10GiB");
+
+    public static string Start(string name, string? text) =>
+        text is null ? "first"
+        : StartAt.Parse(text) is null ? throw new FormatException($"{name}: give {Starts}, not '{PlainText.OneLine(text)}'")
+        : text;
+
+    public static string Json(object body) => JsonSerializer.Serialize(body, TopicsClient.BodyOptions);
+
+    /// <summary>Makes a command of a request, whose answer is printed as JSON or for people.</summary>
+    public static Command Calling(
+        this Command command, HttpMethod method, Func<ParseResult, string> path, Func<ParseResult, object>? body,
+        Action<JsonElement> print) =>
+        command.Printing(
+            (client, parsed, cancellation) =>
+                client.CallAsync(method, path(parsed), body is null ? null : Json(body(parsed)), cancellation),
+            print);
+
+    public static Command Printing(
+        this Command command, Func<ClusterClient, ParseResult, CancellationToken, Task<JsonElement>> ask, Action<JsonElement> print)
+    {
+        var output = CommandRun.OutputOption();
+        command.Options.Add(output);
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            var answer = await ask(client, parsed, cancellation);
+            if (parsed.GetValue(output) == "json")
+            {
+                Console.WriteLine(answer.GetRawText());
+            }
+            else
+            {
+                print(answer);
+            }
+
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    public static void PrintConfigured(JsonElement answer) =>
+        Console.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : "it exists; its options were replaced");
+
+    /// <summary>A row for each object; of a list its length.</summary>
+    public static void PrintTable(JsonElement rows, params string[] fields)
+    {
+        var table = Tables.Of(fields);
+        foreach (var row in rows.EnumerateArray())
+        {
+            table.AddTexts(fields.Select(field => row.GetProperty(field))
+                .Select(cell => cell.ValueKind == JsonValueKind.Array ? $"{cell.GetArrayLength()}" : TextOf(cell)));
+        }
+
+        Tables.Print(table);
+    }
+
+    /// <summary>A line for each of these fields, and for each option.</summary>
+    public static void PrintFields(JsonElement json, params string[] fields)
+    {
+        var options = json.GetProperty("options").EnumerateObject().Select(option => (option.Name, option.Value));
+        foreach (var (name, value) in fields.Select(field => (field, json.GetProperty(field))).Concat(options))
+        {
+            Console.WriteLine($"{name,-18} {TextOf(value)}");
+        }
+    }
+
+    private static string TextOf(JsonElement json) =>
+        PlainText.OneLine(
+            json.ValueKind switch { JsonValueKind.String => json.GetString()!, JsonValueKind.Null => "-", _ => json.GetRawText() });
+
+    private static long? Amount(string name, string? text, Dictionary<string, long> units, string example)
+    {
+        if (text is null or "0")
+        {
+            return text is null ? null : 0;
+        }
+
+        var match = AmountPattern().Match(text);
+        return match.Success && units.TryGetValue(match.Groups[2].Value, out var factor)
+            && decimal.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) * factor is <= long.MaxValue and var amount
+            ? (long)Math.Ceiling(amount)
+            : throw new FormatException($"{name}: give {example}, not '{PlainText.OneLine(text)}'");
+    }
+
+    [GeneratedRegex(@"^\s*([0-9]{1,15}(?:\.[0-9]{1,6})?)\s*([A-Za-z]*)\s*$")]
+    private static partial Regex AmountPattern();
+}

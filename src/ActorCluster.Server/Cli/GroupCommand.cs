@@ -1,0 +1,133 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorCluster.Client;
+using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
+using static ActorCluster.Server.Cli.EventOptions;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster group create|list|show|seek|redrive|delete</c>.</summary>
+internal static class GroupCommand
+{
+    private const string SecretVariable = "ACTORCLUSTER_WEBHOOK_SECRET";
+
+    private static readonly string[] Fields = ["group", "position", "lag", "deadLetters", "missed"];
+    private static readonly Argument<string> Group = new("group") { Description = "The consumer group" };
+    private static readonly Argument<string> To = new("to") { Description = $"The next event: {Starts}" };
+    private static readonly Argument<string?> AnyTopic = new("topic") { Description = "Default: all", Arity = ArgumentArity.ZeroOrOne };
+
+    public static Command Create() => new("group", "Shows and moves consumer groups, and sets how they treat failures")
+    {
+        Configure(),
+        new Command("list", "Lists groups with their lag") { AnyTopic }
+            .Printing(ListAsync, answer => PrintTable(answer.GetProperty("groups"), ["topic", .. Fields, "members"])),
+        new Command("show", "Shows a group, its options and its members") { Topic, Group }.Printing(ShowAsync, Print),
+        new Command("seek", "Moves a group, forwards or back") { Topic, Group, To }.Calling(
+            HttpMethod.Post,
+            parsed => $"{PathOf(parsed)}/seek",
+            parsed => new { to = Start(To.Name, parsed.GetValue(To)) },
+            answer => Console.WriteLine($"the next offset is {answer.GetProperty("position").GetInt64() + 1}")),
+        Redrive(),
+        new Command("delete", "Deletes a group") { Topic, Group }
+            .Calling(HttpMethod.Delete, PathOf, null, _ => Console.WriteLine("deleted")),
+    };
+
+    private static Command Configure()
+    {
+        var from = Text("--from", $"Where a new group begins: {Starts}; default: first");
+        var hold = Text("--redeliver-after", "How long a member may hold an event; default: 30s");
+        var session = Text("--session-timeout", "A silent member loses its keys after this time; default: 10s");
+        var attempts = new Option<long?>("--max-attempts") { Description = "Failures that make a dead letter; 0: never; default: 10" };
+        var backoff = Text("--backoff", "The pause after an event's first failure, which then doubles; default: 1s");
+        var longest = Text("--max-backoff", "The longest such pause; default: 1m");
+        var dead = Text("--dead-letter-topic", "Default: TOPIC.GROUP.dead");
+        var block = new Option<bool>("--block-key") { Description = "Later events of a dead letter's key wait for it" };
+        var url = Text("--webhook", "Push the events to this URL");
+        var secret = Text("--secret", $"Signs the web hook's requests; default: ${SecretVariable}");
+        var cloud = new Option<bool>("--cloud-events") { Description = "Push structured CloudEvents" };
+        var command = new Command("create", "Creates a group, or replaces all its options")
+        {
+            Topic, Group, from, hold, session, attempts.AtLeast(0), backoff, longest, dead, block, url, secret, cloud,
+        };
+        return command.Calling(
+            HttpMethod.Put,
+            parsed => $"{PathOf(parsed)}?from={Uri.EscapeDataString(Start(from.Name, parsed.GetValue(from)))}",
+            parsed => new GroupSettings
+            {
+                RedeliverAfterMs = parsed.Milliseconds(hold),
+                SessionTimeoutMs = parsed.Milliseconds(session),
+                MaxAttempts = parsed.GetValue(attempts),
+                BackoffMs = parsed.Milliseconds(backoff),
+                MaxBackoffMs = parsed.Milliseconds(longest),
+                DeadLetterTopic = parsed.GetValue(dead),
+                BlockKey = parsed.GetValue(block),
+                Webhook = WebhookOf(parsed.GetValue(url), parsed.GetValue(secret), parsed.GetValue(cloud)),
+            },
+            PrintConfigured);
+    }
+
+    private static WebhookSettings? WebhookOf(string? url, string? secret, bool cloudEvents)
+    {
+        if (url is null)
+        {
+            return secret is null && !cloudEvents ? null : throw new FormatException("--secret and --cloud-events need --webhook");
+        }
+
+        return (secret ?? Environment.GetEnvironmentVariable(SecretVariable))?.Trim('\uFEFF', '\r', '\n') is { } key
+            ? new WebhookSettings(url, key, cloudEvents)
+            : throw new FormatException($"--webhook: requests are signed; give --secret or ${SecretVariable}");
+    }
+
+    private static Command Redrive()
+    {
+        var offsets = new Option<long[]>("--offset") { Description = "Only this event, by its offset in the group's topic; repeatable" };
+        var discard = new Option<bool>("--discard") { Description = "Give them up instead, so that blocked keys go on" };
+        return new Command("redrive", "Hands dead letters out again; prints how many") { Topic, Group, offsets, discard }.Calling(
+            HttpMethod.Post,
+            parsed => $"{PathOf(parsed)}/redrive",
+            parsed => new { offsets = parsed.GetValue(offsets) is [_, ..] some ? some : null, discard = parsed.GetValue(discard) },
+            answer => Console.WriteLine(answer.GetProperty("count")));
+    }
+
+    private static async Task<JsonElement> ListAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    {
+        var topics = parsed.GetValue(AnyTopic) is { } one
+            ? [one]
+            : (await client.CallAsync(HttpMethod.Get, "/v1/topics", null, cancellation)).GetProperty("topics").EnumerateArray()
+                .Where(topic => topic.GetProperty("groups").GetArrayLength() > 0).Select(topic => topic.GetProperty("topic").GetString()!);
+        List<JsonObject> groups = [];
+        foreach (var topic in topics)
+        {
+            var path = $"/v1/topics/{SubscribeCommand.NameOf("topic", topic)}/groups";
+            foreach (var group in (await client.CallAsync(HttpMethod.Get, path, null, cancellation)).GetProperty("groups").EnumerateArray())
+            {
+                groups.Add(JsonObject.Create(group)!);
+                groups[^1].Insert(0, "topic", topic);
+            }
+        }
+
+        return JsonSerializer.SerializeToElement(new { groups });
+    }
+
+    private static async Task<JsonElement> ShowAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    {
+        var group = await client.CallAsync(HttpMethod.Get, PathOf(parsed), null, cancellation);
+        return group.GetProperty("exists").GetBoolean()
+            ? group
+            : throw new GrpcException(GrpcStatusCode.NotFound, $"topic '{parsed.GetValue(Topic)}' has no group '{parsed.GetValue(Group)}'");
+    }
+
+    private static void Print(JsonElement group)
+    {
+        PrintFields(group, Fields);
+        if (group.GetProperty("members").GetArrayLength() > 0)
+        {
+            PrintTable(group.GetProperty("members"), "member", "generation", "held");
+        }
+    }
+
+    private static string PathOf(ParseResult parsed) =>
+        $"{parsed.TopicPath()}/groups/{SubscribeCommand.NameOf("group", parsed.GetValue(Group)!)}";
+}

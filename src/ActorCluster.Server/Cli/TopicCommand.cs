@@ -1,0 +1,53 @@
+using System.CommandLine;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Server.Client;
+using static ActorCluster.Server.Cli.EventOptions;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster topic create|list|show|delete|batch</c>.</summary>
+internal static class TopicCommand
+{
+    private static readonly string[] Fields = ["topic", "firstOffset", "lastOffset", "events", "bytes", "groups"];
+
+    public static Command Create() => new("topic", "Creates, shows and deletes topics, and sets what they keep")
+    {
+        Configure(),
+        new Command("list", "Lists the topics")
+            .Calling(HttpMethod.Get, _ => "/v1/topics", null, answer => PrintTable(answer.GetProperty("topics"), Fields)),
+        new Command("show", "Shows a topic and its options") { Topic }
+            .Calling(HttpMethod.Get, EventOptions.TopicPath, null, answer => PrintFields(answer, Fields)),
+        new Command("delete", "Deletes a topic with its events and groups") { Topic }
+            .Calling(HttpMethod.Delete, EventOptions.TopicPath, null, _ => Console.WriteLine("deleted")),
+        new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
+            .Printing(PublishAsync, answer => PrintTable(answer.GetProperty("batches"), "firstOffset", "lastOffset")),
+    };
+
+    private static Command Configure()
+    {
+        var age = Text("--max-age", "Remove events that are older, like 7d");
+        var bytes = Text("--max-bytes", "Remove the oldest events while all are larger, like 10GiB");
+        var events = new Option<long?>("--max-events") { Description = "Remove the oldest events while there are more" }.AtLeast(0);
+        var consumed = new Option<bool>("--remove-consumed") { Description = "Remove events once every group has done them" };
+        var window = Text("--duplicate-window", "How long a message ID is remembered; default: 2m");
+        var command = new Command("create", "Creates a topic, or replaces all its options") { Topic, age, bytes, events, consumed, window };
+        return command.Calling(HttpMethod.Put, EventOptions.TopicPath, SettingsOf, PrintConfigured);
+
+        TopicSettings SettingsOf(ParseResult parsed) => new()
+        {
+            MaxAgeMs = parsed.Milliseconds(age),
+            MaxBytes = parsed.Size(bytes),
+            MaxEvents = parsed.GetValue(events),
+            RemoveConsumed = parsed.GetValue(consumed),
+            DuplicateWindowMs = parsed.Milliseconds(window),
+        };
+    }
+
+    private static async Task<JsonElement> PublishAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    {
+        using var input = new MemoryStream();
+        await Console.OpenStandardInput().CopyToAsync(input, cancellation);
+        return await client.CallAsync(HttpMethod.Post, "/v1/events", null, cancellation, body: input.ToArray());
+    }
+}

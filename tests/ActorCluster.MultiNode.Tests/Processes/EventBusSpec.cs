@@ -1,0 +1,190 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Server.Cli;
+using ActorCluster.Server.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Processes;
+
+/// <summary>Publishers, members and web hooks, while processes die.</summary>
+public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+{
+    private readonly ActorClusterClient _client = new(EndpointsOf(shared), TimeSpan.FromMinutes(1));
+    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        _patience.Dispose();
+    }
+
+    [Fact]
+    public async Task Batches_are_whole_stored_once_and_pushed_in_order_although_the_leader_is_killed()
+    {
+        const int Publishers = 4, Batches = 20, Size = 3;
+        await using var hook = await Hook.StartAsync();
+        await _client.Topics.ConfigureGroupAsync("left", "hook", new() { Webhook = new(hook.Url, Hook.Secret), RedeliverAfterMs = 5000 });
+        var leader = await shared.Cluster.LeaderAsync();
+        await Task.WhenAll(Enumerable.Range(0, Publishers).Select(async publisher =>
+        {
+            foreach (var numbers in Enumerable.Range(0, Batches * Size).Chunk(Size))
+            {
+                NewEvent[] events = [.. numbers.Select(n => new NewEvent("", $"{publisher}", $"{n}") { MessageId = $"{publisher}-{n}" })];
+                var publishing = _client.Topics.PublishAllAsync([new("left", events), new("right", events)]);
+                if (publisher == 0 && numbers[0] == Batches / 2 * Size)
+                {
+                    await LocalCluster.KillAsync(leader);
+                }
+
+                var published = await publishing;
+                Assert.Equal(published[0], published[1]);
+                Assert.Equal(Size - 1, published[0].LastOffset - published[0].FirstOffset);
+            }
+        }));
+        await WhenAsync("left", group => group.Lag == 0);
+        Assert.Contains(await _client.Topics.ListAsync(), topic => topic is { Topic: "right", Events: Publishers * Batches * Size });
+        Assert.All(Enumerable.Range(0, Publishers), key => Assert.Equal(Enumerable.Range(0, Batches * Size), hook.DataOf($"{key}")));
+        await shared.Cluster.WhenServingAsync();
+    }
+
+    [Fact]
+    public async Task A_web_hook_that_was_away_opens_its_breaker_and_then_gets_everything()
+    {
+        await using var hook = await Hook.StartAsync();
+        hook.IsAway = true;
+        await RunAsync("group", "create", "away", "hook", "--webhook", hook.Url, "--secret", Hook.Secret, "--backoff", "1ms");
+        await _client.Topics.PublishAsync("away", [new("", "k", "1"), new("", "k", "2")]);
+        using var leader = shared.Cluster.Client((await shared.Cluster.LeaderAsync()).Name);
+        await Eventually.HoldsAsync("the breaker opens", async () =>
+            $"{await leader.CallAsync(HttpMethod.Get, "/status", null, default)}"
+                .Contains("webhook:away:hook is open", StringComparison.Ordinal));
+        hook.IsAway = false;
+        await leader.CallAsync(HttpMethod.Post, "/v1/breakers/webhook:away:hook/reset", null, default);
+        await WhenAsync("away", group => group is { Lag: 0, DeadLetters: 0, Options.Webhook.Secret: "" });
+        Assert.Equal([1, 2], hook.DataOf("k"));
+    }
+
+    [Fact]
+    public async Task A_slow_consumer_keeps_its_event_and_another_gets_it_once_that_is_killed()
+    {
+        // The event is larger than a pipe holds, and the test never reads it.
+        await _client.Topics.PublishAsync("killed", NewEvent.Of("", "k", new string('x', 500_000)));
+        await _client.Topics.ConfigureGroupAsync("killed", "g", new() { RedeliverAfterMs = 3000, BackoffMs = 0 });
+        var start = OwnProcess.Command("subscribe", "killed", "--group", "g", "--endpoints", EndpointsOf(shared));
+        start.RedirectStandardOutput = true;
+        using (var consumer = Process.Start(start)!)
+        {
+            try
+            {
+                using var client = shared.Cluster.Client();
+                HashSet<string> deadlines = [""];
+                await Eventually.HoldsAsync("the consumer gets the event and extends it", async () =>
+                {
+                    var group = await client.CallAsync(HttpMethod.Get, "/v1/topics/killed/groups/g", null, default);
+                    return deadlines.Add($"{group.GetProperty("delivery")}") && deadlines.Count > 2;
+                });
+            }
+            finally
+            {
+                consumer.Kill();
+            }
+        }
+
+        await using var other = _client.Topics.ReceiveAsync("killed", "g", null, _patience.Token).GetAsyncEnumerator();
+        Assert.True(await other.MoveNextAsync());
+        Assert.Equal((1, 2), (other.Current.Offset, other.Current.Delivery));
+    }
+
+    [Fact]
+    public async Task A_consumer_that_is_told_to_stop_leaves_its_group()
+    {
+        await _client.Topics.ConfigureGroupAsync("stopped", "g", new() { SessionTimeoutMs = 600_000 });
+        await _client.Topics.PublishAsync("stopped", new NewEvent("", "k", "1"));
+        var start = OwnProcess.Command("subscribe", "stopped", "--group", "g", "--endpoints", EndpointsOf(shared));
+        start.RedirectStandardOutput = true;
+        using var consumer = Process.Start(start)!;
+        try
+        {
+            await consumer.StandardOutput.ReadLineAsync(_patience.Token);
+            await WhenAsync("stopped", group => group is { Lag: 0, Members.Count: 1 });
+            await Tool.RunAsync("sh", "", "-c", $"kill -TERM {consumer.Id}");
+            await WhenAsync("stopped", group => group.Members.Count == 0);
+        }
+        finally
+        {
+            consumer.Kill();
+        }
+    }
+
+    [Fact]
+    public async Task The_command_line_manages_a_topic_and_its_group()
+    {
+        Assert.Equal("created", await RunAsync("topic", "create", "cli", "--max-age", "1.5h", "--max-bytes", "1MiB"));
+        Assert.Equal("1", await RunAsync("publish", "cli", "a", "--id", "x", "--header", "h=a=b", "--put", "cli=1", "--if-version", "0"));
+        Assert.Equal("1", await RunAsync("publish", "cli", "a", "--id", "x", "--expected-last-offset", "0"));
+        Assert.Matches(@"maxAgeMs +5400000\s+maxBytes +1048576", await RunAsync("topic", "show", "cli"));
+        Assert.Contains("{\"h\":\"a=b\"}", await RunAsync("subscribe", "cli", "--group", "g", "--exclusive", "--count", "1"));
+        Assert.Equal("the next offset is 1", await RunAsync("group", "seek", "cli", "g", "first"));
+        Assert.Matches("cli +g +0 +1 ", await RunAsync("group", "list"));
+        Assert.Equal("deleted", await RunAsync("topic", "delete", "cli"));
+    }
+
+    private static string EndpointsOf(SharedCluster shared) => string.Join(',', shared.Cluster.Nodes.Select(node => node.Client));
+
+    private Task WhenAsync(string topic, Func<GroupSummary, bool> holds) =>
+        Eventually.HoldsAsync($"the group of {topic} is through", async () => holds((await _client.Topics.ListGroupsAsync(topic))[0]));
+
+    private async Task<string> RunAsync(params string[] arguments)
+    {
+        var result = await Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", EndpointsOf(shared)]));
+        Assert.True(result.ExitCode == 0, result.ToString());
+        return result.Output.Trim();
+    }
+
+    /// <summary>A service that takes events with a right signature.</summary>
+    private sealed class Hook(WebApplication web) : IAsyncDisposable
+    {
+        public const string Secret = "whsec_c2VjcmV0";
+
+        private readonly ConcurrentQueue<JsonElement> _events = [];
+
+        public string Url => web.Urls.Single();
+
+        public bool IsAway { get; set; }
+
+        public static async Task<Hook> StartAsync()
+        {
+            var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+            builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+            var web = builder.Build();
+            var hook = new Hook(web);
+            web.Run(async context =>
+            {
+                var (headers, body) = (context.Request.Headers, await new StreamReader(context.Request.Body).ReadToEndAsync());
+                var signed = Encoding.UTF8.GetBytes($"{headers["webhook-id"]}.{headers["webhook-timestamp"]}.{body}");
+                if (hook.IsAway)
+                {
+                    context.Abort();
+                }
+                else if (headers["webhook-signature"] == $"v1,{Convert.ToBase64String(HMACSHA256.HashData("secret"u8, signed))}")
+                {
+                    hook._events.Enqueue(JsonElement.Parse(body));
+                }
+            });
+            await web.StartAsync();
+            return hook;
+        }
+
+        /// <summary>In the order of their first arrival.</summary>
+        public IEnumerable<int> DataOf(string key) =>
+            _events.Where(each => each.GetProperty("key").ValueEquals(key)).Select(each => each.GetProperty("data").GetInt32()).Distinct();
+
+        public ValueTask DisposeAsync() => web.DisposeAsync();
+    }
+}

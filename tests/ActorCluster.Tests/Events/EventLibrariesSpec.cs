@@ -1,0 +1,99 @@
+using ActorCluster.Client;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using Xunit;
+
+namespace ActorCluster.Tests.Events;
+
+/// <summary>The same stories through the embedded node and through the client.</summary>
+public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode>, IDisposable
+{
+    private static readonly string[] Keys = ["bad", "bad", "fine"];
+    private static readonly (long, int)[] Deliveries = [(1, 1), (3, 1), (1, 2), (2, 1), (1, 1)];
+
+    private readonly CancellationTokenSource _patience = new(LocalCluster.Patience);
+
+    public void Dispose() => _patience.Dispose();
+
+    [Fact]
+    public async Task An_embedded_member_passes_a_bad_event_and_gets_it_again_after_a_redrive()
+    {
+        ITopics topics = node.Node.Topics;
+        await topics.ConfigureGroupAsync("e", "g", new() { MaxAttempts = 2, BackoffMs = 10 });
+        await topics.PublishAllAsync([new("e", [.. Keys.Select(key => new Core.Events.NewEvent("", key, "1"u8.ToArray()))])]);
+        List<(long, int)> seen = [];
+        await foreach (var each in topics.ReceiveAsync("e", "g", null, _patience.Token).Take(5))
+        {
+            seen.Add((each.Offset.Value, each.Delivery));
+            await each.ExtendAsync();
+            await (seen.Count is 1 or 3 ? each.RefuseAsync("no") : each.AcknowledgeAsync());
+            if (seen.Count == 4)
+            {
+                Assert.Equal(1, await topics.RedriveAsync("e", "g"));
+            }
+        }
+
+        Assert.Equal(Deliveries, seen);
+        Assert.True(await topics.ListGroupsAsync("e") is [{ Position: 3, Lag: 0, Members: [] }]);
+        await topics.SeekAsync("e", "g", StartAt.Last);
+        Assert.Equal(1, (await topics.ReceiveAsync("e", "g", null, _patience.Token).FirstAsync()).Delivery);
+        Assert.Equal(2, (await topics.ReceiveAsync("e", "g", null, _patience.Token).FirstAsync()).Delivery);
+        Assert.True(await topics.ListGroupsAsync("e") is [{ DeadLetters: 1 }]);
+    }
+
+    [Fact]
+    public async Task A_client_passes_a_bad_event_and_gets_it_again_after_a_redrive()
+    {
+        var topics = node.Client.Topics;
+        await topics.ConfigureGroupAsync("c", "g", new() { MaxAttempts = 2, BackoffMs = 10 }, TopicStart.Time(DateTimeOffset.UnixEpoch));
+        await topics.PublishAsync("c", [.. Keys.Select(key => new ActorCluster.Client.NewEvent("", key, "1"))]);
+        List<(long, int)> seen = [];
+        await foreach (var each in topics.ReceiveAsync("c", "g", null, _patience.Token).Take(5))
+        {
+            seen.Add((each.Offset, each.Delivery));
+            await each.ExtendAsync();
+            await (seen.Count is 1 or 3 ? each.RefuseAsync("no") : each.AcknowledgeAsync());
+            if (seen.Count == 4)
+            {
+                Assert.Equal(1, await topics.RedriveAsync("c", "g"));
+            }
+        }
+
+        Assert.Equal(Deliveries, seen);
+        Assert.True(await topics.ListGroupsAsync("c") is [{ Position: 3, Lag: 0, Members: [], Options.MaxAttempts: 2 }]);
+        await topics.SeekAsync("c", "g", TopicStart.Last);
+        await using var member = topics.ReceiveAsync("c", "g", null, _patience.Token).GetAsyncEnumerator();
+        Assert.True(await member.MoveNextAsync());
+        await member.Current.DeadLetterAsync("never");
+        await topics.DeleteGroupAsync("c", "g");
+        Assert.Equal(ErrorCodes.NotFound, (await Assert.ThrowsAsync<ActorClusterException>(() => member.MoveNextAsync().AsTask())).Code);
+    }
+
+    [Fact]
+    public async Task A_put_and_its_events_happen_together_or_not_at_all()
+    {
+        Publish[] embedded = [new("p", [new("", "embedded", "1"u8.ToArray())])];
+        EventBatch[] remote = [new("p", [new("", "client", "2") { Headers = new Dictionary<string, string> { ["Name"] = "v" } }])];
+        Assert.True(await node.Node.Topics.PutAndPublishAsync("k", "1"u8.ToArray(), 0, embedded));
+        Assert.False(await node.Client.Topics.PutAndPublishAsync("k", "2", 0, remote));
+        Assert.True(await node.Client.Topics.PutAndPublishAsync("k", "2", 1, remote));
+        Assert.False(await node.Node.Topics.PutAndPublishAsync("k", "3"u8.ToArray(), 1, embedded));
+        var last = await node.Client.Topics.SubscribeFromAsync("p", TopicStart.Last, _patience.Token).FirstAsync();
+        Assert.Equal((2, "client", "v"), (last.Offset, last.Key, last.Headers["Name"]));
+    }
+
+    [Fact]
+    public async Task A_subscriber_that_retention_overtakes_is_told_the_first_offset()
+    {
+        await node.Client.Topics.ConfigureAsync("s", new() { MaxEvents = 1 });
+        EventBatch two = new("s", [new("", "", "1"), new("", "", "2")]);
+        await node.Client.Topics.PublishAllAsync([two, two with { Topic = "s2" }]);
+        await using var embedded = node.Node.Topics.SubscribeFromAsync("s", StartAt.First, _patience.Token).GetAsyncEnumerator();
+        await using var remote = node.Client.Topics.SubscribeFromAsync("s", TopicStart.First, _patience.Token).GetAsyncEnumerator();
+        Assert.True(await embedded.MoveNextAsync() && await remote.MoveNextAsync());
+        await node.Client.Topics.PublishAllAsync([two with { ExpectedLastOffset = 2 }]);
+        Assert.Equal(4, (await Assert.ThrowsAsync<EventsRemovedException>(() => embedded.MoveNextAsync().AsTask())).First.Value);
+        Assert.EndsWith("there is 4", (await Assert.ThrowsAsync<ActorClusterException>(() => remote.MoveNextAsync().AsTask())).Message);
+        Assert.Contains(await node.Client.Topics.ListAsync(), topic => topic is { Topic: "s2", Events: 2 });
+    }
+}

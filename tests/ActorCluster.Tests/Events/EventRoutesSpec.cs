@@ -1,0 +1,144 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ActorCluster.Http;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace ActorCluster.Tests.Events;
+
+public sealed class EventRoutesSpec(EventNode node) : IClassFixture<EventNode>
+{
+    private const string Structured = "Content-Type: application/cloudevents+json";
+
+    [Fact]
+    public async Task A_publish_carries_its_ID_its_headers_and_its_condition()
+    {
+        const string Event = "\uFEFF{\"messageId\": \"a\",\r\n\"headers\": {\"Größe\": \"ä\\n\"}, \"data\": 1, \"expectedLastOffset\": 0}";
+        await node.CallAsync(201, "POST ids/events", Event);
+        var again = await node.CallAsync(201, "POST ids/events", "2", "Idempotency-Key: a");
+        Assert.Equal("""{"firstOffset":1,"lastOffset":1,"duplicates":1,"offsets":[1]}""", again.GetRawText());
+        await node.CallAsync(409, "POST ids/events?expectedLastOffset=0", "3");
+        Assert.EndsWith(
+            "\"data\":1,\"messageId\":\"a\",\"headers\":{\"Größe\":\"ä\\n\"}}", $"{Assert.Single(await PageAsync("ids/events"))}");
+    }
+
+    [Fact]
+    public async Task CloudEvents_of_every_mode_come_out_as_they_went_in()
+    {
+        const string Head = """ "specversion": "1.0", "source": "/shop", "type": "placed" """;
+        string[] binary = ["ce-specversion: 1.0", "ce-source: /shop", "ce-type: placed", "CE-Subject: K%C3%B6ln"];
+        await node.CallAsync(201, "POST ce/events", $$"""{ {{Head}}, "id": "1", "partitionkey": "k", "data": [1] }""", Structured);
+        await node.CallAsync(201, "POST ce/events", "42", [.. binary, "ce-id: 2", "Content-Type: text/plain"]);
+        await node.CallAsync(201, "POST ce/events", "\uFEFF[3]", [.. binary, "ce-id: 3", "Content-Type: application/json"]);
+        await node.CallAsync(201, "POST ce/events", $$"""[{ {{Head}}, "id": "2" }, { {{Head}}, "id": "4", "data_base64": "AP8=" }]""",
+            "Content-Type: application/cloudevents-batch+json");
+        var events = await PageAsync("ce/events?format=cloudevents");
+        Assert.Equal(["1", "2", "3", "4"], events.Select(each => each.GetProperty("id").GetString()));
+        Assert.Equal(
+            ["\"data\":[1]", "\"data\":\"42\"", "\"data\":[3]", "\"data_base64\":\"AP8=\""],
+            events.Select(each => each.EnumerateObject().Last().ToString()));
+        Assert.Equal(["k", "Köln", "Köln", ""], (await PageAsync("ce/events")).Select(each => each.GetProperty("key").GetString()));
+        Assert.Contains("needs the attribute", $"{await node.CallAsync(400, "POST ce/events", $"{{{Head}}}", Structured)}");
+    }
+
+    [Theory]
+    [InlineData("PUT x", """{"maxAge": 1}""", "has \"maxAge\", which is not known; there are maxAgeMs")]
+    [InlineData("PUT x", """{"maxAgeMs": "7d"}""", "\"maxAgeMs\" must be a whole number")]
+    [InlineData("PUT x", """{"maxEvents": -1}""", "maxEvents is -1: give 0 or more")]
+    [InlineData("PUT x", "null", "must be a JSON object")]
+    [InlineData("PUT x", """{"\ud83d": 1}""", "half of a surrogate pair")]
+    [InlineData("PUT x/groups/g", """{"deadLetterTopic": "x"}""", "cannot take its own dead letters")]
+    [InlineData("PUT x/groups/g", """{"webhook": {"url": "hook", "secret": "s"}}""", "must begin with http://")]
+    [InlineData("PUT x/groups/g", """{"webhook": {"url": "hook"}}""", "needs \"secret\"")]
+    [InlineData("PUT x/groups/g?form=now", null, "form is not known")]
+    [InlineData("PUT x/groups/g?from=9", null, "is 9: give 1 to 1")]
+    [InlineData("POST x/groups/g/receive", null, "needs \"member\"")]
+    [InlineData("POST x/groups/g/complete", """{"member": "m", "generation": 1}""", "give offsets or upTo")]
+    [InlineData("POST x/groups/g/seek", """{"to": "01/02/2030"}""", "or a time like")]
+    [InlineData("POST /v1/events", """{"batches": []}""", "at least one event")]
+    public async Task A_wrong_request_is_told_its_cause(string request, string? body, string cause) =>
+        Assert.Contains(cause, (await node.CallAsync(400, request, body)).GetProperty("detail").GetString());
+
+    [Fact]
+    public async Task Readers_and_read_models_are_told_what_retention_has_removed()
+    {
+        await node.CallAsync(201, "PUT kept", """{"maxEvents": 1}""");
+        await node.CallAsync(201, "POST kept/events", """{"events": [{"id": "a"}, {"id": "b"}, {"id": "c"}]}""");
+        Assert.Equal(3, (await node.CallAsync(410, "GET kept/events?from=2")).GetProperty("firstOffset").GetInt64());
+        using var stream = await node.Http.GetAsync("kept/events?from=2", HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal(410, (int)stream.StatusCode);
+        Assert.Single(await PageAsync("kept/events"));
+        Assert.Equal("""[["c",2]]""", await RowsAsync());
+        await node.CallAsync(200, "DELETE kept");
+        using var missing = await node.Http.GetAsync("kept");
+        Assert.Equal((404, "application/problem+json"), ((int)missing.StatusCode, missing.Content.Headers.ContentType!.MediaType));
+        await node.CallAsync(201, "POST kept/events", """{"id": "d"}""");
+        Assert.Equal("""[["c",2],["d",2]]""", await RowsAsync());
+
+        async Task<string> RowsAsync() =>
+            $"{(await node.CallAsync(200, "GET /v1/query?sql=select+id,events+from+kept,_skipped+order+by+id")).GetProperty("rows")}";
+    }
+
+    [Fact]
+    public async Task A_stream_from_now_says_where_it_begins_and_is_resumed_there()
+    {
+        await node.CallAsync(201, "POST now/events", "1");
+        using var reader = new StreamReader(await node.Http.GetStreamAsync("now/events?from=now"));
+        Assert.Equal(("id: 1", ""), (await reader.ReadLineAsync(), await reader.ReadLineAsync()));
+        await node.CallAsync(201, "POST now/events", "2");
+        Assert.Equal("id: 2", await reader.ReadLineAsync().WaitAsync(LocalCluster.Patience));
+        Assert.Equal(2, Assert.Single(await PageAsync("now/events?from=now", "Last-Event-ID: 1")).GetProperty("data").GetInt32());
+    }
+
+    [Fact]
+    public async Task The_leader_makes_a_dead_letter_although_no_member_asks_any_more()
+    {
+        await node.CallAsync(201, "PUT idle/groups/g", """{"maxAttempts": 1, "redeliverAfterMs": 1}""");
+        await node.CallAsync(201, "POST idle/events", "1");
+        await node.CallAsync(200, "POST idle/groups/g/receive", """{"member": "m"}""");
+        var dead = await node.Client.Topics.SubscribeAsync("idle.g.dead").FirstAsync().AsTask().WaitAsync(LocalCluster.Patience);
+        Assert.Equal("not acknowledged in time", dead.Headers["dead-letter-reason"]);
+    }
+
+    [Fact]
+    public async Task The_OpenAPI_document_has_the_routes_and_every_schema_that_it_names()
+    {
+        var document = await node.CallAsync(200, "GET /v1/openapi.json");
+        var paths = document.GetProperty("paths");
+        Assert.Equal(["get", "put", "delete"], paths.GetProperty("/v1/topics/{topic}").EnumerateObject().Select(each => each.Name));
+        Assert.True(paths.TryGetProperty("/v1/sagas", out _));
+        Assert.Equal(
+            document.GetProperty("components").GetProperty("schemas").EnumerateObject()
+                .Select(each => $"#/components/schemas/{each.Name}").Order(),
+            Regex.Matches(document.GetRawText(), "\"\\$ref\":\"(.*?)\"").Select(match => match.Groups[1].Value).Distinct().Order());
+    }
+
+    [Fact]
+    public async Task Under_a_path_of_an_application_the_OpenAPI_document_has_our_routes_alone()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddRoutingCore();
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var web = builder.Build();
+        web.MapGet("/own", () => "");
+        HttpApi.MapUnder(web, "/cluster", node.Node);
+        await web.StartAsync();
+        var document = await node.CallAsync(200, $"GET {web.Urls.Single()}/cluster/v1/openapi.json");
+        Assert.Equal("/cluster", document.GetProperty("servers")[0].GetProperty("url").GetString());
+        Assert.True(document.GetProperty("paths").TryGetProperty("/v1/topics", out _));
+        Assert.False(document.GetProperty("paths").TryGetProperty("/own", out _));
+    }
+
+    [Fact]
+    public async Task An_older_route_answers_with_problem_details_on_request()
+    {
+        Assert.Equal(2, (await node.CallAsync(400, "POST x/events", "{")).GetPropertyCount());
+        var problem = await node.CallAsync(400, "POST x/events", "{", "Accept: application/problem+json");
+        Assert.Equal(("Bad Request", "invalid"), (problem.GetProperty("title").GetString(), problem.GetProperty("code").GetString()));
+    }
+
+    private async Task<JsonElement[]> PageAsync(string path, params string[] headers) =>
+        [.. (await node.CallAsync(200, $"GET {path}", null, headers)).GetProperty("events").EnumerateArray()];
+}
