@@ -1,9 +1,11 @@
 using System.CommandLine;
 using ActorCluster.Benchmarks;
+using ActorCluster.Benchmarks.Events;
 
 var commands = new RootCommand("Measures ActorCluster.")
 {
     LoadCommand.Create(),
+    EventsCommand.Create(),
     BesideEtcdCommand.Create(),
     SimulateCommand.Create(),
     FailoverCommand.Create(),

@@ -1,0 +1,172 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+
+namespace ActorCluster.Benchmarks.Events;
+
+/// <summary><c>events</c>: the same loads on ActorCluster, or on a cluster of NATS or RabbitMQ that runs already.</summary>
+internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
+{
+    private const int Batch = 100;
+    private const int EventsOfGroup = 40_000;
+
+    private readonly byte[] _data = Encoding.UTF8.GetBytes($"\"{new string('x', size - 2)}\"");
+
+    public static Command Create()
+    {
+        var nats = new Option<string?>("--nats") { Description = "Measure the JetStream cluster at this URL instead" };
+        var rabbit = new Option<string?>("--rabbitmq") { Description = "Measure the RabbitMQ cluster at this URL instead" };
+        var http1 = new Option<bool>("--http1") { Description = "HTTP/1.1 instead of HTTP/2" };
+        var seconds = new Option<int>("--seconds") { Description = "Of each timed load", DefaultValueFactory = _ => 3 };
+        var size = new Option<int>("--size") { Description = "Bytes of an event", DefaultValueFactory = _ => 256 };
+        var waiting = new Option<int>("--waiting") { Description = "Events in the backlog", DefaultValueFactory = _ => 1_000_000 };
+        var only = new Option<string?>("--only") { Description = "One part" };
+        only.AcceptOnlyFromAmong("publish", "deliver", "backlog");
+        var command = new Command("events", "Measures topics and groups") { nats, rabbit, http1, seconds, size, waiting, only };
+        command.SetAction(async (parsed, _) =>
+        {
+            await using IBroker broker = parsed.GetValue(nats) is { } natsUrl ? new NatsBroker(natsUrl)
+                : parsed.GetValue(rabbit) is { } rabbitUrl ? await RabbitBroker.ConnectAsync(rabbitUrl)
+                : new OwnBroker(parsed.GetValue(http1) ? HttpVersion.Version11 : HttpVersion.Version20);
+            await ((broker as OwnBroker)?.StartAsync() ?? Task.CompletedTask);
+            await new EventsCommand(broker, TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(size))
+                .RunAsync(parsed.GetValue(only), parsed.GetValue(waiting));
+        });
+        return command;
+    }
+
+    private static string Percentiles(List<double> ms)
+    {
+        ms.Sort();
+        return $"p50 {ms[ms.Count / 2]:F1} ms, p99 {ms[ms.Count * 99 / 100]:F1} ms";
+    }
+
+    private static async Task<string> ReadAllAsync(int events, int readers, Func<Action<int>, CancellationToken, Task> read)
+    {
+        using var end = new CancellationTokenSource();
+        var (clock, left) = (Stopwatch.StartNew(), events);
+        var all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reading = Enumerable.Range(0, readers).Select(_ => read(Got, end.Token)).ToList();
+        await await Task.WhenAny([all.Task, .. reading]);
+        var rate = (events - left) / clock.Elapsed.TotalSeconds;
+        await end.CancelAsync();
+        await Task.WhenAll(reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return $"{events - left:N0} events, {rate:N0}/s";
+
+        void Got(int count)
+        {
+            if (Interlocked.Add(ref left, -count) <= 0)
+            {
+                all.TrySetResult();
+            }
+        }
+    }
+
+    private async Task RunAsync(string? only, int waiting)
+    {
+        if (only is null or "publish")
+        {
+            await MeasureAsync("warm-up", topic => PublishAsync(topic, 64, 1, 3 * duration));
+            foreach (var (publishers, batch) in new[] { (64, 1), (256, 1), (4, Batch) })
+            {
+                await MeasureAsync(
+                    $"{publishers} publishers, batches of {batch}", topic => PublishAsync(topic, publishers, batch, duration));
+            }
+        }
+
+        if (only is null or "deliver")
+        {
+            foreach (var members in new[] { 1, 4, 16 })
+            {
+                await MeasureAsync($"group of {members}", async topic =>
+                {
+                    await FillAsync(topic, EventsOfGroup);
+                    return await ReadAllAsync(EventsOfGroup, members, (got, end) => broker.ConsumeAsync(topic, got, end));
+                });
+            }
+
+            await MeasureAsync("publish to delivery", DeliverAsync);
+        }
+
+        if (only is null or "backlog")
+        {
+            await MeasureAsync("catch-up", topic => CatchUpAsync(topic, waiting));
+        }
+    }
+
+    private async Task MeasureAsync(string what, Func<string, Task<string>> measure)
+    {
+        var topic = $"benchmark-{Guid.NewGuid():N}";
+        await broker.CreateAsync(topic);
+        Console.WriteLine($"{what}: {await measure(topic)}");
+        await broker.DeleteAsync(topic);
+    }
+
+    private async Task<string> PublishAsync(string topic, int publishers, int batch, TimeSpan time)
+    {
+        var (clock, processor) = (Stopwatch.StartNew(), (broker as OwnBroker)?.ProcessorSeconds);
+        var times = await Task.WhenAll(Enumerable.Range(0, publishers).Select(async _ =>
+        {
+            List<double> ms = [];
+            for (var began = clock.Elapsed; began < time; began = clock.Elapsed)
+            {
+                await broker.PublishAsync(topic, _data, batch);
+                ms.Add((clock.Elapsed - began).TotalMilliseconds);
+            }
+
+            return ms;
+        }));
+        var events = times.Sum(ms => ms.Count) * batch;
+        var cost = broker is OwnBroker own ? $", servers {(own.ProcessorSeconds - processor) * 1e6 / events:F0} us an event" : "";
+        return $"{events / clock.Elapsed.TotalSeconds:N0}/s, {Percentiles([.. times.SelectMany(ms => ms)])}{cost}";
+    }
+
+    /// <summary>One event at a time, with a pause in which its acknowledgement ends.</summary>
+    private async Task<string> DeliverAsync(string topic)
+    {
+        using var end = new CancellationTokenSource();
+        using var delivered = new SemaphoreSlim(0);
+        var consuming = broker.ConsumeAsync(topic, _ => delivered.Release(), end.Token);
+        List<double> ms = [];
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration; await Task.Delay(5))
+        {
+            var began = clock.Elapsed;
+            var publishing = broker.PublishAsync(topic, _data, 1);
+            await await Task.WhenAny(delivered.WaitAsync(), consuming);
+            ms.Add((clock.Elapsed - began).TotalMilliseconds);
+            await publishing;
+        }
+
+        await end.CancelAsync();
+        await consuming.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Percentiles(ms);
+    }
+
+    private async Task<string> CatchUpAsync(string topic, int events)
+    {
+        const int Parts = 4;
+        for (var part = 1; part <= Parts; part++)
+        {
+            await FillAsync(topic, (events * part / Parts) - (events * (part - 1) / Parts));
+            if (broker is OwnBroker filled)
+            {
+                Console.WriteLine($"memory with {events * part / Parts:N0} events: {filled.Megabytes} MB");
+            }
+        }
+
+        if (broker is OwnBroker own)
+        {
+            var clock = Stopwatch.StartNew();
+            await own.StartAsync();
+            Console.WriteLine($"all serve {clock.Elapsed.TotalSeconds:F1} s after kill -9, with {own.Megabytes} MB");
+        }
+
+        return await ReadAllAsync(events, 1, (got, end) => broker.StreamAsync(topic, got, end));
+    }
+
+    private Task FillAsync(string topic, int events) => Parallel.ForEachAsync(
+        Enumerable.Range(0, events).Chunk(Batch),
+        new ParallelOptions { MaxDegreeOfParallelism = 4 },
+        (batch, _) => new ValueTask(broker.PublishAsync(topic, _data, batch.Length)));
+}
