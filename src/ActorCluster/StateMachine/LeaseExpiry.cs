@@ -21,7 +21,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     private readonly LeaseDeadlines _deadlines = view.LeaseDeadlines;
-    private Task _proposed = Task.CompletedTask;
+    private readonly List<Task> _proposed = [];
     private bool _isLookDue;
 
     public void Applied(ApplyResult applied)
@@ -47,9 +47,10 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
     public void EndThoseDue(Term applied)
     {
         _isLookDue = false;
-        if (_proposed.IsCompleted && view.Member is { Leads: not null } member && member.Term == applied)
+        _proposed.RemoveAll(proposal => proposal.IsCompleted);
+        if (_proposed.Count == 0 && view.Member is { Leads: not null } member && member.Term == applied)
         {
-            _proposed = Task.WhenAll(_deadlines.Due(scheduler.HighResMonotonicClock).Take(MaxEndedAtOnce).Select(ProposeEndAsync));
+            _proposed.AddRange(_deadlines.Due(scheduler.HighResMonotonicClock).Take(MaxEndedAtOnce).Select(ProposeEndAsync));
         }
 
         LookLater();
