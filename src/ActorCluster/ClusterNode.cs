@@ -8,6 +8,7 @@ using ActorCluster.Journal;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Page;
 using ActorCluster.ReadModels;
 using ActorCluster.Registers;
 using ActorCluster.Replication;
@@ -84,6 +85,7 @@ public sealed class ClusterNode : IReplica
         {
             Lookup = lookup is null ? null : asked => lookup(asked, stopping.Token),
         };
+        Peers = parts.Peers;
         _features.Start(system, this);
         _features.StartRegisters(system, _view, _fault, parts.Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
         _member = system.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
@@ -103,6 +105,9 @@ public sealed class ClusterNode : IReplica
 
     /// <summary>What its actors show of themselves.</summary>
     internal NodeView View => _view;
+
+    /// <summary>Where the other members are.</summary>
+    internal PeerDirectory Peers { get; }
 
     /// <summary>Leases of keys.</summary>
     internal KeyLeases Leases { get; }
@@ -224,6 +229,7 @@ public sealed class ClusterNode : IReplica
             // Before the node, which may end the system as soon as it has read its data.
             ClusterNode? node = null;
             features.StartShared(system, () => node?.Members ?? Configuration.None);
+            system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
             node = new ClusterNode(settings, features, system, PeerAccess.ByRemoting(system), Random.Shared, new DiskFolder(DataDirectory.SnapshotsFolder(settings)), lookup, claim, InFlightRequests.WakeAfterQueuedWork);
             _ = node.RehearseAsync();
             _ = node.PublishMetricsAsync();
@@ -266,7 +272,7 @@ public sealed class ClusterNode : IReplica
     public Task<NodeStatus> StatusAsync(CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? Task.FromCanceled<NodeStatus>(cancellationToken) : Task.FromResult(Status());
 
-    private NodeStatus Status()
+    internal NodeStatus Status()
     {
         var status = _view.Status(System.Scheduler.HighResMonotonicClock);
         var still = ReadModels.Status().Where(model => model.Problem is not null).Select(model => $"read model {model.Name} stands still: {model.Problem}");

@@ -14,6 +14,7 @@ internal static class ForeignProgram
     /// <summary>Why a program cannot be used here; null where it can.</summary>
     public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
     {
+        "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
         "etcd3" => WhyMissing("node", "nodejs")
             ?? (WhyFailed("node", "-e", "require.resolve('etcd3')") is null ? null : "npm's etcd3 is in no folder of NODE_PATH"),

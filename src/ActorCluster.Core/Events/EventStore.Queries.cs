@@ -51,7 +51,8 @@ public sealed partial class EventStore
     /// <summary>The position of each group. Any thread may ask, while the store changes.</summary>
     internal IEnumerable<GroupPosition> GroupPositions() =>
         _topics.Values.SelectMany(
-            topic => topic.Groups.Values, (topic, group) => new GroupPosition(topic.Name, group.Name, group.Position));
+            topic => topic.Groups.Values, (topic, group) =>
+            new GroupPosition(topic.Name, group.Name, group.Position) { DeadLetters = group.DeadLetters.Count });
 
     /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
     internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) =>

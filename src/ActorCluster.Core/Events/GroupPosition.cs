@@ -4,4 +4,8 @@ namespace ActorCluster.Core.Events;
 /// <param name="Topic">The topic.</param>
 /// <param name="Group">The group.</param>
 /// <param name="Position">The last offset that it has acknowledged.</param>
-public readonly record struct GroupPosition(string Topic, string Group, Offset Position);
+public readonly record struct GroupPosition(string Topic, string Group, Offset Position)
+{
+    /// <summary>How many of its dead letters can be redriven.</summary>
+    public int DeadLetters { get; init; }
+}

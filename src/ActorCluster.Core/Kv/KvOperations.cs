@@ -52,6 +52,9 @@ public sealed record ReadRange(KeyRange Keys) : KvOperation
     /// <summary>Only the count is wanted.</summary>
     public bool CountOnly { get; init; }
 
+    /// <summary>The keys after the limit are not counted, so the result's count may be too low. For queries; no log entry has it.</summary>
+    public bool SkipsCount { get; init; }
+
     /// <summary>Leaves out what was modified before; 0: no bound. Neither this nor the three others change the count.</summary>
     public Revision MinModRevision { get; init; }
 

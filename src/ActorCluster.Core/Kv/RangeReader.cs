@@ -28,12 +28,12 @@ internal static class RangeReader
                 known = pages?.Find(history, read);
             if (count - 1 == read.Limit && !takeAll)
                 cutAt = history;
-            if (cutAt is not null && known is not null)
+            if (cutAt is not null && (known is not null || read.SkipsCount))
                 break;
         }
 
         count = known ?? count;
-        if (cutAt is not null)
+        if (cutAt is not null && !read.SkipsCount)
             pages?.Remember(cutAt, read, count - read.Limit);
         if (read.CountOnly)
             return new RangeResult([], false, count);

@@ -21,9 +21,15 @@ internal static class StatusCommand
     public static Command Create()
     {
         var output = CommandRun.OutputOption();
-        var command = new Command("status", "Shows every member: role, term, leader, how far its log, its state and its snapshot go") { output };
+        var watch = new Option<bool>("--watch", "-w") { Description = "Show the overview of the page every second, until Ctrl-C" };
+        var command = new Command("status", "Shows every member: role, term, leader, how far its log, its state and its snapshot go") { output, watch };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
+            if (parsed.GetValue(watch))
+            {
+                return await new StatusWatch(client, asJson: parsed.GetValue(output) == "json").RunAsync(cancellation);
+            }
+
             var members = await client.MembersAsync(cancellation);
             var names = members.Members.ToDictionary(member => member.ID, member => member.Name);
             var rows = await Task.WhenAll(members.Members.Select(member => RowAsync(client, member, names, cancellation)));

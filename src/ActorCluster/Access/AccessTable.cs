@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Page;
 using static ActorCluster.Access.AccessRule;
 using static ActorCluster.Access.KeyChecks;
 using static ActorCluster.Access.RouteChecks;
@@ -88,6 +89,16 @@ internal static class AccessTable
         ["POST /v1/sagas/{id}/signal"] = OfSaga(Write),
         ["POST /v1/sagas/{id}/mend"] = Root,
         ["DELETE /v1/sagas/{id}"] = Root,
+
+        ["GET /"] = Anyone,
+        ["GET /ui"] = Anyone,
+        ["GET /ui/files/{file}"] = Anyone,
+        ["POST /ui/api/login"] = Anyone,
+        ["GET /ui/api/overview"] = Local(AnyUser) with { IsDiagnosis = true },
+        ["GET /ui/api/keys"] = Request((caller, context) => caller.Require(Read, PageKeys.RangeOf(context))),
+        ["GET /ui/api/topics"] = Request(CheckTopicPrefix),
+        ["POST /ui/api/breakers/isolate"] = Local(Root),
+        ["POST /ui/api/breakers/reset"] = Local(Root),
 
         ["GET /v1/breakers"] = Local(AnyUser),
         ["POST /v1/breakers/{name}/isolate"] = Local(Root),

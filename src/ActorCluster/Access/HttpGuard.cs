@@ -83,7 +83,10 @@ internal sealed class HttpGuard(ClusterNode node)
             return HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, refusal.Detail!);
         }
 
-        context.Response.Headers.WWWAuthenticate = "Basic realm=\"actorcluster\", charset=\"UTF-8\"";
+        // A script has a login form of its own, which the browser's dialog for Basic would cover.
+        context.Response.Headers.WWWAuthenticate = context.Request.Headers.XRequestedWith.Count > 0
+            ? "Bearer realm=\"actorcluster\""
+            : "Basic realm=\"actorcluster\", charset=\"UTF-8\"";
         return HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, ErrorCodes.Unauthenticated, refusal.Detail!);
     }
 

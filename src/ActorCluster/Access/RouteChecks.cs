@@ -40,6 +40,9 @@ internal static class RouteChecks
         caller.Require(access, SagasOf(found?.Saga.Definition));
     });
 
+    public static void CheckTopicPrefix(Caller caller, HttpContext context) =>
+        caller.Require(Read, AllUnder($"+topics/{context.Request.Query["prefix"]}"));
+
     public static void CheckSagaList(Caller caller, HttpContext context) =>
         caller.Require(Read, SagasOf(context.Request.Query["definition"].ToString()));
 

@@ -3,6 +3,7 @@ using ActorCluster.Breakers;
 using ActorCluster.Events;
 using ActorCluster.Http;
 using ActorCluster.Kv;
+using ActorCluster.Page;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
 using ActorCluster.Shared;
@@ -65,6 +66,8 @@ public static class ActorClusterServices
     {
         var hosted = routes.ServiceProvider.GetService<HostedNode>()
             ?? throw new InvalidOperationException("MapActorCluster needs a node: call builder.Services.AddActorCluster() before builder.Build()");
-        return HttpGuard.Protect(HttpApi.MapUnder(routes, prefix, hosted.Node), hosted.Node);
+        var group = HttpApi.MapUnder(routes, prefix, hosted.Node);
+        PageRoutes.Map(group, hosted.Node, ownsRoot: prefix.Trim('/').Length > 0);
+        return HttpGuard.Protect(group, hosted.Node);
     }
 }

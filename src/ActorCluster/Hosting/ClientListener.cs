@@ -1,6 +1,7 @@
 using ActorCluster.Access;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
+using ActorCluster.Page;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -82,6 +83,7 @@ public sealed class ClientListener : IAsyncDisposable
         web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
         web.UseRouting();
         HttpApi.Map(web, node);
+        PageRoutes.Map(web, node, ownsRoot: true);
         web.Use(new HttpGuard(node).PassAsync);
         GrpcServices.Map(web);
         return web;

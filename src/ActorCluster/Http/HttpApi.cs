@@ -26,7 +26,7 @@ internal static class HttpApi
     }
 
     /// <summary>The same under a path of an application's, which answers everything else in its own way.</summary>
-    public static IEndpointConventionBuilder MapUnder(IEndpointRouteBuilder application, string prefix, ClusterNode node)
+    public static RouteGroupBuilder MapUnder(IEndpointRouteBuilder application, string prefix, ClusterNode node)
     {
         var routes = application.MapGroup(prefix);
         MapRoutes(routes, node);

@@ -47,8 +47,9 @@ public sealed partial class DirectionTests
         ["StateMachine"] = ["Auth", "Replication", "Settings", "Snapshots", "Machine", "Kv", "Events", "Sagas"],
         ["Grpc"] = ["Auth", "Backups", "Settings", "Machine", "Kv", "Telemetry"],
         ["Http"] = ["Machine", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Registers", "Shared", "Telemetry"],
-        ["Access"] = ["Auth", "Machine", "Kv", "Grpc", "Http"],
-        ["Hosting"] = ["Access", "Hocon", "Settings", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Shared", "Grpc", "Http"],
+        ["Page"] = ["Auth", "Sagas", "Breakers", "Telemetry", "Http"],
+        ["Access"] = ["Page", "Auth", "Machine", "Kv", "Grpc", "Http"],
+        ["Hosting"] = ["Page", "Access", "Hocon", "Settings", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Shared", "Grpc", "Http"],
     };
 
     [Fact]

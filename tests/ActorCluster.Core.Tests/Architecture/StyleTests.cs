@@ -23,6 +23,7 @@ public sealed partial class StyleTests
         "src/ActorCluster/Hocon",
         "src/ActorCluster/Hosting",
         "src/ActorCluster/Journal",
+        "src/ActorCluster/Page",
         "src/ActorCluster/Remoting",
         "src/ActorCluster/Registers",
         "src/ActorCluster/Replication",

@@ -25,6 +25,14 @@ public class KvStoreTests
     }
 
     [Fact]
+    public void A_read_that_skips_the_count_stops_after_its_limit_and_leaves_later_counts_right()
+    {
+        store.Do(Put("a", "1"), Put("b", "2"), Put("c", "3"), Put("d", "4"));
+        Assert.Equal(2, store.Store.Read(Get("a", "z", limit: 1) with { SkipsCount = true }).Result!.Count);
+        Assert.Equal(3, store.Store.Read(Get("b", "z", limit: 1)).Result!.Count);
+    }
+
+    [Fact]
     public void One_command_is_one_revision()
     {
         Assert.Equal("put; put; [a=1/2,2,1 b=2/2,2,1] of 2 @2", store.Do(Put("a", "1"), Put("b", "2"), Get("a", "c")));

@@ -129,6 +129,17 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("DELETE /v1/sagas/{id}?refused", Root),
         new("POST /v1/sagas", "write +sagas/order", "{definition:'order',delay:'1h',startAt:null,version:1}"),
 
+        new("GET /", Anyone),
+        new("GET /ui", Anyone),
+        new("GET /ui/files/{file}", Anyone),
+        new("POST /ui/api/login", Anyone),
+        new("GET /ui/api/overview", AnyUser),
+        new("GET /ui/api/keys?prefix=k", "read k*"),
+        new("GET /ui/api/keys?prefix=other&key=aw", "read k"),
+        new("GET /ui/api/topics?prefix=t", "read +topics/t*"),
+        new("POST /ui/api/breakers/isolate", Root),
+        new("POST /ui/api/breakers/reset", Root),
+
         new("GET /v1/breakers", AnyUser),
         new("POST /v1/breakers/{name}/isolate", Root),
         new("POST /v1/breakers/{name}/reset", Root),

@@ -1,0 +1,65 @@
+// Requests to the node that served the page.
+
+const root = new URL('../../', import.meta.url);
+const tokenKey = `actorcluster-token ${root.pathname}`;
+
+class Refusal extends Error {
+  constructor(message, status) {
+    super(message.charAt(0).toUpperCase() + message.slice(1));
+    this.status = status;
+  }
+}
+
+/** A template tag that makes each value one segment of a path. */
+export function path(texts, ...names) {
+  if (names.some(name => ['', '.', '..'].includes(name ?? ''))) {
+    throw new Refusal('a name in an address cannot be empty, "." or ".."', 400);
+  }
+  return String.raw(texts, ...names.map(encodeURIComponent));
+}
+
+export function queryString(values = {}) {
+  const query = new URLSearchParams(Object.entries(values).filter(([, value]) => (value ?? '') !== '')).toString();
+  return query && `?${query}`;
+}
+
+/** Keeps numbers as they were written where JavaScript would round them, as it would 64-bit IDs. */
+const parse = text => JSON.parse(text, (_, value, context) =>
+  typeof value === 'number' && context && String(value) !== context.source ? JSON.rawJSON(context.source) : value);
+
+async function send(method, route, query, { body, level = 'local', withinMs = 30_000 }) {
+  // X-Requested-With keeps the browser's own password dialog away. Authorization is left to a proxy or an application.
+  const headers = { 'Accept': 'application/json', 'X-Requested-With': 'page', 'actorcluster-consistency': level };
+  if (hasToken()) {
+    headers.token = sessionStorage.getItem(tokenKey);
+  }
+  let response, text;
+  try {
+    const signal = AbortSignal.timeout(withinMs);
+    response = await fetch(new URL(route + queryString(query), root), { method, headers, body, signal, cache: 'no-store' });
+    text = await response.text();
+  } catch (cause) {
+    throw new Error(`The node does not answer.${method === 'GET' ? '' : ' It may have done what you asked.'}`, { cause });
+  }
+  const answer = response.headers.get('Content-Type')?.includes('json') ? parse(text) : null;
+  if (!response.ok || !answer) {
+    throw new Refusal(answer?.error ?? `the answer was HTTP ${response.status} ${response.statusText}`, response.status);
+  }
+  return answer;
+}
+
+/** Reads the node's own state unless told otherwise: that costs the leader nothing, and works without one. */
+export const get = (route, query, options = {}) => send('GET', route, query, options);
+
+export const post = (route, query, body) => send('POST', route, query, { body: typeof body === 'object' ? JSON.stringify(body) : body });
+
+export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
+
+export async function logIn(user, password) {
+  sessionStorage.setItem(tokenKey, (await post('ui/api/login', {}, { user, password })).token);
+}
+
+export function logOut() {
+  sessionStorage.removeItem(tokenKey);
+  location.reload();
+}

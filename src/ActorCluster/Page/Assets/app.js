@@ -1,0 +1,156 @@
+// Shows the view that the address names, and keeps it fresh.
+//
+// A view is { tab, head(values), load(values, earlier), body(data, values), isStill }; `values` are those of the address.
+// `head` is shown also while `load` fails. A view without `load` shows the overview's data. A still view is loaded only on request.
+
+import { form } from './actions.js';
+import { hasToken, logIn, logOut } from './api.js';
+import { breakers } from './breakers.js';
+import { askCluster, cluster, watchCluster } from './cluster.js';
+import { h, patch } from './dom.js';
+import { time } from './format.js';
+import { key, keys } from './keys.js';
+import { overview } from './overview.js';
+import { address, badge, empty, field, heading } from './parts.js';
+import { query } from './query.js';
+import { saga } from './saga.js';
+import { sagas } from './sagas.js';
+import { topic, topics } from './topics.js';
+
+const views = new Map(Object.entries({ '': overview, keys, key, topics, topic, sagas, saga, breakers, query }));
+const tabs = ['', 'keys', 'topics', 'sagas', 'breakers', 'query'];
+const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };
+const main = document.querySelector('main');
+
+let shown;
+let isPaused = false;
+let loadTimer;
+let latestLoad = 0;
+
+const needsLogin = () => cluster.error?.status === 401;
+
+function navigate() {
+  const [, name, search] = location.hash.match(/^#?\/?([^?]*)(.*)$/s);
+  const view = views.get(name) ?? unknown;
+  const before = shown;
+  const focused = document.activeElement.name;
+  shown = { view, values: Object.fromEntries(new URLSearchParams(search)) };
+  document.querySelector('dialog')?.close();
+  main.replaceChildren();
+  draw();
+  if (before) {
+    const input = [...main.querySelectorAll('input, textarea')].find(each => before.view === view && each.name === focused);
+    (input ?? main).focus({ preventScroll: true });
+    input?.setSelectionRange(input.value.length, input.value.length);
+    scrollTo(0, 0);
+  }
+  load();
+}
+
+async function load() {
+  clearTimeout(loadTimer);
+  const [turn, began, { view, values, data }] = [++latestLoad, performance.now(), shown];
+  let result;
+  try {
+    result = { data: await view.load?.(values, data), error: null };
+  } catch (error) {
+    // What was last seen stays while the node is away, but not once it is gone or forbidden.
+    result = { data: error.status < 500 || view.isStill ? undefined : data, error };
+  }
+  if (turn === latestLoad) {
+    Object.assign(shown, result);
+    draw();
+    if (view.load && !view.isStill) {
+      // A view that is costly for the node is asked for less often.
+      loadTimer = setTimeout(reload, Math.min(10_000, Math.max(1000, 5 * (performance.now() - began))));
+    }
+  }
+}
+
+function reload() {
+  if (isPaused || document.hidden || needsLogin()) {
+    loadTimer = setTimeout(reload, 500);
+  } else {
+    load();
+  }
+}
+
+function draw() {
+  drawFrame();
+  if (needsLogin()) {
+    drawLogin();
+    return;
+  }
+  const { view, values, error } = shown;
+  const data = view.load ? shown.data : cluster.overview;
+  patch(main, [
+    h('div', { 'data-key': 'head' }, view.head(values)),
+    error && !cluster.error && h('p', { class: 'note bad', role: 'alert' }, error.message),
+    h('div', { 'data-key': 'body' }, data ? view.body(data, values) : !error && h('p', { class: 'loading' }, 'Loading…')),
+  ]);
+}
+
+function drawLogin() {
+  if (!main.querySelector('.login')) {
+    document.querySelector('dialog')?.close();
+    main.replaceChildren(h('div', { class: 'card login' }, form(({ user, password }) => logIn(user, password).then(askCluster), [
+      h('h1', {}, 'Log in'),
+      field('User', 'user', '', { autocomplete: 'username', required: true }),
+      field('Password', 'password', '', { type: 'password', autocomplete: 'current-password', required: true }),
+    ], h('button', { class: 'primary' }, 'Log in'))));
+    main.querySelector('input').focus();
+  }
+}
+
+function drawFrame() {
+  const seen = needsLogin() ? null : cluster.overview;
+  const count = seen?.concerns.length ?? 0;
+  const mark = cluster.error ? '(!) ' : count > 0 ? `(${count}) ` : '';
+  document.title = `${mark}${shown.values.id ?? shown.values.name ?? shown.view.tab} · ActorCluster`;
+  main.classList.toggle('stale', Boolean(cluster.error) && !needsLogin());
+  patch(document.querySelector('nav'), tabs.map(name =>
+    h('a', { 'href': address(name), 'aria-current': views.get(name).tab === shown.view.tab && 'page' },
+      views.get(name).tab, name === '' && count > 0 && badge(count, 'bad'))));
+  patch(document.getElementById('session'), seen && [
+    h('span', {}, seen.user ? `${seen.user} at ${seen.node}` : `at ${seen.node}`),
+    h('button', { class: isPaused && 'primary', onclick: togglePause }, isPaused ? 'Resume' : 'Pause'),
+    hasToken() && h('button', { onclick: logOut }, 'Log out'),
+  ]);
+  patch(document.getElementById('notice'), !needsLogin() && notice(seen));
+}
+
+function notice(seen) {
+  if (cluster.error) {
+    const others = seen?.members.filter(member => member.name !== seen.node && member.http) ?? [];
+    return h('p', { class: 'note bad' },
+      seen && !cluster.error.status ? `${seen.node}, which serves this page, does not answer.` : cluster.error.message,
+      seen && ` This is the state of ${time(cluster.at)}.`,
+      others.map(member => [' ', h('a', { href: `//${member.http}/${location.hash}` }, `Open ${member.name}`)]));
+  }
+  return seen && !seen.leader && shown.view !== overview
+    && h('p', { class: 'note bad' }, `${seen.concerns[0].text}. What you see may be out of date.`);
+}
+
+function togglePause() {
+  isPaused = !isPaused;
+  drawFrame();
+}
+
+addEventListener('hashchange', navigate);
+addEventListener('refresh', () => shown.view.load ? load() : askCluster().then(draw));
+addEventListener('keydown', event => {
+  const input = main.querySelector('input, textarea');
+  if (event.key === '/' && input && !event.target.closest('input, textarea, dialog')) {
+    event.preventDefault();
+    input.focus();
+  }
+});
+navigate();
+watchCluster(() => {
+  const isLoginShown = main.querySelector('.login') !== null;
+  if (needsLogin() !== isLoginShown || (!isPaused && !shown.view.load)) {
+    draw();
+  } else {
+    drawFrame();
+  }
+});

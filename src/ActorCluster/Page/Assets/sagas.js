@@ -1,0 +1,36 @@
+import { get } from './api.js';
+import { cluster } from './cluster.js';
+import { h } from './dom.js';
+import { number, shorten, time, visible } from './format.js';
+import { address, badge, field, heading, link, pager, search, table } from './parts.js';
+import { retryButton, waitText } from './saga.js';
+
+const statuses = ['stuck', 'running', 'compensating', 'completed', 'compensated'];
+
+const summary = saga => saga.stuck ?? saga.next?.map(open => `${open.step}: ${waitText(open)}`).join('; ') ?? saga.error ?? '';
+
+export const sagas = {
+  tab: 'Sagas',
+  head: ({ status, prefix, definition }) => [
+    heading('Sagas',
+      search('sagas', { status }, 'Show', field('ID begins with', 'prefix', prefix), field('Definition', 'definition', definition))),
+    h('p', { class: 'filters' }, [undefined, ...statuses].map(each =>
+      h('a', { 'href': address('sagas', { status: each, prefix, definition }), 'aria-current': each === status },
+        each ?? 'all', each && !prefix && !definition && [' ', h('b', {}, number(cluster.overview?.sagas[each]))]))),
+  ],
+  load: ({ status, prefix, definition, after }) =>
+    get('v1/sagas', { status, prefix: prefix?.trim(), definition: definition?.trim(), after, limit: 50 }),
+  body: (page, values) => [
+    table([
+      ['Saga', each => link(each.id, 'saga', { id: each.id }), 'text'],
+      ['Definition', each => each.definition, 'text'],
+      ['Status', each => badge(each.status)],
+      ['Started', each => time(each.startedUnixMs)],
+      ['Step', each => visible(shorten(summary(each))) || null, 'text main'],
+      ['Actions', each => each.status === 'stuck' && retryButton(each), 'actions'],
+    ], page.sagas, each => each.id, 'No saga matches.'),
+    pager(
+      values.after && link('Newest', 'sagas', { ...values, after: null }),
+      page.next && link('Older', 'sagas', { ...values, after: page.next })),
+  ],
+};

@@ -1,0 +1,107 @@
+import { confirmed } from './actions.js';
+import { get, path, post } from './api.js';
+import { h } from './dom.js';
+import { bytes, number, shorten, time } from './format.js';
+import { badge, code, facts, field, folded, heading, json, link, pager, search, section, table } from './parts.js';
+
+const pageSize = 50;
+
+const deadLetters = count => count > 0 ? badge(number(count), 'bad') : '0';
+
+export const topics = {
+  tab: 'Topics',
+  head: ({ prefix }) => heading('Topics', search('topics', {}, 'Show', field('Prefix', 'prefix', prefix))),
+  load: ({ prefix, from }) => get('ui/api/topics', { prefix: prefix?.trim(), from }),
+  body: (page, { prefix, from }) => [
+    table([
+      ['Topic', each => link(each.topic, 'topic', { name: each.topic }), 'text'],
+      ['Events', each => number(each.events), 'number'],
+      ['Size', each => bytes(each.bytes), 'number'],
+      ['Groups', each => number(each.groups), 'number'],
+      ['Largest lag', each => number(each.lag), 'number'],
+      ['Dead letters', each => deadLetters(each.deadLetters), 'number'],
+    ], page.topics, each => each.topic, prefix ? 'No topic has this prefix.' : 'There are no topics yet. The first event makes one.'),
+    pager(from && link('First page', 'topics', { prefix }), page.next && link('Next page', 'topics', { prefix, from: page.next })),
+  ],
+};
+
+/** The events up to an offset. Only those not yet known are read, and a busy topic costs no more than one page a refresh. */
+async function eventsUpTo(status, last, known) {
+  const first = Math.max(status.firstOffset, last - pageSize + 1);
+  const events = known.filter(event => event.offset >= first && event.offset <= last);
+  const next = () => events.length > 0 ? events.at(-1).offset + 1 : first;
+  while (next() <= last) {
+    // Retention may remove the first event meanwhile. A read without an offset begins with what is left.
+    const from = next() > status.firstOffset ? next() : null;
+    const page = await get(path`v1/topics/${status.topic}/events`, { from, max: last - next() + 1 });
+    if (page.events.length === 0) {
+      break;
+    }
+    events.push(...page.events);
+  }
+  return events;
+}
+
+function groupButtons(name, { group }) {
+  const redrive = discard => () => post(path`v1/topics/${name}/groups/${group}/redrive`, {}, { discard });
+  return [
+    confirmed('Redrive', {
+      question: `Redrive the dead letters of ${group}?`,
+      effect: 'The group gets these events again.',
+      done: 'The dead letters are back in their group.',
+    }, redrive(false)),
+    confirmed('Discard', {
+      question: `Discard the dead letters of ${group}?`,
+      effect: 'They can no longer be redriven. Their copies stay in the dead-letter topic.',
+      done: 'The dead letters are discarded.',
+    }, redrive(true)),
+  ];
+}
+
+const groupTable = (name, groups) => table([
+  ['Group', each => each.group, 'text'],
+  ['Members', each => shorten(each.members.map(one => one.member).join(', ')) || (each.delivery?.member ?? '–'), 'text'],
+  ['Position', each => number(each.position), 'number'],
+  ['Lag', each => number(each.lag), 'number'],
+  ['Dead letters', each => each.deadLetters > 0
+    ? link([deadLetters(each.deadLetters), ' show'], 'topic', { name: each.options.deadLetterTopic })
+    : '0', 'number'],
+  ['Actions', each => each.deadLetters > 0 && groupButtons(name, each), 'actions'],
+], groups, each => each.group, 'No consumer group reads this topic.');
+
+const eventTable = events => table([
+  ['Offset', each => number(each.offset), 'number'],
+  ['Time', each => time(each.at)],
+  ['Type', each => folded(each.type), 'text'],
+  ['Key', each => folded(each.key), 'text'],
+  ['Data', each => [
+    h('details', {}, h('summary', {}, code(shorten(JSON.stringify(each.data)))), json(each)),
+    each.headers?.['dead-letter-reason'] && h('div', { class: 'error' }, folded(each.headers['dead-letter-reason'])),
+  ], 'text main'],
+], events.toReversed(), each => each.offset, 'There are no events here.');
+
+export const topic = {
+  tab: 'Topics',
+  head: ({ name, to }) => heading(name, search('topic', { name }, 'Show', field('Up to offset', 'to', to, { inputmode: 'numeric' }))),
+  async load({ name, to }, earlier) {
+    const upTo = to ? Number(to.replaceAll(',', '')) : Number.MAX_SAFE_INTEGER;
+    if (!Number.isInteger(upTo)) {
+      throw new Error(`The offset is "${to}"; it must be a whole number.`);
+    }
+    const [status, { groups }] = await Promise.all([get(path`v1/topics/${name}`), get(path`v1/topics/${name}/groups`)]);
+    const known = earlier?.status.lastOffset <= status.lastOffset ? earlier.events : [];
+    return { status, groups, events: await eventsUpTo(status, Math.min(upTo, status.lastOffset), known) };
+  },
+  body: ({ status, groups, events }, { name, to }) => [
+    h('div', { class: 'card' }, facts({
+      'Events': number(status.events),
+      'First offset': number(status.firstOffset),
+      'Last offset': number(status.lastOffset),
+      'Size': bytes(status.bytes),
+    })),
+    section('Consumer groups', groupTable(name, groups)),
+    section(to ? 'Events' : 'Live tail', eventTable(events), pager(
+      to && link('Live tail', 'topic', { name }),
+      events[0]?.offset > status.firstOffset && link('Older', 'topic', { name, to: events[0].offset - 1 }))),
+  ],
+};

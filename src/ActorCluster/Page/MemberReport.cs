@@ -1,0 +1,22 @@
+namespace ActorCluster.Page;
+
+/// <summary>What a member says of itself. It travels between nodes as JSON.</summary>
+internal sealed record MemberReport(string Name, string Role, long Term, long Last, long Commit, long Applied)
+{
+    public long Revision { get; init; }
+
+    /// <summary>Null until the member has been watched for a moment.</summary>
+    public RecentActivity? Recent { get; init; }
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    public IReadOnlyList<BreakerReport> Breakers { get; init; } = [];
+}
+
+internal sealed record BreakerReport(string Name, string State, string? Reason, int Active, long Succeeded, long Failed, long Refused);
+
+/// <summary>A member's last seconds.</summary>
+/// <param name="PerSecond">Requests in each bucket of durations.</param>
+/// <param name="FailedPerSecond">Those of them that the node could not do.</param>
+/// <param name="EarlierCommit">Its commit index at least two seconds ago; 0 if that is not known.</param>
+internal sealed record RecentActivity(IReadOnlyList<double> PerSecond, double FailedPerSecond, long EarlierCommit);

@@ -1,0 +1,95 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Raft;
+
+namespace ActorCluster.Page;
+
+/// <summary>The cluster as one node finds it: for the page, and for <c>status --watch</c>.</summary>
+internal sealed record Overview(
+    string Node, string? Leader, IReadOnlyList<Concern> Concerns, IReadOnlyList<OverviewMember> Members, Traffic? Traffic,
+    IReadOnlyDictionary<string, int> Sagas)
+{
+    private const int MaxOfOneKind = 5;
+
+    /// <summary>The user who asks, while authentication is on.</summary>
+    public string? User { get; init; }
+
+    public static Overview Of(
+        NodeId node, Configuration configuration, IReadOnlyList<MemberReport> reports, IReadOnlyDictionary<string, int> sagas,
+        IEnumerable<GroupPosition> groups)
+    {
+        // Reports are not made at one instant, so under load every member seems a little behind. Only an older commit shows a real lag.
+        var commit = reports.Max(report => (long?)report.Commit) ?? 0;
+        var earlierCommit = reports.Max(report => report.Recent?.EarlierCommit);
+        var members = configuration.Members.Select(member => reports.FirstOrDefault(each => each.Name == member.Name.Name) is { } report
+            ? new OverviewMember(report.Name, member.Http, report, Math.Max(0, commit - report.Applied), report.Applied < earlierCommit)
+            : new OverviewMember(member.Name.Name, member.Http, null, null, false)).ToList();
+
+        var hasQuorum = configuration.IsQuorum(Answers);
+        var term = reports.Max(report => (long?)report.Term);
+        var leader = hasQuorum ? reports.FirstOrDefault(report => report.Role == "leader" && report.Term == term)?.Name : null;
+        List<Concern> concerns = [];
+        if (leader is null)
+        {
+            var voters = configuration.Electorate;
+            concerns.Add(new(
+                voters.Count == 0 ? $"{node} knows no members yet: it reads its log, or waits to meet them"
+                : hasQuorum ? "No leader: writes wait for an election"
+                : $"No quorum: {node} reaches {voters.Count(Answers)} of {voters.Count} voters and can commit nothing",
+                IsSevere: true));
+        }
+
+        concerns.AddRange([.. OfMembers(members), .. OfSagas(sagas), .. OfGroups(groups), .. OfBreakers(reports), .. OfWarnings(reports)]);
+        return new(node.Name, leader, concerns, members, Traffic.Of(reports), sagas);
+
+        bool Answers(NodeId member) => reports.Any(report => report.Name == member.Name);
+    }
+
+    private static IEnumerable<Concern> OfMembers(IEnumerable<OverviewMember> members) =>
+        from member in members
+        where member.Report is null || member.IsLagging
+        select member.IsLagging
+            ? new Concern($"{member.Name} is {Count(member.Lag!.Value, "entry", "entries")} behind")
+            : new Concern($"{member.Name} does not answer", IsSevere: true);
+
+    private static IEnumerable<Concern> OfSagas(IReadOnlyDictionary<string, int> sagas) =>
+        sagas.GetValueOrDefault("stuck") is > 0 and var stuck
+            ? [new($"{Count(stuck, "saga is", "sagas are")} stuck", "sagas?status=stuck", IsSevere: true)]
+            : [];
+
+    private static IEnumerable<Concern> OfGroups(IEnumerable<GroupPosition> groups) => FirstFew(
+        from each in groups
+        where each.DeadLetters > 0
+        orderby each.DeadLetters descending, each.Topic, each.Group
+        select new Concern(
+            $"Group {each.Group} of {each.Topic} has {Count(each.DeadLetters, "dead letter", "dead letters")}", $"topic?name={each.Topic}"),
+        more => new($"{Count(more, "more group has", "more groups have")} dead letters", "topics"));
+
+    private static IEnumerable<Concern> OfBreakers(IEnumerable<MemberReport> reports) => FirstFew(
+        from report in reports
+        from breaker in report.Breakers
+        where breaker.State != "closed"
+        select new Concern($"Breaker {breaker.Name} at {report.Name} is {(breaker.State == "isolated" ? "isolated" : "open")}", "breakers"),
+        more => new($"{Count(more, "more breaker is", "more breakers are")} not closed", "breakers"));
+
+    private static IEnumerable<Concern> OfWarnings(IEnumerable<MemberReport> reports) =>
+        from report in reports
+        from warning in report.Warnings
+        group report.Name by warning into names
+        select new Concern($"{string.Join(", ", names)}: {names.Key}");
+
+    private static List<Concern> FirstFew(IEnumerable<Concern> concerns, Func<int, Concern> rest)
+    {
+        var all = concerns.ToList();
+        return all.Count <= MaxOfOneKind ? all : [.. all.Take(MaxOfOneKind), rest(all.Count - MaxOfOneKind)];
+    }
+
+    private static string Count(long count, string one, string many) =>
+        FormattableString.Invariant($"{count:N0} {(count == 1 ? one : many)}");
+}
+
+/// <summary>A member; without a report if it does not answer. Its lag is the committed entries that it has not applied.</summary>
+internal sealed record OverviewMember(string Name, string Http, MemberReport? Report, long? Lag, bool IsLagging);
+
+/// <summary>Something that needs a person, and the address of the view in which to act.</summary>
+internal sealed record Concern(string Text, string? View = null, bool IsSevere = false);

@@ -1,0 +1,89 @@
+using ActorCluster.Auth;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Http;
+using ActorCluster.Sagas;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Page;
+
+/// <summary>What the page asks its node. None of it needs a leader: the page matters most when there is none.</summary>
+internal sealed class PageApi(ClusterNode node)
+{
+    public const int RowsPerPage = 50;
+
+    /// <summary><c>POST /ui/api/login</c>: {"user", "password"} gives {"token"}.</summary>
+    public async Task LoginAsync(HttpContext context)
+    {
+        var body = await JsonBodies.ReadObjectAsync(context, "user", "password");
+        var (user, password) = (JsonBodies.Text(body, "user"), JsonBodies.Text(body, "password"));
+        var state = node.View.Auth.Current.State;
+        if (!state.IsEnabled)
+        {
+            throw new BadRequestException("authentication is off: no login is needed");
+        }
+
+        try
+        {
+            var login = await node.Gate.Logins.ByPasswordAsync(user, password, state, context.RequestAborted);
+            await HttpReplies.WriteAsync(context, new { token = node.Gate.Tokens.Issue(login) });
+        }
+        catch (AccessRefusedException refusal)
+        {
+            await HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, Client.ErrorCodes.Unauthenticated, refusal.Detail!);
+        }
+    }
+
+    /// <summary><c>GET /ui/api/overview</c>: asks every member, and gives an <see cref="Overview"/>.</summary>
+    public async Task OverviewAsync(HttpContext context)
+    {
+        var members = node.Members;
+        var reports = await Task.WhenAll(members.Members.Select(
+            member => ReportActor.AskAsync(node, member.Name, BreakerMove.None, "", context.RequestAborted)));
+        var counts = node.View.Counts;
+        var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
+        var overview = Overview.Of(node.Name, members, [.. reports.OfType<MemberReport>()], sagas, counts?.GroupPositions() ?? []);
+        await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
+    }
+
+    /// <summary><c>GET /ui/api/topics?prefix=&amp;from=</c>: one page of topics, each with its groups.</summary>
+    public async Task TopicsAsync(HttpContext context)
+    {
+        var (prefix, from) = (context.Request.Query["prefix"].ToString(), context.Request.Query["from"].ToString());
+        var found = ((TopicStatuses)(await node.ReadAsync(context, new TopicStatusQuery())).Result!).Topics
+            .Where(topic => topic.Topic.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(topic.Topic, from) >= 0)
+            .Take(RowsPerPage + 1)
+            .ToList();
+        var topics = await Task.WhenAll(found.Take(RowsPerPage).Select(async topic =>
+        {
+            var answer = await node.ReadAsync(new GroupStatusQuery(topic.Topic), Consistency.Local, context.RequestAborted);
+            var groups = (answer.Result as GroupStatuses)?.Groups ?? [];
+            return new
+            {
+                topic.Topic,
+                topic.Events,
+                topic.Bytes,
+                Groups = groups.Count,
+                Lag = groups.Max(group => (long?)group.Lag),
+                DeadLetters = groups.Sum(group => (long)group.DeadLetters),
+            };
+        }));
+        await HttpReplies.WriteAsync(context, new { topics, next = found.ElementAtOrDefault(RowsPerPage)?.Topic });
+    }
+
+    /// <summary><c>POST /ui/api/breakers/isolate</c> and <c>reset</c>: {"node", "name"}. The breaker may be any member's.</summary>
+    public async Task MoveBreakerAsync(HttpContext context, BreakerMove move)
+    {
+        var body = await JsonBodies.ReadObjectAsync(context, "node", "name");
+        var (at, name) = (JsonBodies.Text(body, "node"), JsonBodies.Text(body, "name"));
+        var member = node.Members.Members.FirstOrDefault(each => each.Name.Name == at)
+            ?? throw new BadRequestException($"there is no member '{at}'");
+        await (await ReportActor.AskAsync(node, member.Name, move, name, context.RequestAborted) switch
+        {
+            null => HttpReplies.FailAsync(
+                context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{at} does not answer; its breaker may still be moved"),
+            { Breakers: [var moved] } => HttpReplies.WriteAsync(context, moved),
+            _ => HttpReplies.FailAsync(context, StatusCodes.Status404NotFound, "not_found", $"{at} has no breaker '{name}'"),
+        });
+    }
+}

@@ -1,0 +1,102 @@
+using System.Text.Json;
+using ActorCluster.Breakers;
+using ActorCluster.Core;
+using ActorCluster.Telemetry;
+using Akka.Actor;
+
+namespace ActorCluster.Page;
+
+internal enum BreakerMove
+{
+    None,
+    Isolate,
+    Reset,
+}
+
+/// <summary>
+/// Tells the node that serves a page of this member. Nodes ask each other by remoting: an embedded node may have no HTTP address, and a
+/// browser may reach only one node.
+/// </summary>
+/// <param name="started">Gives the node; null while it starts.</param>
+internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
+{
+    public const string Name = "report";
+
+    private const int MaxBreakers = 200;
+
+    private static readonly TimeSpan ReportWithin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MoveWithin = TimeSpan.FromSeconds(5);
+
+    private readonly ActivityWindow _window = new();
+
+    public static Props Props(Func<ClusterNode?> started) => Akka.Actor.Props.Create(() => new ReportActor(started));
+
+    /// <summary>A member's report; null if none comes in time. After a move it lists only the breaker that was moved.</summary>
+    public static async Task<MemberReport?> AskAsync(
+        ClusterNode node, NodeId member, BreakerMove move, string breaker, CancellationToken cancellation)
+    {
+        var address = node.Peers.AddressOf(member);
+        if (address is null && member != node.Name)
+        {
+            return null;
+        }
+
+        try
+        {
+            var question = JsonSerializer.SerializeToUtf8Bytes(new Question(node.ClusterId, member.Name, move, breaker));
+            var answer = await node.System.ActorSelection(member == node.Name ? $"/user/{Name}" : $"{address}/user/{Name}")
+                .Ask<byte[]>(question, move == BreakerMove.None ? ReportWithin : MoveWithin, cancellation);
+            return JsonSerializer.Deserialize<MemberReport>(answer);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    protected override void OnReceive(object message)
+    {
+        // A node of another cluster may have taken a member's address.
+        if (started() is { } node && message is byte[] json && JsonSerializer.Deserialize<Question>(json) is { } question
+            && question.Cluster == node.ClusterId && question.Member == node.Name.Name)
+        {
+            var breakers = question.Move == BreakerMove.None ? Breakers(node) : Move(node, question);
+            Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(Report(node, breakers)));
+        }
+        else
+        {
+            Unhandled(message);
+        }
+    }
+
+    private static IEnumerable<BreakerStatus> Breakers(ClusterNode node) =>
+        node.Breakers.Status().OrderBy(breaker => breaker.State == BreakerState.Closed).Take(MaxBreakers);
+
+    private static BreakerStatus[] Move(ClusterNode node, Question question) =>
+        node.Breakers.Status().Any(breaker => breaker.Dependency == question.Breaker)
+            ? [question.Move == BreakerMove.Isolate ? node.Breakers.Isolate(question.Breaker) : node.Breakers.Reset(question.Breaker)!]
+            : [];
+
+    private MemberReport Report(ClusterNode node, IEnumerable<BreakerStatus> breakers)
+    {
+        var status = node.Status();
+        var failed = Requests(node, RequestOutcome.Failed).Sum();
+        var all = Requests(node, Enum.GetValues<RequestOutcome>());
+        return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
+        {
+            Revision = status.Revision,
+            Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
+
+            // The overview has lines of its own for breakers and stuck sagas, with links.
+            Warnings = [.. status.Warnings.Except(node.Breakers.Warnings()).Where(text => !text.Contains("--status stuck"))],
+            Breakers = [.. breakers.Select(each => new BreakerReport(
+                each.Dependency, $"{each.State}".ToLowerInvariant(), each.Reason, each.Active, each.Succeeded, each.Failed, each.Refused))],
+        };
+    }
+
+    private static long[] Requests(ClusterNode node, params RequestOutcome[] outcomes) => outcomes
+        .SelectMany(outcome => new[] { node.Metrics.Grpc[outcome].Counts(), node.Metrics.Http[outcome].Counts() })
+        .Aggregate((sums, counts) => [.. sums.Zip(counts, (sum, count) => sum + count)]);
+
+    private sealed record Question(ulong Cluster, string Member, BreakerMove Move, string Breaker);
+}
