@@ -74,6 +74,15 @@ internal sealed class MemberFixture
             null);
         Member = _kit.Sys.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
         Member.Tell(new MemberMessage.Recovered(recovered, IsNew));
+
+        // A member that must not start ends the system, and the probe may end before it hears anything.
+        _kit.AwaitCondition(
+            () => StateMachine.HasMessages || Fault.Failure is not null, TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(5));
+        if (Fault.Failure is not null)
+        {
+            return;
+        }
+
         StateMachine.ExpectMsg<MachineMessage.Begin>();
         Role = ((ExtendedActorSystem)_kit.Sys).Provider.ResolveActorRef(Member.Path / "role");
 
