@@ -122,7 +122,7 @@ internal static class HttpApi
 
     /// <summary>Probes and scrapes are no clients' work, and a stream takes as long as its reader likes.</summary>
     private static bool IsCounted(HttpContext context) =>
-        context.Request.Path.StartsWithSegments("/v1", StringComparison.Ordinal)
+        context.Request.Path.Value?.Contains("/v1/", StringComparison.Ordinal) == true
         && context.Response.ContentType?.StartsWith("text/event-stream", StringComparison.Ordinal) != true;
 
     private static RequestOutcome OutcomeOf(HttpContext context) => context.Response.StatusCode switch
