@@ -5,8 +5,13 @@ public sealed class HeldLock : IAsyncDisposable
 {
     private readonly KeysClient _keys;
     private readonly KeyLease _lease;
+    private readonly Task _watching;
 
-    internal HeldLock(KeysClient keys, KeyLease lease, Bytes key, long token) => (_keys, _lease, Key, Token) = (keys, lease, key, token);
+    internal HeldLock(KeysClient keys, KeyLease lease, Bytes key, long token)
+    {
+        (_keys, _lease, Key, Token) = (keys, lease, key, token);
+        _watching = WatchKeyAsync();
+    }
 
     /// <summary>The key that exists while the lock is held.</summary>
     public Bytes Key { get; }
@@ -27,5 +32,27 @@ public sealed class HeldLock : IAsyncDisposable
         _keys.PutIfHeldAsync(this, key, value, cancellationToken);
 
     /// <summary>Releases the lock. If no node answers, it is released after its time to live.</summary>
-    public ValueTask DisposeAsync() => _lease.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _lease.DisposeAsync().ConfigureAwait(false);
+        await _watching.ConfigureAwait(false);
+    }
+
+    /// <summary>Deleting the key breaks the lock, although its lease lives on.</summary>
+    private async Task WatchKeyAsync()
+    {
+        while (!Lost.IsCancellationRequested)
+        {
+            try
+            {
+                await _keys.WhenGoneAsync(Key, Token, Lost).ConfigureAwait(false);
+                await _lease.GiveUpAsync().ConfigureAwait(false);
+            }
+            catch (Exception cause) when (cause is ActorClusterException or OperationCanceledException or ObjectDisposedException)
+            {
+                // If the cluster stays away, the lease is lost, which ends this loop.
+                await Task.Delay(TimeSpan.FromSeconds(1), Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
 }

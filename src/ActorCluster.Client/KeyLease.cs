@@ -77,6 +77,9 @@ public sealed class KeyLease : IAsyncDisposable
         await _keeping.ConfigureAwait(false);
     }
 
+    /// <summary>Ends the renewals and cancels <see cref="Lost"/>.</summary>
+    internal Task GiveUpAsync() => _lost.CancelAsync();
+
     private TimeSpan AtMostLeft(TimeSpan wanted) => new(Math.Clamp(Math.Min(wanted.Ticks, Left.Ticks), 0, LongestWait.Ticks));
 
     private async Task KeepAsync(bool keepAlive)

@@ -45,6 +45,17 @@ public sealed partial class KeysClient
         }
     }
 
+    /// <summary>Completes when the key that was created at a revision has been deleted.</summary>
+    internal async Task WhenGoneAsync(Bytes key, long createRevision, CancellationToken cancellationToken)
+    {
+        var now = await RangeAsync(new RangeRequest { Key = Wire(key) }, level: null, cancellationToken).ConfigureAwait(false);
+        if (now.Kvs is [var found] && found.CreateRevision == createRevision)
+        {
+            var changes = FollowAsync(new WatchCreation { Key = found.Key, StartRevision = now.Header.Revision + 1 }, cancellationToken);
+            await changes.FirstAsync(change => change.IsDeletion, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     private static async Task<(GrpcStream<WatchResponse> Stream, WatchResponse First)> OpenAsync(
         NodeCalls node, WatchCreation watch, CancellationToken cancellationToken)
     {

@@ -16,6 +16,7 @@ internal static class BesideEtcdCommand
         ["many-keys"] = loads => loads.WatchAsync(keys: 1000, puts: 20_000),
         ["leases"] = loads => loads.KeepAliveAsync(),
         ["million"] = loads => loads.MillionAsync(),
+        ["put-wide"] = loads => loads.KeysAsync("put", keys: 1_000_000),
     };
 
     public static Command Create()

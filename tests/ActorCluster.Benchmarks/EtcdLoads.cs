@@ -81,7 +81,7 @@ internal sealed class EtcdLoads(IReadOnlyList<string> endpoints, IReadOnlyList<P
         }
     }
 
-    /// <summary>Writes a million keys, lists them in pages of 5,000, and puts among them.</summary>
+    /// <summary>Writes a million keys and lists them in pages of 5,000.</summary>
     public async Task<string> MillionAsync()
     {
         await EachAsync(10_000, (calls, i) =>
@@ -97,7 +97,7 @@ internal sealed class EtcdLoads(IReadOnlyList<string> endpoints, IReadOnlyList<P
             (listed, more, request.Key) = (listed + page.Kvs.Count, page.More, Bytes(page.Kvs[^1].Key.ToStringUtf8() + '\0'));
         }
 
-        return $"{listed:N0} keys listed in {Stopwatch.GetElapsedTime(began).TotalSeconds:N1} s; {await KeysAsync("put", listed)}";
+        return $"{listed:N0} keys listed in {Stopwatch.GetElapsedTime(began).TotalSeconds:N1} s";
     }
 
     public void Dispose() => Array.ForEach(_calls, calls => calls.Dispose());

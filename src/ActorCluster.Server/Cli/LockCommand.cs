@@ -39,15 +39,20 @@ internal static class LockCommand
     /// <summary>Takes a lock and holds it until the program ends, or without one until a signal comes.</summary>
     public static async Task<int> HoldAsync(ClusterClient client, string name, string value, int ttlSeconds, string[] program)
     {
+        if (name.Length == 0)
+        {
+            throw new FormatException("a lock or an election needs a name");
+        }
+
         using var calls = client.AcrossNodes();
         using var stop = new StopSignal(onlyInput: false);
         using var givenUp = new CancellationTokenSource();
         var taking = new LocksClient(calls).AcquireAsync(name, TimeSpan.FromSeconds(ttlSeconds), value, givenUp.Token);
-        await Task.WhenAny(taking, stop.WhenSignalled);
+        await Task.WhenAny(taking, stop.WhenSignalled, Task.Delay(client.AnswersWithin ?? Timeout.InfiniteTimeSpan));
         await givenUp.CancelAsync();
         if ((await Task.WhenAny(taking)).IsCanceled)
         {
-            return ExitCodes.Failed;
+            throw new ActorClusterException(ErrorCodes.Unavailable, $"gave up waiting for '{name}'");
         }
 
         await using var held = await taking;
@@ -62,7 +67,7 @@ internal static class LockCommand
     }
 
     private static ActorClusterException Lost(string what) =>
-        new(ErrorCodes.Unavailable, $"{what}: its lease was revoked, or no node confirmed it in time");
+        new(ErrorCodes.Unavailable, $"{what}: its key was deleted, or no node renewed its lease in time");
 
     /// <returns>The program's exit code; null if the lock was lost first.</returns>
     private static async Task<int?> RunAsync(string[] program, HeldLock held, Task lost, Task signalled)

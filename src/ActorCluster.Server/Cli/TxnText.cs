@@ -20,7 +20,7 @@ internal static partial class TxnText
         var parts = ConditionForm().Match(text).Groups;
         if (Words(parts["key"].Value) is not [var key] || Words(parts["given"].Value) is not [var given])
         {
-            throw new FormatException($"'{text}' is no condition: write value(KEY) = TEXT; or version, create, mod, lease; or !=, <, >");
+            throw new FormatException($"'{text}' is no condition: write value('KEY') = 'TEXT'; or version, create, mod, lease; or !=, <, >");
         }
 
         var compare = parts["target"].Value switch
@@ -49,9 +49,9 @@ internal static partial class TxnText
         ["put", var key, var value] => new() { RequestPut = new() { Key = Bytes(key), Value = Bytes(value) } },
         ["put", var key, var value, "--lease", var lease] =>
             new() { RequestPut = new() { Key = Bytes(key), Value = Bytes(value), Lease = LeaseCommand.ParseId(lease) } },
-        ["get", var key] => new() { RequestRange = new() { Key = Bytes(key) } },
+        ["get", var key and not "--prefix"] => new() { RequestRange = new() { Key = Bytes(key) } },
         ["get", var key, "--prefix"] => new() { RequestRange = new() { Key = Bytes(key), RangeEnd = EndOf(key) } },
-        ["del", var key] => new() { RequestDeleteRange = new() { Key = Bytes(key) } },
+        ["del", var key and not "--prefix"] => new() { RequestDeleteRange = new() { Key = Bytes(key) } },
         ["del", var key, "--prefix"] => new() { RequestDeleteRange = new() { Key = Bytes(key), RangeEnd = EndOf(key) } },
         _ => throw new FormatException(
             $"'{text}' is no operation: write put KEY VALUE [--lease ID], get KEY [--prefix] or del KEY [--prefix]; quote spaces"),

@@ -61,14 +61,13 @@ internal static class JsonGateway
     {
         try
         {
-            var parser = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
             var values = JsonSerializer.DeserializeAsyncEnumerable<JsonElement>(
                 context.Request.Body, topLevelValues: true, cancellationToken: ended.Token);
             var isEmpty = true;
             await foreach (var json in values)
             {
                 isEmpty = false;
-                await call.SendAsync(parser.Parse(json.GetRawText(), route.Request));
+                await call.SendAsync(GatewayRequests.Parse(json, route.Request));
                 if (!route.TakesMany)
                 {
                     break;
@@ -77,7 +76,7 @@ internal static class JsonGateway
 
             if (isEmpty && !route.TakesMany)
             {
-                await call.SendAsync(parser.Parse("{}", route.Request));
+                await call.SendAsync(route.Request.Parser.ParseJson("{}"));
             }
 
             call.EndRequests();

@@ -22,7 +22,7 @@ internal sealed class KeyQueue(IReplica replica, KeyFeed feed, TimeProvider time
     /// <exception cref="CommandFailedException">The lease does not exist, or the cluster cannot write.</exception>
     public async Task<Wire.KeyValue> JoinAsync(long lease, ByteString value)
     {
-        var key = ByteString.CopyFrom([.. Keys.Key.Span, .. Encoding.ASCII.GetBytes($"{lease:x}")]);
+        var key = ByteString.CopyFrom([.. Keys.Key.Span, .. Encoding.ASCII.GetBytes(lease < 0 ? $"-{-lease:x}" : $"{lease:x}")]);
         var put = new RequestOp { RequestPut = new PutRequest { Key = key, Value = value, Lease = lease } };
         var read = new RequestOp { RequestRange = new RangeRequest { Key = key } };
         var answer = await ExecuteAsync(new TxnRequest { Success = { put, read } });

@@ -37,6 +37,8 @@ public sealed class CoordinationClientTests(SharedCluster shared) : IClassFixtur
         Assert.True(await second.PutIfHeldAsync("job/a", "second"));
         await AssertNextAsync(watch, "job/a", "still first");
         await AssertNextAsync(watch, "job/a", "second");
+        await client.Keys.DeleteAsync(second.Key);
+        await Eventually.HoldsAsync("the holder hears that its key is gone", () => Task.FromResult(second.Lost.IsCancellationRequested));
     }
 
     [Fact]
@@ -82,6 +84,8 @@ public sealed class CoordinationClientTests(SharedCluster shared) : IClassFixtur
         Assert.Contains("has ended", await RunAsync(1, "lease", "keep-alive", lease));
         Assert.StartsWith("gate/", await RunAsync(7, "lock", "gate", "--", "sh", "-c", "echo $ACTORCLUSTER_LOCK_KEY; exit 7"));
         Assert.Contains("no leader", await RunAsync(1, "elect", "gate"));
+        await RunAsync(128 + 15, "lock", "gate", "--", "sh", "-c", "kill -TERM $PPID; exec tail -f /dev/null");
+        Assert.Contains("needs a name", await RunAsync(2, "lock", "", "true"));
     }
 
     public void Dispose() => _patience.Dispose();

@@ -18,6 +18,8 @@ public sealed class GatewayTests(SharedCluster shared) : IClassFixture<SharedClu
     [InlineData("/v3beta/kv/range", "\uFEFF{\"key\": \"YQ==\", \"unknown\": 1}\r\n", 200, "{\"header\":{\"cluster_id\":\"")]
     [InlineData("/v3/maintenance/status", "", 200, "\"raftIndex\":\"")]
     [InlineData("/v3/cluster/member/list", "{}", 200, "\"clientURLs\":[")]
+    [InlineData("/v3/lease/grant", """{"TTL": 600.0, "ID": 7587883297541386241}""", 200, "7587883297541386241")]
+    [InlineData("/v3/kv/txn", """{"compare": [{"key": "YQ==", "result": "NOTEQUAL"}]}""", 400, "NOTEQUAL")]
     [InlineData("/v3/kv/put", "{}", 400, "\"code\":3,\"message\":\"etcdserver: key is not provided\"")]
     [InlineData("/v3/lease/revoke", """{"ID": 404}""", 404, "requested lease not found")]
     [InlineData("/v3/kv/put", """{"key": "no base64!"}""", 400, "in base64")]
