@@ -6,6 +6,14 @@ namespace ActorCluster.Core.Sagas;
 /// </summary>
 internal sealed class SagaInbox
 {
+    /// <summary>The most that one event may add to all its listeners: each writes the data to the log again, as a step's output.</summary>
+    private const long MaxDeliveredBytes = 64 << 20;
+
+    /// <summary>Data of this size cost about as much as a waiting saga, and reach any number of them.</summary>
+    private const int SmallBytes = 1 << 10;
+
+    private const string Missed = "missed";
+
     private readonly Dictionary<(string Topic, string Type, string Key), SortedSet<string>> _listeners = [];
 
     public bool HasListeners => _listeners.Count > 0;
@@ -31,19 +39,40 @@ internal sealed class SagaInbox
             : new(RejectionReason.Conflict, $"saga '{saga.Id}' no longer waits for the signal '{signal.Name}'");
     }
 
-    /// <summary>The saga after a signal or an event; the same object if no step wants it.</summary>
+    /// <summary>The saga after a signal or an event; the same object if no step wants it. It keeps the data without a copy.</summary>
     public static SagaState Receive(SagaState saga, (string Topic, string Name, string Key) subject, ReadOnlyMemory<byte> data, long now)
     {
         foreach (var wanted in Awaited(saga).Where(each => (each.Topic, each.Name, each.Key) == subject))
         {
             saga = SagaRules.Note(saga, new SagaHistoryEntry(now, wanted.Step, 1, false, "received", "")) with
             {
-                Flow = saga.Flow! with { Inbox = [.. saga.Flow.Inbox, new SagaMessage(wanted.Step, data.ToArray())] },
+                Flow = saga.Flow! with { Inbox = [.. saga.Flow.Inbox, new SagaMessage(wanted.Step, data)] },
             };
         }
 
         return saga;
     }
+
+    /// <summary>Notes an event that was not delivered, once for each step; the same object if that adds nothing.</summary>
+    public static SagaState Miss(SagaState saga, (string Topic, string Name, string Key) subject, string why, long now)
+    {
+        foreach (var wanted in Awaited(saga).Where(each => (each.Topic, each.Name, each.Key) == subject))
+        {
+            if (!saga.History.Any(entry => entry.Step == wanted.Step && entry.Outcome == Missed))
+            {
+                saga = SagaRules.Note(saga, new SagaHistoryEntry(now, wanted.Step, 1, false, Missed, why));
+            }
+        }
+
+        return saga;
+    }
+
+    /// <summary>Why an event of this size cannot be delivered to its listeners; null if it can.</summary>
+    public string? ProblemWith((string Topic, string Type, string Key) subject, long bytes) =>
+        bytes > SmallBytes && _listeners.TryGetValue(subject, out var ids) && bytes * ids.Count > MaxDeliveredBytes
+            ? $"an event of {bytes} bytes is too large for {ids.Count} sagas: "
+                + $"publish one of at most {Math.Max(SmallBytes, MaxDeliveredBytes / ids.Count)} bytes"
+            : null;
 
     /// <summary>The ids of the sagas that want an event.</summary>
     public string[] ListenersOf((string Topic, string Type, string Key) subject) =>

@@ -72,7 +72,7 @@ public sealed class SagaStore
         {
             StartSaga start => before ?? SagaRules.Begin(start, nowUnixMs),
             AdvanceSaga move => SagaRules.Advance(before!, move, nowUnixMs),
-            SignalSaga signal => SagaInbox.Receive(before!, ("", signal.Name, ""), signal.Data, nowUnixMs),
+            SignalSaga signal => SagaInbox.Receive(before!, ("", signal.Name, ""), signal.Data.ToArray(), nowUnixMs),
             DeleteSaga => before!,
             _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on sagas"),
         };
@@ -141,13 +141,28 @@ public sealed class SagaStore
 
     private void Deliver(Publish publish, long nowUnixMs)
     {
+        HashSet<(string, string, string)>? missed = null;
         foreach (var each in publish.Events)
         {
             var subject = (publish.Topic, each.Type, each.Key);
+            var problem = _inbox.ProblemWith(subject, each.Data.Length);
+            if (problem is not null && !(missed ??= []).Add(subject))
+            {
+                continue;
+            }
+
+            // One copy for all listeners, so that they do not keep the whole entry in memory.
+            byte[]? data = null;
             foreach (var id in _inbox.ListenersOf(subject))
             {
                 var saga = _table.Find(id)!;
-                Move(saga, SagaInbox.Receive(saga, subject, each.Data, nowUnixMs));
+                var after = problem is null
+                    ? SagaInbox.Receive(saga, subject, data ??= each.Data.ToArray(), nowUnixMs)
+                    : SagaInbox.Miss(saga, subject, problem, nowUnixMs);
+                if (!ReferenceEquals(saga, after))
+                {
+                    Move(saga, after);
+                }
             }
         }
     }
