@@ -54,6 +54,9 @@ public sealed class StateLoader
     /// <summary>The state; null before it is complete.</summary>
     public ReplicatedState? State { get; private set; }
 
+    /// <summary>Moves ended sagas to an archive as they are read. The state goes on using it.</summary>
+    public void Use(ISagaArchive archive) => sagas.Use(archive);
+
     /// <summary>Takes the next <see cref="Needed"/> bytes; they must not change afterwards.</summary>
     /// <exception cref="FormatException">They are no state of a version that is known here.</exception>
     public void Take(ReadOnlyMemory<byte> bytes)

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 using Akka.Event;
@@ -80,7 +81,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         {
             try
             {
-                var (info, state) = _files.Load(id, Unload);
+                var (info, state) = Read(id);
                 _whole.Insert(0, id);
                 _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
                 return new SnapshotMessage.Loaded(info, state);
@@ -98,7 +99,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     {
         try
         {
-            var (found, state) = _files.Load(info.Id, Unload);
+            var (found, state) = Read(info.Id);
             _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
             return new SnapshotMessage.Loaded(found, state);
         }
@@ -107,6 +108,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             return new SnapshotMessage.NotLoaded(info, cause);
         }
     }
+
+    // An archive is for one thread at a time, so each state gets its own and takes it along.
+    private (SnapshotInfo Info, ReplicatedState State) Read(SnapshotId id) => _files.Load(id, Unload, new SagaArchive(folder.Path, _log));
 
     private void Unload(EventArchive archive) => archive.Moved(WriteEvents(archive.InMemory()));
 

@@ -47,8 +47,9 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     /// <summary>Reads a snapshot and makes a state of it; its checksum first, so that nothing is made of what is damaged.</summary>
     /// <param name="id">Which one.</param>
     /// <param name="unload">Moves events to files while a large snapshot is read that holds them itself, as a backup does.</param>
+    /// <param name="sagas">Takes ended sagas as they are read.</param>
     /// <exception cref="FormatException">It is damaged, or of a version that is not known here.</exception>
-    public (SnapshotInfo Info, ReplicatedState State) Load(SnapshotId id, Action<EventArchive>? unload = null)
+    public (SnapshotInfo Info, ReplicatedState State) Load(SnapshotId id, Action<EventArchive>? unload = null, SagaArchive? sagas = null)
     {
         using var file = folder.Open(NameOf(id));
         var checksum = Check(file);
@@ -63,6 +64,11 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         }
 
         var loader = new StateLoader { EventFiles = eventFiles };
+        if (sagas is not null)
+        {
+            loader.Use(sagas);
+        }
+
         var unloaded = 0L;
         while (!loader.IsComplete)
         {

@@ -6,6 +6,7 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
+using ActorCluster.Snapshots;
 using ActorCluster.Tests.Sagas.Simulation;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
@@ -81,6 +82,35 @@ public class SagaKeepingTests() : TestKit("akka.test.single-expect-default = 30s
 
         void Apply(Operation operation) => Assert.All([plain, archived], state =>
             Assert.Null(state.Apply(new EntryId(new Term(1), state.Applied.Index.Next), new Command(1, [operation])).Rejection));
+    }
+
+    [Fact]
+    public async Task Ended_sagas_leave_memory_while_a_snapshot_is_read()
+    {
+        var folder = new DiskFolder(Directory.CreateTempSubdirectory("actorcluster-archive-").FullName);
+        var state = new ReplicatedState();
+        var trace = TraceContext.Parse($"00-{1:x32}-{1:x16}-01", "");
+        Apply(new StartSaga("s", "order", default, new byte[100_000], ["a"]) { Trace = trace });
+        Apply(new AdvanceSaga("s", 0, 1, false, new StepOutcome.Succeeded("7"u8.ToArray())));
+        var id = new SnapshotId(state.Applied);
+        using var part = new SnapshotFiles(folder).Write(id);
+        part.Append(SimulatedLog.Snapshot(state));
+        var info = part.Complete(id, state.Configuration);
+        SnapshotMessage[] requests = [new SnapshotMessage.Load(info), new SnapshotMessage.LoadNewest(null)];
+        foreach (var request in requests)
+        {
+            ChildActorOf(SnapshotActor.Props(folder)).Tell(request, TestActor);
+            var loaded = (await ExpectMsgAsync<SnapshotMessage.Loaded>()).State!;
+            Assert.NotSame(Find(loaded), Find(loaded));
+            Assert.Equal(SimulatedLog.Snapshot(state), SimulatedLog.Snapshot(loaded));
+        }
+
+        Assert.Single(folder.Names());
+        Directory.Delete(folder.Path, recursive: true);
+
+        static SagaState Find(ReplicatedState state) => ((SagaQueryResult)state.Ask(new SagaQuery("s")).Result!).Saga;
+
+        void Apply(Operation operation) => state.Apply(new EntryId(new Term(1), state.Applied.Index.Next), new Command(1, [operation]));
     }
 
     /// <summary>Starts a saga whose first call never ends.</summary>

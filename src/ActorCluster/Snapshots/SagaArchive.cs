@@ -2,7 +2,7 @@ using ActorCluster.Core.Sagas;
 using Akka.Event;
 using Microsoft.Win32.SafeHandles;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Snapshots;
 
 /// <summary>
 /// Keeps ended sagas in scratch files of the data directory. The files have no name, so nothing is left of them when the process ends; a
