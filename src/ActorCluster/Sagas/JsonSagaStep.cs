@@ -31,6 +31,11 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
     public SagaDefinition AddTo(SagaDefinition definition)
     {
         var kind = s_kinds.Keys.FirstOrDefault(fields.ContainsKey);
+        if (s_kinds.Keys.LastOrDefault(fields.ContainsKey) is var other && other != kind)
+        {
+            throw new FormatException($"{place}: '{kind}' and '{other}' need a step each");
+        }
+
         string[] own = kind is null ? [.. s_kinds.Keys, .. s_kinds["action"]] : [kind, .. s_kinds[kind]];
         Object(fields, place, ["name", "when", .. own]);
         definition = kind switch
@@ -157,12 +162,18 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         }
     }
 
-    private Func<SagaStepContext, TimeSpan> Duration(string name) => Value(name, ParseDuration, "a duration such as 30s, 12h or 7d");
+    private Func<SagaStepContext, TimeSpan> Duration(string name) =>
+        Value(name, ParseDuration, "a duration such as 30s, 12h or 7d: a whole number and one unit");
 
     /// <summary>A field whose text may come from placeholders. It is checked as early as its value is known.</summary>
     private Func<SagaStepContext, T> Value<T>(string name, Func<string, T?> parse, string what)
         where T : struct
     {
+        if (fields[name] is JsonValue number && number.TryGetValue(out double _))
+        {
+            throw new FormatException(Problem(number.ToJsonString()));
+        }
+
         var template = Text(fields, name, place);
         Check(template, $"{place}.{name}", done);
         _checks.Add(input =>

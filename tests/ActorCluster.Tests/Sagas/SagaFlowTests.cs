@@ -203,9 +203,11 @@ public class SagaFlowTests(SagaHost host)
     }
 
     [Theory]
+    [InlineData("{'name':'a','sleep':5}", "steps[0].sleep: '5' is not a duration")]
+    [InlineData("{'name':'a','sleep':'1.5h'}", "a whole number and one unit")]
+    [InlineData("{'name':'a','sleep':'1s','signal':'go'}", "steps[0]: 'sleep' and 'signal' need a step each")]
     [InlineData("{'name':'a','sleep':'{input.for}'}", "steps[0].sleep: 'soon' is not a duration")]
     [InlineData("{'name':'a','sleepUntil':'01/02/2030'}", "is not a time")]
-    [InlineData("{'name':'a','sleep':'1s','signal':'b'}", "steps[0]: 'signal' is not known")]
     [InlineData("{'name':'a','saga':{'definition':'none'}}", "no definition 'none' for its child")]
     [InlineData("{'name':'a','event':{'topic':'t','type':'b','key':'{outputs.a}'}}", "listens from its start")]
     [InlineData("{'name':'a','sleep':'1s','when':{'value':'input.for','exists':true}}", "needs a placeholder")]
