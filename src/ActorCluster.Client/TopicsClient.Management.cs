@@ -109,7 +109,7 @@ public sealed partial class TopicsClient
 
     private async Task<PublishedBatch> PublishBatchAsync(EventBatch batch, CancellationToken cancellationToken)
     {
-        var request = new ApiRequest(HttpMethod.Post, $"{PathOf(batch.Topic)}/events", PublishBodies.Of(batch));
+        var request = new ApiRequest(HttpMethod.Post, $"{PathOf(batch.Topic)}/events?envelope=true", PublishBodies.Of(batch));
         var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf([batch]), cancellationToken).ConfigureAwait(false);
         return answer.Deserialize<PublishedBatch>(BodyOptions)!;
     }

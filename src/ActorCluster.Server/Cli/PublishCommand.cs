@@ -31,7 +31,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     private static readonly Option<long?> IfVersion =
         new Option<long?>("--if-version") { Description = "With --put: only if the key has this version; 0: if it is new" }.AtLeast(0);
 
-    private readonly string _path = $"{parsed.TopicPath()}/events";
+    private readonly string _path = $"{parsed.TopicPath()}/events?envelope=true";
     private readonly Dictionary<string, string> _headers = [];
     private long? _expected = parsed.GetValue(Expected);
     private long _count;
@@ -108,7 +108,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         // The data go out as they are: the node says what is wrong with them.
         var objects = string.Join(',', events.Select(each =>
             $"{EventOptions.Json(new { each.Type, each.Key, each.MessageId, each.Headers })[..^1]},\"data\":{each.Data}}}"));
-        var path = _expected is null ? _path : $"{_path}?expectedLastOffset={_expected}";
+        var path = _expected is null ? _path : $"{_path}&expectedLastOffset={_expected}";
         try
         {
             Print(await client.CallAsync(HttpMethod.Post, path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}", cancellation));

@@ -8,22 +8,33 @@ namespace ActorCluster.Http;
 /// <summary>
 /// Events as they are published. A body is {"events": [event, …], "expectedLastOffset"?}, or one event. An event is
 /// {"data", "type"?, "key"?, "messageId"?, "headers"?}, or any other JSON value, which is then its data.
+/// Users' own data often have a "messageId" or "headers", so these and "expectedLastOffset" count only if the request asks for that.
 /// </summary>
 internal static class EventBodies
 {
     public const string Expected = "expectedLastOffset";
+    public const string Envelope = "envelope";
 
-    private static readonly string[] EventFields = ["type", "key", "data", "messageId", "headers"];
+    private static readonly string[] PlainFields = ["type", "key", "data"];
+    private static readonly string[] PlainListFields = ["events"];
+    private static readonly string[] EventFields = [.. PlainFields, "messageId", "headers"];
     private static readonly string[] SingleFields = [.. EventFields, Expected];
     private static readonly string[] ListFields = ["events", Expected];
     private static readonly string[] BatchFields = [.. ListFields, "topic"];
 
     /// <summary>The events of a body, each with its data as it came.</summary>
     /// <exception cref="BadRequestException">There are no events in it, or a field has the wrong type.</exception>
-    public static Publish Read(string topic, JsonElement body) =>
-        Is(body, "events", ListFields) ? List(topic, body)
-        : Is(body, "data", SingleFields) ? new Publish(topic, [Described(body)]) { ExpectedLast = ExpectedOf(body) }
+    public static Publish Read(string topic, JsonElement body, bool isEnvelope) =>
+        Is(body, "events", isEnvelope ? ListFields : PlainListFields) ? List(topic, body, isEnvelope ? EventFields : PlainFields)
+        : Is(body, "data", isEnvelope ? SingleFields : PlainFields)
+            ? new Publish(topic, [Described(body)]) { ExpectedLast = ExpectedOf(body) }
         : new Publish(topic, [new NewEvent("", "", Raw(body))]);
+
+    public static bool IsEnvelope(HttpRequest request) =>
+        request.QueryString.HasValue && request.Query.TryGetValue(Envelope, out var text)
+        && (bool.TryParse(text, out var isEnvelope)
+            ? isEnvelope
+            : throw new BadRequestException($"the query parameter {Envelope} is '{text}'; it must be true or false"));
 
     /// <summary>{"batches": [list, …]}, each list with its "topic".</summary>
     public static async Task<IReadOnlyList<Publish>> ReadBatchesAsync(HttpContext context) =>
@@ -32,18 +43,19 @@ internal static class EventBodies
             : throw new BadRequestException("the body needs \"batches\", an array");
 
     private static Publish ReadBatch(JsonElement batch) => Is(batch, "events", BatchFields)
-        ? List(JsonBodies.Text(batch, "topic"), batch)
+        ? List(JsonBodies.Text(batch, "topic"), batch, EventFields)
         : throw new BadRequestException($"a batch must be an object with \"topic\", \"events\" and nothing else but \"{Expected}\"");
 
-    private static Publish List(string topic, JsonElement body) =>
+    private static Publish List(string topic, JsonElement body, string[] fields) =>
         body.GetProperty("events") is { ValueKind: JsonValueKind.Array } events && events.GetArrayLength() > 0
-            ? new Publish(topic, [.. events.EnumerateArray().Select(One)]) { ExpectedLast = ExpectedOf(body) }
+            ? new Publish(topic, [.. events.EnumerateArray().Select(each => One(each, fields))]) { ExpectedLast = ExpectedOf(body) }
             : throw new BadRequestException("\"events\" must be an array with at least one event");
 
     private static Offset? ExpectedOf(JsonElement body) =>
         JsonBodies.Optional(body, Expected) is null ? null : new Offset(JsonBodies.Number(body, Expected, null));
 
-    private static NewEvent One(JsonElement json) => Is(json, "data", EventFields) ? Described(json) : new NewEvent("", "", Raw(json));
+    private static NewEvent One(JsonElement json, string[] fields) =>
+        Is(json, "data", fields) ? Described(json) : new NewEvent("", "", Raw(json));
 
     private static NewEvent Described(JsonElement json)
     {

@@ -37,7 +37,9 @@ internal static class EventRoutes
         web.Route("DELETE", Topic, api.DeleteAsync, new("Deletes a topic with its events and groups", typeof(DeletedReply)));
         web.Route("GET", Topic + "/offset", api.OffsetAsync, new("Finds the offset of a start", typeof(OffsetReply), null, "from"));
         web.Route("POST", Topic + "/events", api.PublishAsync,
-            new("Publishes a list of events, one event, or CloudEvents", typeof(PublishedReply), typeof(PublishBody), EventBodies.Expected)
+            new("Publishes a list of events, one event, or CloudEvents. "
+                + "Without envelope=true, an object with messageId, headers or expectedLastOffset is stored whole as an event's data",
+                typeof(PublishedReply), typeof(PublishBody), EventBodies.Expected, EventBodies.Envelope)
             {
                 HasPlainErrors = true,
                 Creates = true,

@@ -44,7 +44,7 @@ internal sealed class EventsApi(ClusterNode node)
     {
         var publish = EventsTranslation.ToWire(CloudEventBodies.Takes(context.Request)
             ? new Publish(context.Topic(), await CloudEventBodies.ReadAsync(context))
-            : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context)));
+            : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context), EventBodies.IsEnvelope(context.Request)));
         if (context.Request.QueryString.HasValue && context.QueryNumber(EventBodies.Expected) is { } expected)
         {
             publish.ExpectedLastOffset = expected;

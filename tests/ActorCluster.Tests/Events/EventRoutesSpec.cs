@@ -16,12 +16,25 @@ public sealed class EventRoutesSpec(EventNode node) : IClassFixture<EventNode>
     public async Task A_publish_carries_its_ID_its_headers_and_its_condition()
     {
         const string Event = "\uFEFF{\"messageId\": \"a\",\r\n\"headers\": {\"Größe\": \"ä\\n\"}, \"data\": 1, \"expectedLastOffset\": 0}";
-        await node.CallAsync(201, "POST ids/events", Event);
+        await node.CallAsync(201, "POST ids/events?envelope=true", Event);
         var again = await node.CallAsync(201, "POST ids/events", "2", "Idempotency-Key: a");
         Assert.Equal("""{"firstOffset":1,"lastOffset":1,"duplicates":1,"offsets":[1]}""", again.GetRawText());
         await node.CallAsync(409, "POST ids/events?expectedLastOffset=0", "3");
         Assert.EndsWith(
             "\"data\":1,\"messageId\":\"a\",\"headers\":{\"Größe\":\"ä\\n\"}}", $"{Assert.Single(await PageAsync("ids/events"))}");
+    }
+
+    [Theory]
+    [InlineData("own-id", """{"messageId":"m1","type":"sent","data":1}""")]
+    [InlineData("own-headers", """{"headers":["a"],"data":1}""")]
+    [InlineData("own-offset", """{"expectedLastOffset":7,"data":1}""")]
+    [InlineData("own-list", """{"expectedLastOffset":7,"events":[1]}""")]
+    public async Task Data_that_look_like_an_envelope_are_stored_whole(string topic, string data)
+    {
+        await node.CallAsync(201, $"POST {topic}/events", data);
+        await node.CallAsync(201, $"POST {topic}/events", $$"""{"events":[{{data}}]}""");
+        await node.CallAsync(400, $"POST {topic}/events?envelope=yes", data);
+        Assert.Equal([data, data], (await PageAsync($"{topic}/events")).Select(each => each.GetProperty("data").GetRawText()));
     }
 
     [Fact]
