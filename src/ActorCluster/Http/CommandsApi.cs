@@ -16,6 +16,14 @@ internal sealed class CommandsApi(ClusterNode node)
     {
         var command = Parse(await JsonBodies.TextAsync(context));
         if (command.Operations.Count == 0) throw new BadRequestException("\"operations\" must have at least one operation");
+        foreach (var operation in command.Operations)
+        {
+            // Before the log: applying an entry must not depend on a node's settings.
+            var most = node.Settings.Events.MaxFetchEvents;
+            operation.Fetch?.MaxEvents = Math.Min(operation.Fetch.MaxEvents, most);
+            operation.TopicChange?.Receive?.MaxEvents = Math.Min(operation.TopicChange.Receive.MaxEvents, most);
+        }
+
         var answer = await node.Sagas.ExecuteAsync(command.Operations, context.RequestAborted);
         if (answer.Failure is { } failure)
         {

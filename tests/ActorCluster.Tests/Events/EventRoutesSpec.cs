@@ -38,6 +38,16 @@ public sealed class EventRoutesSpec(EventNode node) : IClassFixture<EventNode>
     }
 
     [Fact]
+    public async Task A_command_fetches_no_more_events_than_the_settings_allow()
+    {
+        var most = node.Node.Settings.Events.MaxFetchEvents;
+        await node.CallAsync(201, "POST many/events", JsonSerializer.Serialize(new { events = new int[most + 1] }));
+        var fetch = new { topic = "many", group = "g", member = "m", maxEvents = int.MaxValue, redeliverAfterMs = 1000 };
+        var answer = await node.CallAsync(200, "POST /v1/commands", JsonSerializer.Serialize(new { operations = new[] { new { fetch } } }));
+        Assert.Equal(most, answer.GetProperty("results")[0].GetProperty("fetched").GetProperty("events").GetArrayLength());
+    }
+
+    [Fact]
     public async Task CloudEvents_of_every_mode_come_out_as_they_went_in()
     {
         const string Head = """ "specversion": "1.0", "source": "/shop", "type": "placed" """;
