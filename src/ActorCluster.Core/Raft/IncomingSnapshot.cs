@@ -12,11 +12,20 @@ internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
     /// <summary>The term in which a leader last offered it.</summary>
     public Term OfferedIn { get; set; }
 
-    /// <summary>The shell was given everything before it.</summary>
+    /// <summary>The shell has everything before it.</summary>
     public long Next { get; private set; }
 
     /// <summary>Whether the shell has all of it and is looking at its checksum.</summary>
     public bool IsAllHere => Next == snapshot.Size;
+
+    /// <summary>The first and the last piece are never skipped: they make the shell begin and check the file.</summary>
+    public void Skip(Input.SnapshotSkipped skipped)
+    {
+        if (Next > 0 && snapshot.IsSameFile(skipped.Snapshot))
+        {
+            Next = Math.Max(Next, Math.Min(skipped.Next, snapshot.Size - 1));
+        }
+    }
 
     /// <summary>Takes a piece; null where it is not the one that comes next.</summary>
     public StoreChunk? Take(SnapshotChunk chunk)

@@ -65,4 +65,9 @@ public abstract record Input
     /// <param name="Snapshot">Which one.</param>
     /// <param name="IsWhole">Its length and checksum are right, and it is on disk, file and folder flushed, under the name that a start looks for.</param>
     public sealed record SnapshotReceived(SnapshotInfo Snapshot, bool IsWhole) : Input;
+
+    /// <summary>The shell already has the next bytes of the snapshot that is on its way: the leader need not send them.</summary>
+    /// <param name="Snapshot">Which one.</param>
+    /// <param name="Next">The shell has everything before this offset.</param>
+    public sealed record SnapshotSkipped(SnapshotInfo Snapshot, long Next) : Input;
 }

@@ -64,6 +64,7 @@ public abstract partial class Role
             Input.PeerLost lost => PeerLost(lost.Peer),
             Input.SnapshotTaken taken => SnapshotTaken(taken.Snapshot),
             Input.SnapshotReceived received => SnapshotReceived(received.Snapshot, received.IsWhole),
+            Input.SnapshotSkipped skipped => SnapshotSkipped(skipped),
             _ => throw new ArgumentOutOfRangeException(nameof(input), input, "an input that no role knows"),
         };
         if (next.Term != Member.HardState.Term) throw Member.Broken(10, $"a role of term {next.Term} follows one of term {Term}");
@@ -109,6 +110,13 @@ public abstract partial class Role
 
         // What was not known to be committed before this step is still to be applied: it must not be forgotten by the same step.
         else Member.CommitThrough(snapshot.Last.Index);
+        return this;
+    }
+
+    /// <summary>The leader learns of it from the answer to its next piece.</summary>
+    private Role SnapshotSkipped(Input.SnapshotSkipped skipped)
+    {
+        Member.Incoming?.Skip(skipped);
         return this;
     }
 

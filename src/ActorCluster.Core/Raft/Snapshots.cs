@@ -27,7 +27,7 @@ public sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, ui
 /// the last piece the shell makes the file durable, compares its checksum and says <see cref="Input.SnapshotReceived"/>.
 /// </summary>
 /// <param name="Snapshot">Which snapshot.</param>
-/// <param name="Offset">Where the bytes belong; just after those of the piece before.</param>
+/// <param name="Offset">Where the bytes belong; just after those of the piece before, unless the shell has skipped some.</param>
 /// <param name="Data">The bytes.</param>
 public sealed record StoreChunk(SnapshotInfo Snapshot, long Offset, ReadOnlyMemory<byte> Data)
 {

@@ -115,7 +115,12 @@ internal sealed class RuleRunner(RoleParts parts)
     {
         switch (message)
         {
-            case SnapshotMessage.Stored(var then):
+            case SnapshotMessage.Stored(var then, var skipped):
+                if (skipped is not null)
+                {
+                    _inputs.Enqueue(skipped);
+                }
+
                 Send(then);
                 break;
             case SnapshotMessage.Written(var info):

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using ActorCluster.Core.Events;
 
 namespace ActorCluster.Snapshots;
@@ -38,6 +39,13 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
                 $"{Path.Combine(folder.Path, Name)} is damaged after byte {position}; "
                 + "'actorcluster member repair' gets this node's data from the other members");
         }
+    }
+
+    /// <summary>Whether a stream has exactly this file's content. It reads all of it.</summary>
+    public bool Matches(Stream content)
+    {
+        content.Position = 0;
+        return content.Length == length && SHA256.HashData(content).AsSpan().StartsWith(hash);
     }
 
     public IDisposable Hold()

@@ -61,7 +61,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 break;
             case SnapshotMessage.Store store:
                 Store(store.Chunk);
-                Sender.Tell(new SnapshotMessage.Stored(store.Then));
+                Sender.Tell(new SnapshotMessage.Stored(store.Then, SkippedAfter(store.Chunk)));
                 break;
             case SnapshotMessage.Prune(var held):
                 Try("snapshots that are not needed any more could not be deleted", () => _files.Prune(_whole, held));
@@ -190,9 +190,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 _receiving = (chunk.Snapshot, new SnapshotReceipt(folder, chunk.Snapshot));
             }
 
-            if (_receiving is { } receiving && receiving.Info.IsSameFile(chunk.Snapshot) && receiving.Part.Length == chunk.Offset)
+            if (_receiving is { } receiving && receiving.Info.IsSameFile(chunk.Snapshot))
             {
-                receiving.Part.Append(chunk.Data.Span);
+                receiving.Part.Take(chunk.Offset, chunk.Data.Span);
             }
         });
         if (!isStored)
@@ -205,6 +205,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             Context.Parent.Tell(new SnapshotMessage.Received(chunk.Snapshot, CompleteReceived(chunk.Snapshot)));
         }
     }
+
+    private Input.SnapshotSkipped? SkippedAfter(StoreChunk chunk) =>
+        _receiving is var (info, part) && part.Length > chunk.Offset + chunk.Data.Length ? new(info, part.Length) : null;
 
     private bool CompleteReceived(SnapshotInfo info)
     {

@@ -74,7 +74,7 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     public sealed record Store(StoreChunk Chunk, IReadOnlyList<Envelope> Then) : SnapshotMessage;
 
     /// <summary>A piece of a leader's snapshot is written, or could not be.</summary>
-    public sealed record Stored(IReadOnlyList<Envelope> Then) : SnapshotMessage;
+    public sealed record Stored(IReadOnlyList<Envelope> Then, Input.SnapshotSkipped? Skipped) : SnapshotMessage;
 
     /// <summary>All pieces of a leader's snapshot have come; or one could not be written, so that they shall come anew.</summary>
     public sealed record Received(SnapshotInfo Info, bool IsWhole) : SnapshotMessage;

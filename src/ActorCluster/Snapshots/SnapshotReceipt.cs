@@ -7,20 +7,45 @@ namespace ActorCluster.Snapshots;
 /// </summary>
 internal sealed class SnapshotReceipt(ISnapshotFolder folder, SnapshotInfo info) : IDisposable
 {
+    /// <summary>Skipped files are read for their hash, and the leader waits for the answer meanwhile.</summary>
+    private const long MaxSkippedAtOnce = 256 << 20;
+
     private readonly SnapshotPart _part = new SnapshotFiles(folder).Receive(info.Id);
     private MemoryStream? _beginning = new();
     private SnapshotInfo _ownFile = info;
     private EventFilePart? _events;
     private int _completed;
+    private int _lacking = -1;
 
-    /// <summary>Bytes received.</summary>
+    /// <summary>Bytes received or skipped.</summary>
     public long Length { get; private set; }
 
     /// <summary>Empty until the manifest has come.</summary>
     public IReadOnlyList<EventFile> EventFiles { get; private set; } = [];
 
+    /// <summary>Stores what is new of a piece, and skips the next event files if they are here. It ignores a piece after a gap.</summary>
     /// <exception cref="IOException">The disk fails, or the bytes are damaged.</exception>
-    public void Append(ReadOnlySpan<byte> bytes)
+    public void Take(long offset, ReadOnlySpan<byte> bytes)
+    {
+        if (offset <= Length && Length < offset + bytes.Length)
+        {
+            Append(bytes[(int)(Length - offset)..]);
+            SkipKnownFiles();
+        }
+    }
+
+    /// <summary>Whether all is whole; then it is on the disk.</summary>
+    public bool Complete() => _completed == EventFiles.Count && _part.Complete(_ownFile);
+
+    public void Dispose()
+    {
+        using (_part)
+        {
+            _events?.Dispose();
+        }
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
     {
         Length += bytes.Length;
         if (_beginning is not null)
@@ -47,14 +72,34 @@ internal sealed class SnapshotReceipt(ISnapshotFolder folder, SnapshotInfo info)
         AppendEvents(bytes[own..]);
     }
 
-    /// <summary>Whether all is whole; then it is on the disk.</summary>
-    public bool Complete() => _completed == EventFiles.Count && _part.Complete(_ownFile);
-
-    public void Dispose()
+    private void SkipKnownFiles()
     {
-        using (_part)
+        var end = Length + MaxSkippedAtOnce;
+        while (_part.Length == _ownFile.Size && _completed < EventFiles.Count && _completed != _lacking && Length < end)
         {
-            _events?.Dispose();
+            if (!IsHere(EventFiles[_completed]))
+            {
+                _lacking = _completed;
+                return;
+            }
+
+            using var begun = _events;
+            _events = null;
+            Length += EventFiles[_completed++].Length - (begun?.Length ?? 0);
+        }
+    }
+
+    private bool IsHere(EventFile file)
+    {
+        try
+        {
+            using var content = folder.Open(file.Name);
+            return file.Matches(content);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            // Missing or unreadable: the leader's copy takes its place.
+            return false;
         }
     }
 

@@ -129,6 +129,21 @@ public sealed class SnapshotFacts
         Assert.Equal(Id(2, 14), leader.Log.Base);
     }
 
+    [Theory]
+    [InlineData(5, 20, 20)]
+    [InlineData(5, 25, 24)]
+    [InlineData(5, 3, 10)]
+    [InlineData(4, 20, 10)]
+    public void A_follower_skips_forward_in_the_same_snapshot_but_never_its_last_byte(int index, int skippedTo, int next)
+    {
+        var snapshot = Snapshot(Id(2, 5));
+        var follower = Recovered("n3", "n1", "n2", "n3").Step(Chunk(snapshot, 0, 10)).Next;
+        follower.Step(new Input.SnapshotSkipped(Snapshot(Id(2, index)), skippedTo));
+        var answer = Assert.Single(follower.Step(Chunk(snapshot, 0, 10)).Send).Message;
+        Assert.Equal(new SnapshotReply(new Term(2), snapshot.Id, next, false), answer);
+        Assert.True(follower.Step(Chunk(snapshot, next, 25 - next)).StoreChunk!.IsLast);
+    }
+
     [Fact]
     public void A_follower_stores_piece_after_piece_and_says_what_comes_next()
     {

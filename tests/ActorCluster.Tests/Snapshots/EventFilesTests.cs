@@ -16,6 +16,7 @@ public sealed class EventFilesTests
     private readonly ReplicatedState _state = new();
     private readonly List<SnapshotId> _written = [];
     private readonly EventFiles _events;
+    private long _sentBytes;
 
     public EventFilesTests() => _events = new EventFiles(_folder);
 
@@ -49,6 +50,27 @@ public sealed class EventFilesTests
         var loaded = new SnapshotFiles(_other).Load(info.Id);
         Assert.True(loaded.Info.IsSameFile(info));
         AssertEvents(loaded.State, 2 * Count);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public void A_member_is_sent_only_the_files_that_it_does_not_have_whole(bool isDamaged, int sentFiles)
+    {
+        Publish("t");
+        Send(Snapshot(), 10_000);
+        var length = _other.Open(EventNames.Single()).Length;
+        if (isDamaged)
+        {
+            _other.Create(EventNames.Single()).Write(new byte[length]);
+        }
+
+        Publish("t");
+        _sentBytes = 0;
+        var info = Send(Snapshot(), 10_000);
+        Assert.Equal(sentFiles, Math.Round((double)_sentBytes / length, 1));
+        _other.Crash(new Random(1));
+        AssertEvents(new SnapshotFiles(_other).Load(info.Id).State, 2 * Count);
     }
 
     [Fact]
@@ -156,7 +178,11 @@ public sealed class EventFilesTests
         using var receipt = new SnapshotReceipt(_other, info);
         while (receipt.Length < info.Size)
         {
-            receipt.Append(source.Read(receipt.Length, (int)Math.Min(pieceBytes, info.Size - receipt.Length)));
+            // Each piece overlaps what is there, as one does that was on its way during a skip.
+            var offset = Math.Max(0, receipt.Length - 1);
+            var piece = source.Read(offset, (int)Math.Min(pieceBytes, info.Size - offset));
+            receipt.Take(offset, piece);
+            _sentBytes += piece.Length;
         }
 
         Assert.True(receipt.Complete());
