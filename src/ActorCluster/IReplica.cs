@@ -27,4 +27,8 @@ public interface IReplica
 /// <summary>
 /// A linearizable read that no leader confirmed in time: there is no majority, or an election is under way. Repeat it, or read locally.
 /// </summary>
-public sealed class ReadUnavailableException(string message) : Exception(message);
+public sealed class ReadUnavailableException(string message) : Exception(message)
+{
+    /// <summary>A file of this node cannot be read: waiting for a leader does not help.</summary>
+    internal bool IsOfDisk { get; init; }
+}

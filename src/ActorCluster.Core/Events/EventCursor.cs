@@ -17,7 +17,7 @@ internal sealed class EventCursor : IRecordSource
 {
     private readonly TraceRecords _traces;
     private readonly Dictionary<IEventFile, int>? _fileNumbers;
-    private readonly List<IDisposable> _holds;
+    private readonly List<IDisposable> _holds = [];
     private readonly Queue<(int Count, Action<RecordWriter, int> Write)> _runs = [];
     private int _written;
 
@@ -25,7 +25,19 @@ internal sealed class EventCursor : IRecordSource
     {
         _traces = traces;
         _fileNumbers = files?.Index().ToDictionary(file => file.Item, file => file.Index);
-        _holds = files is null ? [.. archive.Files.Select(file => file.Hold())] : [];
+        try
+        {
+            foreach (var file in files is null ? archive.Files : [])
+            {
+                _holds.Add(file.Hold());
+            }
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+
         foreach (var topic in topics)
         {
             Capture(topic);

@@ -95,12 +95,15 @@ public sealed class ReplicatedState
     internal StateCursor BeginSnapshot(int blockSize, IReadOnlyList<IEventFile>? eventFiles = null)
     {
         var traces = new TraceRecords();
+
+        // First, because it opens files: if that fails, no other cursor is left open.
+        var eventCursor = events.BeginSnapshot(traces, eventFiles);
         return new(
             new StateHead(Applied, NowUnixMs, Configuration, kv.Revision, kv.CompactedRevision),
             blockSize,
             traces,
             (StateFormat.Block.Keys, kv.BeginSnapshot()),
-            (StateFormat.Block.Events, events.BeginSnapshot(traces, eventFiles)),
+            (StateFormat.Block.Events, eventCursor),
             (StateFormat.Block.Sagas, sagas.BeginSnapshot(traces)),
             (StateFormat.Block.Leases, new LeaseCursor(kv.Leases, kv.Alarms)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)))

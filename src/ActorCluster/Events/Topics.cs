@@ -180,7 +180,7 @@ public sealed partial class Topics : ITopics
         {
             return await replica.ReadAsync(query, Consistency.Local, cancellationToken);
         }
-        catch (ReadUnavailableException) when (!signals.IsClosed)
+        catch (ReadUnavailableException e) when (!signals.IsClosed && !e.IsOfDisk)
         {
             return null;
         }

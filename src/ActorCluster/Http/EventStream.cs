@@ -44,10 +44,10 @@ internal static class EventStream
                 await body.FlushAsync(gone);
             }
         }
-        catch (EventsRemovedException removed)
+        catch (Exception cause) when (cause is EventsRemovedException or ReadUnavailableException { IsOfDisk: true })
         {
             // The client reconnects, and is then answered with the error.
-            Encoding.UTF8.GetBytes($": {removed.Message}\n\n", body);
+            Encoding.UTF8.GetBytes($": {PlainText.OneLine(cause.Message)}\n\n", body);
         }
     }
 

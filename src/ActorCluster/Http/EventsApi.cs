@@ -99,6 +99,11 @@ internal sealed class EventsApi(ClusterNode node)
             throw new EventsRemovedException(topic, from, kept.First);
         }
 
+        // A damaged file fails here, while the answer can still have a status.
+        var limits = node.Settings.Events;
+        var firstPage = new EventsQuery(topic, from, limits.MaxFetchEvents, limits.MaxFetchBytes) { SkipsRemoved = true };
+        await node.ReadAsync(firstPage, Consistency.Local, context.RequestAborted);
+
         var pages = node.Topics.PagesAsync(topic, from, skipsRemoved: !isExact, context.RequestAborted);
         await EventStream.WriteAsync(context, pages, isMoving ? from.Value - 1 : null, cloudEventsOf);
     }

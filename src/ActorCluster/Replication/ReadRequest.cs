@@ -66,9 +66,9 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
         });
     }
 
-    public void Fail(string message)
+    public void Fail(string message, bool isOfDisk = false)
     {
-        if (_answer.TrySetException(new ReadUnavailableException(message)))
+        if (_answer.TrySetException(new ReadUnavailableException(message) { IsOfDisk = isOfDisk }))
         {
             _cancellation.Unregister();
         }

@@ -44,7 +44,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
             if (_open is not { } open || !open.Info.IsSameFile(chunk.Snapshot))
             {
                 Close();
-                open = (chunk.Snapshot, new SnapshotSource(folder, chunk.Snapshot.Id));
+                open = (chunk.Snapshot, new SnapshotSource(folder, chunk.Snapshot.Id, LogDamage));
                 _open = open;
             }
 
@@ -64,6 +64,10 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
             return null;
         }
     }
+
+    private void LogDamage(EventFile file) => _log.Error(
+        "{0} is damaged, so a member that lacks it cannot catch up: let another member lead, then use 'actorcluster member repair' here",
+        Path.Combine(folder.Path, file.Name));
 
     private void Close()
     {

@@ -5,16 +5,25 @@ namespace ActorCluster.Snapshots;
 /// <summary>A snapshot's file and its event files as the stream that a member is sent. All stay readable until it is disposed.</summary>
 internal sealed class SnapshotSource : IDisposable
 {
-    private readonly List<(Stream File, long Start, long End)> _files = [];
+    private readonly List<(Stream File, long Start, long End, EventFile? Events)> _files = [];
+    private readonly Action<EventFile> _damaged;
 
-    public SnapshotSource(ISnapshotFolder folder, SnapshotId id)
+    /// <param name="folder">Where the files are.</param>
+    /// <param name="id">The snapshot.</param>
+    /// <param name="damaged">Hears of an event file that has the wrong length, or the wrong hash when its end is read.</param>
+    public SnapshotSource(ISnapshotFolder folder, SnapshotId id, Action<EventFile> damaged)
     {
+        _damaged = damaged;
         try
         {
-            Add(new SnapshotFiles(folder).Open(id));
+            Add(new SnapshotFiles(folder).Open(id), null);
             foreach (var file in EventManifest.Read(_files[0].File, folder) ?? [])
             {
-                Add(folder.Open(file.Name));
+                Add(folder.Open(file.Name), file);
+                if (_files[^1].File.Length != file.Length)
+                {
+                    damaged(file);
+                }
             }
         }
         catch
@@ -29,13 +38,17 @@ internal sealed class SnapshotSource : IDisposable
     public byte[] Read(long offset, int length)
     {
         var bytes = new byte[length];
-        foreach (var (file, start, end) in _files)
+        foreach (var (file, start, end, events) in _files)
         {
             var (from, to) = (Math.Max(start, offset), Math.Min(end, offset + length));
             if (from < to)
             {
                 file.Position = from - start;
                 file.ReadExactly(bytes, (int)(from - offset), (int)(to - from));
+                if (to == end && events?.Matches(file) == false)
+                {
+                    _damaged(events);
+                }
             }
         }
 
@@ -44,5 +57,5 @@ internal sealed class SnapshotSource : IDisposable
 
     public void Dispose() => _files.ForEach(each => each.File.Dispose());
 
-    private void Add(Stream file) => _files.Add((file, Length, Length + file.Length));
+    private void Add(Stream file, EventFile? events) => _files.Add((file, Length, Length + file.Length, events));
 }

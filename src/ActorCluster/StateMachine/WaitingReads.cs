@@ -1,3 +1,4 @@
+using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
@@ -81,7 +82,11 @@ internal sealed class WaitingReads(NodeView view)
         var got = why.Proof is { } proof && level.Consistency != Consistency.Bounded
             ? proof.FromLease ? Consistency.Lease : Consistency.Linearizable
             : level.Consistency;
-        var (result, rejection) = read.Query is null ? (null, null) : state.Ask(read.Query);
+        if (Ask(read, state) is not var (result, rejection))
+        {
+            return;
+        }
+
         read.Complete(new ReadAnswer(
             result,
             rejection,
@@ -91,5 +96,21 @@ internal sealed class WaitingReads(NodeView view)
             state.Revision.Value,
             why.Proof?.Leader ?? member.Leader,
             age));
+    }
+
+    /// <summary>Null if the read has failed at an event file. A query changes no state, so the node can go on.</summary>
+    private (QueryResult? Result, Rejection? Rejection)? Ask(ReadRequest read, ReplicatedState state)
+    {
+        try
+        {
+            return read.Query is null ? (null, null) : state.Ask(read.Query);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            var problem = $"this node cannot read a file of events, ask another node: {cause.Message}";
+            view.Warn(problem, read.EnqueuedAt);
+            read.Fail(problem, isOfDisk: true);
+            return null;
+        }
     }
 }

@@ -2,7 +2,9 @@ using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication;
 using ActorCluster.Snapshots;
+using ActorCluster.StateMachine;
 using Xunit;
 
 namespace ActorCluster.Tests.Snapshots;
@@ -15,6 +17,7 @@ public sealed class EventFilesTests
     private readonly SeededFolder _other = new("n2");
     private readonly ReplicatedState _state = new();
     private readonly List<SnapshotId> _written = [];
+    private readonly List<EventFile> _damaged = [];
     private readonly EventFiles _events;
     private long _sentBytes;
 
@@ -83,9 +86,28 @@ public sealed class EventFilesTests
         _folder.Create(EventNames.Single()).Write(bytes);
         Assert.Contains("is damaged", Assert.Throws<IOException>(() => AssertEvents(_state, Count)).Message);
         Assert.Throws<IOException>(() => Send(id, 1 << 20));
+        Assert.Equal(EventNames, _damaged.Select(file => file.Name));
         Assert.Empty(new SnapshotFiles(_other).List());
         _folder.Create(EventNames.Single()).Write(bytes.AsSpan(1));
         Assert.Throws<FormatException>(() => new SnapshotFiles(_folder).Load(id));
+    }
+
+    [Fact]
+    public async Task A_damaged_file_fails_only_the_reads_that_need_it()
+    {
+        Publish("t");
+        Snapshot();
+        Publish("warm");
+        _folder.Create(EventNames.Single()).Write([1]);
+        Query[] queries = [new EventsQuery("t", Offset.First, 1, 9000), new StateCopy(), new EventsQuery("warm", Offset.First, 1, 9000)];
+        ReadRequest[] reads = [.. queries.Select(query => new ReadRequest(query, Consistency.Local))];
+        new WaitingReads(new NodeView(new("n1"))).Add(new(LogIndex.Zero, reads), _state);
+        foreach (var read in reads[..2])
+        {
+            Assert.Contains(EventNames.Single(), (await Assert.ThrowsAsync<ReadUnavailableException>(() => read.Task)).Message);
+        }
+
+        Assert.Single(((EventsResult)(await reads[2].Task).Result!).Events);
     }
 
     [Fact]
@@ -174,7 +196,7 @@ public sealed class EventFilesTests
     private SnapshotInfo Send(SnapshotId id, int pieceBytes)
     {
         var info = new SnapshotFiles(_folder).Load(id).Info;
-        using var source = new SnapshotSource(_folder, id);
+        using var source = new SnapshotSource(_folder, id, _damaged.Add);
         using var receipt = new SnapshotReceipt(_other, info);
         while (receipt.Length < info.Size)
         {
@@ -186,6 +208,7 @@ public sealed class EventFilesTests
         }
 
         Assert.True(receipt.Complete());
+        Assert.Empty(_damaged);
         return info;
     }
 }
