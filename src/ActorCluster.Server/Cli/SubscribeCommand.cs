@@ -21,14 +21,15 @@ internal static class SubscribeCommand
     public static Command Create()
     {
         var topic = new Argument<string>("topic") { Description = "The topic" };
-        var from = EventOptions.Text("--from", $"Where to begin, also for a group that is new: {EventOptions.Starts}; default: first");
+        var from = EventOptions.Text("--from", $"Where to begin, also for a new shared group: {EventOptions.Starts}; default: first");
         var exclusive = new Option<bool>("--exclusive") { Description = "With --group: one member at a time gets all events, in order" };
+        var shared = new Option<bool>("--shared") { Description = "With --group: members work at the same time, each key in order" };
         var group = new Option<string?>("--group") { Description = "Share the topic in this consumer group: what was read from the output is acknowledged" };
         var member = new Option<string?>("--member") { Description = "This member's name in the group; default: machine and process" };
         var count = new Option<long>("--count") { Description = "End after so many events; 0: never", DefaultValueFactory = _ => 0 }.AtLeast(0);
         var command = new Command("subscribe", "Prints a topic's events as they come, until Ctrl-C")
         {
-            topic, from, group, member, exclusive, count,
+            topic, from, group, member, shared, exclusive, count,
         };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
@@ -38,6 +39,19 @@ internal static class SubscribeCommand
             if (parsed.GetValue(exclusive) && (path is null || parsed.GetValue(from) is not null))
             {
                 throw new FormatException("--exclusive needs --group, and takes no --from: 'group create' and 'group seek' set that");
+            }
+
+            if (parsed.GetValue(shared) && (path is null || parsed.GetValue(exclusive)))
+            {
+                throw new FormatException("--shared needs --group, and cannot be combined with --exclusive");
+            }
+
+            var hasNamedStart = parsed.GetValue(from) is { } given && !long.TryParse(given, out _);
+            var isShared = path is not null && !parsed.GetValue(exclusive)
+                && (parsed.GetValue(shared) || hasNamedStart || await IsSharedAsync(client, path, cancellation));
+            if (path is not null && !isShared && parsed.GetValue(from) is not null)
+            {
+                await Console.Error.WriteLineAsync("--from has no effect on this group: use 'group seek', or --shared for a new group");
             }
 
             var first = path is null ? await OffsetAsync(client, name, start, cancellation) : 0;
@@ -53,7 +67,7 @@ internal static class SubscribeCommand
                 {
                     await FollowAsync(client, name, printer, ending.Token);
                 }
-                else if (parsed.GetValue(exclusive))
+                else if (!isShared)
                 {
                     await ConsumeAsync(client, path, self, printer, ending.Token, cancellation);
                 }
@@ -86,6 +100,22 @@ internal static class SubscribeCommand
         return name is "." or ".."
             ? throw new FormatException($"{what} '{name}': an HTTP path cannot hold the names . and ..; choose another one")
             : Uri.EscapeDataString(name);
+    }
+
+    /// <summary>Whether a group has what an exclusive member would pass over: members, options or redriven events.</summary>
+    private static async Task<bool> IsSharedAsync(ClusterClient client, string path, CancellationToken cancellation)
+    {
+        var group = await client.CallAsync(HttpMethod.Get, path, null, cancellation);
+        if (!group.GetProperty("exists").GetBoolean())
+        {
+            return false;
+        }
+
+        // The answer names a dead-letter topic even if none was set.
+        var options = group.GetProperty("options").Deserialize<GroupOptions>(JsonSerializerOptions.Web)! with { DeadLetterTopic = null };
+        return options != new GroupOptions()
+            || group.GetProperty("members").GetArrayLength() > 0
+            || group.GetProperty("lag").GetInt64() != group.GetProperty("lastOffset").GetInt64() - group.GetProperty("position").GetInt64();
     }
 
     /// <summary>The start as a number, with which a lost connection goes on; 0 is the first event there is.</summary>

@@ -123,6 +123,16 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
     }
 
     [Fact]
+    public async Task A_plain_group_prints_the_lines_of_a_subscription_unless_it_is_shared()
+    {
+        await _client.Topics.PublishAsync("lone", [.. "abcd".Select(key => new NewEvent("", $"{key}", "1"))]);
+        var first = await RunAsync("subscribe", "lone", "--group", "g", "--count", "1");
+        var rest = await RunAsync("subscribe", "lone", "--group", "g", "--count", "2");
+        Assert.Equal(await RunAsync("subscribe", "lone", "--count", "3"), $"{first}\n{rest}");
+        Assert.EndsWith("\"delivery\":1}", await RunAsync("subscribe", "lone", "--group", "g", "--shared", "--count", "1"));
+    }
+
+    [Fact]
     public async Task The_command_line_manages_a_topic_and_its_group()
     {
         Assert.Equal("created", await RunAsync("topic", "create", "cli", "--max-age", "1.5h", "--max-bytes", "1MiB"));
