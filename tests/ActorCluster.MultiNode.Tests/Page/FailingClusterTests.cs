@@ -43,6 +43,8 @@ public sealed class FailingClusterTests(Chromium browser, ITestOutputHelper outp
             output.WriteLine($"The killed leader was shown after {clock.ElapsedMilliseconds} ms.");
             await page.ShowsAsync("leader", "[aria-label=Members]");
             await PrintsAsync(terminal, $"{leader.Name} does not answer");
+            await page.FollowAsync("Breakers");
+            await page.ShowsAsync($"no answer from {leader.Name}.");
 
             await LocalCluster.KillAsync(other);
             await page.FollowAsync("Keys");

@@ -2,6 +2,7 @@ using System.Net;
 using ActorCluster.Auth.Wire;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Access;
+using Microsoft.Playwright;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Page.PageHost;
 using static Microsoft.Playwright.Assertions;
@@ -71,6 +72,36 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await Expect(page.Locator("tbody a")).ToHaveTextAsync([Prefix + 60]);
         await page.ReloadAsync();
         await Expect(page.Locator("tbody a")).ToHaveTextAsync([Prefix + 60]);
+    }
+
+    [FactNeeding("chromium")]
+    public async Task Keys_that_differ_in_invisible_characters_look_different()
+    {
+        string[] keys = ["k", "k\r\n", "k ", "k é", "k\u200b", "k\ufeff"];
+        await Task.WhenAll(keys.Select(key => host.Node.Keys.PutAsync(key, "")));
+        var page = await browser.OpenAsync($"{host.Own}/#/keys?prefix=k");
+        await Expect(page.Locator("tbody a")).ToHaveTextAsync(["k", @"k\u000d\u000a", @"k\u0020", "k é", @"k\u200b", @"k\ufeff"]);
+    }
+
+    [FactNeeding("chromium")]
+    public async Task A_slow_button_says_that_it_waits_and_its_failure_outlasts_the_dialog()
+    {
+        await host.PostAsync("/v1/breakers/slow/isolate", "");
+        var page = await browser.OpenAsync($"{host.Own}/#/breakers");
+        TaskCompletionSource<IRoute> reset = new(), isolate = new();
+        await page.RouteAsync("**/reset", reset.SetResult);
+        await page.RouteAsync("**/isolate", isolate.SetResult);
+        await page.PushAsync("Reset");
+        await page.ShowsAsync("Waiting for the answer", "#toast");
+        await (await reset.Task.WaitAsync(TimeSpan.FromSeconds(30))).ContinueAsync();
+
+        await page.PushAsync("Isolate…");
+        await page.PushAsync("Isolate");
+        await page.ShowsAsync("Waiting for the answer", "dialog");
+        await page.PushAsync("Back");
+        await Expect(page.Locator("dialog")).ToHaveCountAsync(0);
+        await (await isolate.Task.WaitAsync(TimeSpan.FromSeconds(30))).AbortAsync();
+        await page.ShowsAsync("It may have done what you asked", "#toast");
     }
 
     [FactNeeding("chromium")]

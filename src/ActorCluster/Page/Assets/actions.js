@@ -3,18 +3,23 @@
 import { h } from './dom.js';
 import { refresh } from './parts.js';
 
+const waiting = 'Waiting for the answer…';
+
 let toastTimer;
 
 function tell(text, tone) {
   const toast = document.getElementById('toast');
   toast.replaceChildren(h('p', { class: `note ${tone}` }, text));
   clearTimeout(toastTimer);
-  toastTimer = setTimeout(() => toast.replaceChildren(), tone === 'bad' ? 15_000 : 4000);
+  if (text !== waiting) {
+    toastTimer = setTimeout(() => toast.replaceChildren(), tone === 'bad' ? 15_000 : 4000);
+  }
 }
 
-/** A form that stays as it is, with the reason, if `send` fails. */
+/** A form that stays as it is, with the reason, if `send` fails. If the form is gone by then, a toast gives the reason. */
 export function form(send, content, buttons) {
   const problem = h('p', { class: 'note bad', role: 'alert' });
+  const progress = h('small', { role: 'status' });
   let isBusy = false;
   async function onsubmit(event) {
     event.preventDefault();
@@ -22,21 +27,31 @@ export function form(send, content, buttons) {
       return;
     }
     isBusy = true;
+    problem.textContent = '';
+    progress.textContent = waiting;
     try {
       await send(Object.fromEntries(new FormData(event.target)));
       refresh();
     } catch (error) {
-      problem.textContent = error.message;
+      if (problem.isConnected) {
+        problem.textContent = error.message;
+      } else {
+        tell(error.message, 'bad');
+      }
     } finally {
       isBusy = false;
+      progress.textContent = '';
     }
   }
-  return h('form', { class: 'stack', onsubmit }, content, problem, h('div', { class: 'buttons' }, buttons));
+  return h('form', { class: 'stack', onsubmit }, content, problem, h('div', { class: 'buttons' }, progress, buttons));
 }
 
 /** A button that acts at once: for what does no harm when it is done twice. */
 export function action(label, done, send) {
-  const onclick = () => send().then(() => tell(done, 'good'), error => tell(error.message, 'bad')).then(refresh);
+  function onclick() {
+    tell(waiting, 'busy');
+    send().then(() => tell(done, 'good'), error => tell(error.message, 'bad')).then(refresh);
+  }
   return h('button', { 'data-key': label, onclick }, label);
 }
 

@@ -1,5 +1,6 @@
 import { action, confirmed } from './actions.js';
 import { post } from './api.js';
+import { h } from './dom.js';
 import { number } from './format.js';
 import { badge, code, folded, heading, table } from './parts.js';
 
@@ -18,13 +19,18 @@ export const breakers = {
   body({ members }) {
     const all = members.flatMap(member => member.report?.breakers.map(breaker => ({ node: member.name, ...breaker })) ?? [])
       .sort((a, b) => (a.state === 'closed') - (b.state === 'closed') || a.name.localeCompare(b.name));
-    return table([
+    const silent = members.filter(member => !member.report).map(member => member.name).join(', ');
+    const list = table([
       ['Breaker', each => code(each.name), 'text'],
       ['Node', each => each.node],
       ['State', each => badge(each.state)],
       ...['Active', 'Succeeded', 'Failed', 'Refused'].map(title => [title, each => number(each[title.toLowerCase()]), 'number']),
       ['Last opened by', each => each.reason && folded(each.reason), 'text'],
       ['Actions', buttons, 'actions'],
-    ], all, each => `${each.node} ${each.name}`, 'No member has a breaker yet. One appears with the first call to a service.');
+    ], all, each => `${each.node} ${each.name}`, 'There are no breakers to show. One appears with the first call that names it.');
+    return [
+      silent !== '' && h('p', { 'class': 'note warn', 'data-key': 'silent' }, `Breakers may be missing: no answer from ${silent}.`),
+      list,
+    ];
   },
 };

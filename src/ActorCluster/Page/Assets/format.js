@@ -23,6 +23,10 @@ export function time(at) {
 
 export const shorten = (text, length = 160) => text.length > length ? `${text.slice(0, length).toWellFormed()}…` : text;
 
+const escaped = character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
 /** Shows control characters, and those that turn the direction of writing, as escapes. */
-export const visible = text => text.replace(/[\0-\x08\x0b\x0c\x0e-\x1f\x7f\u202a-\u202e\u2066-\u2069]/g,
-  character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+export const visible = text => text.replace(/[\0-\x08\x0b\x0c\x0e-\x1f\x7f\u202a-\u202e\u2066-\u2069]/g, escaped);
+
+/** Shows as escapes what makes two keys look the same: a space at either end, other white space, and characters without width. */
+export const distinct = key => key.replace(/^ | $|[^\S ]|[\x80-\x9f\xad\u200b\u200e\u200f\u2060]/g, escaped);

@@ -1,6 +1,6 @@
 import { get } from './api.js';
 import { h } from './dom.js';
-import { bytes, duration, number } from './format.js';
+import { bytes, distinct, duration, number } from './format.js';
 import { block, code, empty, facts, field, heading, link, pager, search, section, table } from './parts.js';
 
 const leaseOf = ({ lease }) => lease ? [code(lease.id), ' ', h('small', {}, `${duration(lease.seconds * 1000)} left`)] : '–';
@@ -11,7 +11,7 @@ export const keys = {
   load: ({ prefix, from }) => get('ui/api/keys', { prefix, from }),
   body: (page, { prefix, from }) => [
     table([
-      ['Key', each => link(code(each.key), 'key', { key: each.id }), 'text'],
+      ['Key', each => link(code(distinct(each.key)), 'key', { key: each.id }), 'text'],
       ['Value', each => code(each.value), 'text'],
       ['Size', each => bytes(each.bytes), 'number'],
       ['Revision', each => number(each.revision), 'number'],
@@ -26,7 +26,7 @@ export const key = {
   head: () => null,
   load: values => values.key ? get('ui/api/keys', { key: values.key }) : { keys: [] },
   body: ({ keys: [found] }) => !found ? [heading('Key'), empty('This key does not exist.')] : [
-    heading(code(found.key)),
+    heading(code(distinct(found.key))),
     h('div', { class: 'card' }, facts({
       'Revision': number(found.revision),
       'Created at revision': number(found.created),

@@ -1,7 +1,7 @@
 import { confirmed } from './actions.js';
 import { get, path, post } from './api.js';
 import { h } from './dom.js';
-import { bytes, number, shorten, time } from './format.js';
+import { bytes, distinct, number, shorten, time } from './format.js';
 import { badge, code, facts, field, folded, heading, json, link, pager, search, section, table } from './parts.js';
 
 const pageSize = 50;
@@ -73,7 +73,7 @@ const eventTable = events => table([
   ['Offset', each => number(each.offset), 'number'],
   ['Time', each => time(each.at)],
   ['Type', each => folded(each.type), 'text'],
-  ['Key', each => folded(each.key), 'text'],
+  ['Key', each => folded(distinct(each.key)), 'text'],
   ['Data', each => [
     h('details', {}, h('summary', {}, code(shorten(JSON.stringify(each.data)))), json(each)),
     each.headers?.['dead-letter-reason'] && h('div', { class: 'error' }, folded(each.headers['dead-letter-reason'])),
