@@ -20,7 +20,8 @@ internal static partial class TxnText
         var parts = ConditionForm().Match(text).Groups;
         if (Words(parts["key"].Value) is not [var key] || Words(parts["given"].Value) is not [var given])
         {
-            throw new FormatException($"'{text}' is no condition: write value('KEY') = 'TEXT'; or version, create, mod, lease; or !=, <, >");
+            throw new FormatException(
+                $"'{text}' is no condition: write value('KEY') = 'TEXT'; or version, create, mod, lease; or !=, <, >");
         }
 
         var compare = parts["target"].Value switch

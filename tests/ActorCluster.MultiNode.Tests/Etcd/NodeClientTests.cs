@@ -14,5 +14,6 @@ public sealed class NodeClientTests(SharedCluster shared) : IClassFixture<Shared
         Assert.True(result is { ExitCode: 0, Output: "done\n" }, result.ToString());
     }
 
-    private static string Script([CallerFilePath] string test = "") => Path.Combine(Path.GetDirectoryName(test)!, "uses-etcd3.js");
+    private static string Script([CallerFilePath] string test = "") =>
+        Path.Combine(Path.GetDirectoryName(test)!, "uses-etcd3.js");
 }
