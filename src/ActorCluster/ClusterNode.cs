@@ -275,9 +275,13 @@ public sealed class ClusterNode : IReplica
     internal NodeStatus Status()
     {
         var status = _view.Status(System.Scheduler.HighResMonotonicClock);
-        var still = ReadModels.Status().Where(model => model.Problem is not null).Select(model => $"read model {model.Name} stands still: {model.Problem}");
+
+        // Warnings are shown without a login, and a cause can quote data.
+        var withCauses = !_view.Auth.Current.State.IsEnabled;
+        var still = ReadModels.Status().Where(model => model.Problem is not null)
+            .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}");
         string[] full = _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } problem ? [problem] : [];
-        return status with { Warnings = [.. status.Warnings, .. full, .. still, .. Breakers.Warnings()] };
+        return status with { Warnings = [.. status.Warnings, .. full, .. still, .. Breakers.Warnings(withCauses)] };
     }
 
     /// <summary>

@@ -38,7 +38,8 @@ internal static class AccessTable
         ["/v3electionpb.Election/Leader"] = Call<LeaderRequest>((caller, request) => caller.Require(Read, QueueOf(request.Name))),
         ["/v3electionpb.Election/Observe"] = Call<LeaderRequest>((caller, request) => caller.Require(Read, QueueOf(request.Name))),
         ["/etcdserverpb.Maintenance/Alarm"] =
-            Call<AlarmRequest>((caller, alarm) => caller.RequireRoot(unless: alarm.Action == AlarmRequest.Types.AlarmAction.Get)),
+            Local(Call<AlarmRequest>((caller, alarm) => caller.RequireRoot(unless: alarm.Action == AlarmRequest.Types.AlarmAction.Get))),
+        ["/etcdserverpb.Maintenance/MoveLeader"] = Local(Root),
         ["/etcdserverpb.Maintenance/Status"] = Anyone,
         ["/etcdserverpb.Cluster/MemberList"] = Anyone,
         ["/etcdserverpb.Auth/Authenticate"] = Anyone,

@@ -26,8 +26,11 @@ public sealed class CircuitBreakers : ICircuitBreakers
     public BreakerStatus? Reset(string dependency) => _breakers.GetValueOrDefault(dependency)?.Reset();
 
     /// <summary>What an operator should look at: each breaker that refuses calls.</summary>
-    internal IEnumerable<string> Warnings() => Status().Where(breaker => breaker.State != BreakerState.Closed).Select(breaker =>
-        $"the breaker of {PlainText.OneLine(breaker.Dependency)} is {(breaker.State == BreakerState.Isolated ? "isolated" : $"open: {breaker.Reason}")}");
+    internal IEnumerable<string> Warnings(bool withCauses = true) =>
+        from breaker in Status()
+        where breaker.State != BreakerState.Closed
+        let state = breaker.State == BreakerState.Isolated ? "isolated" : withCauses ? $"open: {breaker.Reason}" : "open"
+        select $"the breaker of {PlainText.OneLine(breaker.Dependency)} is {state}";
 
     /// <summary>Starts /user/breakers; before that no call can be made.</summary>
     internal void Start(ActorSystem system, BreakerSettings settings)

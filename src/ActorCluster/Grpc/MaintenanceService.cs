@@ -26,7 +26,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     {
         if (request.Action == AlarmAction.Get)
         {
-            var read = await node.CatchUpAsync(context.CancellationToken);
+            var read = await node.CatchUpAsync(Consistency.Local, context.CancellationToken);
             var wanted = Alarms().Where(alarm => request.Alarm == AlarmType.None || alarm.Alarm == request.Alarm);
             return new AlarmResponse { Header = node.Header(read), Alarms = { wanted } };
         }

@@ -30,11 +30,11 @@ internal sealed class BreakersApi(ClusterNode node)
             : HttpReplies.FailAsync(context, StatusCodes.Status404NotFound, "not_found", $"{node.Name} has no breaker '{name}': no call was made");
     }
 
-    public static object JsonOf(BreakerStatus breaker) => new
+    public IEnumerable<object> JsonOf(HttpContext context, IEnumerable<BreakerStatus> breakers) => breakers.Select(breaker => new
     {
         name = breaker.Dependency,
         state = breaker.State.ToString().ToLowerInvariant(),
-        reason = breaker.Reason,
+        reason = node.Gate.HidesDetails(context) ? null : breaker.Reason,
         retryAtUnixMs = breaker.RetryAt?.ToUnixTimeMilliseconds(),
         openings = breaker.Openings,
         active = breaker.Active,
@@ -42,10 +42,10 @@ internal sealed class BreakersApi(ClusterNode node)
         failed = breaker.Failed,
         slow = breaker.Slow,
         refused = breaker.Refused,
-    };
+    });
 
     private Task AnswerAsync(HttpContext context, IEnumerable<BreakerStatus> breakers) =>
-        HttpReplies.WriteAsync(context, new { node = node.Name.Name, breakers = breakers.Select(JsonOf) });
+        HttpReplies.WriteAsync(context, new { node = node.Name.Name, breakers = JsonOf(context, breakers) });
 
     /// <summary>ASP.NET leaves the slash of a name as it came.</summary>
     private static string NameOf(HttpContext context) => ((string)context.Request.RouteValues["name"]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);

@@ -11,7 +11,7 @@ internal sealed class GroupsApi(ClusterNode node)
     {
         var answer = await node.ReadAsync(context, new GroupStatusQuery(context.Topic()));
         var (groups, last) = (GroupStatuses)answer.Result!;
-        await HttpReads.WriteAsync(context, answer, new GroupsReply(groups.Select(group => GroupReply.Of(group, last))));
+        await HttpReads.WriteAsync(context, answer, new GroupsReply(groups.Select(group => ReplyOf(context, group, last))));
     }
 
     /// <summary>A group that does not exist stands at 0.</summary>
@@ -20,7 +20,7 @@ internal sealed class GroupsApi(ClusterNode node)
         var answer = await node.ReadAsync(context, new GroupStatusQuery(context.Topic(), context.Group()));
         var (groups, last) = (GroupStatuses)answer.Result!;
         await HttpReads.WriteAsync(context, answer, groups is [var group]
-            ? GroupReply.Of(group, last)
+            ? ReplyOf(context, group, last)
             : new GroupReply(0, last.Value, null, context.Group(), Exists: false, last.Value, 0, 0, [], null));
     }
 
@@ -113,6 +113,12 @@ internal sealed class GroupsApi(ClusterNode node)
         var answer = await node.Topics.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
     }
+
+    private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) => GroupReply.Of(
+        group.Options.Webhook is { } hook && node.Gate.HidesDetails(context)
+            ? group with { Options = group.Options with { Webhook = hook with { Url = "" } } }
+            : group,
+        last);
 
     private Task<TopicChanged> ChangeAsync(HttpContext context, GroupChange change) =>
         node.Topics.Calls.ChangeAsync(change, context.RequestAborted);

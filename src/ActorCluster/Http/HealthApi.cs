@@ -84,7 +84,7 @@ internal sealed class HealthApi(ClusterNode node)
             clusterId = node.ClusterId.ToString("x16"),
             memberId = node.MemberId(node.Name).ToString("x16"),
             warnings = status.Warnings,
-            breakers = node.Breakers.Status().Select(BreakersApi.JsonOf),
+            breakers = new BreakersApi(node).JsonOf(context, node.Breakers.Status()),
             readModels = node.ReadModels.Status().Select(model => new
             {
                 name = model.Name,
@@ -92,7 +92,7 @@ internal sealed class HealthApi(ClusterNode node)
                 position = model.Position.Value,
                 skipped = model.Skipped,
                 lastSkipped = node.Gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
-                problem = model.Problem,
+                problem = model.Problem is not null && node.Gate.HidesDetails(context) ? "only root may see the cause" : model.Problem,
             }),
         });
     }

@@ -11,6 +11,8 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     public IReadOnlyList<BreakerReport> Breakers { get; init; } = [];
+
+    public MemberReport WithoutReasons() => this with { Breakers = [.. Breakers.Select(breaker => breaker with { Reason = null })] };
 }
 
 internal sealed record BreakerReport(string Name, string State, string? Reason, int Active, long Succeeded, long Failed, long Refused);

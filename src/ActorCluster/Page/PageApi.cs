@@ -42,7 +42,8 @@ internal sealed class PageApi(ClusterNode node)
             member => ReportActor.AskAsync(node, member.Name, BreakerMove.None, "", context.RequestAborted)));
         var counts = node.View.Counts;
         var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
-        var overview = Overview.Of(node.Name, members, [.. reports.OfType<MemberReport>()], sagas, counts?.GroupPositions() ?? []);
+        var shown = reports.OfType<MemberReport>().Select(report => node.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
+        var overview = Overview.Of(node.Name, members, [.. shown], sagas, counts?.GroupPositions() ?? []);
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }
 

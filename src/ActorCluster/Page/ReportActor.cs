@@ -80,6 +80,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
     private MemberReport Report(ClusterNode node, IEnumerable<BreakerStatus> breakers)
     {
         var status = node.Status();
+        var ofBreakers = node.Breakers.Warnings(withCauses: !node.View.Auth.Current.State.IsEnabled);
         var failed = Requests(node, RequestOutcome.Failed).Sum();
         var all = Requests(node, Enum.GetValues<RequestOutcome>());
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
@@ -88,7 +89,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 
             // The overview has lines of its own for breakers and stuck sagas, with links.
-            Warnings = [.. status.Warnings.Except(node.Breakers.Warnings()).Where(text => !text.Contains("--status stuck"))],
+            Warnings = [.. status.Warnings.Except(ofBreakers).Where(text => !text.Contains("--status stuck"))],
             Breakers = [.. breakers.Select(each => new BreakerReport(
                 each.Dependency, $"{each.State}".ToLowerInvariant(), each.Reason, each.Active, each.Succeeded, each.Failed, each.Refused))],
         };

@@ -55,6 +55,31 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     }
 
     [Fact]
+    public async Task Only_root_sees_why_a_breaker_is_open_and_where_a_web_hook_leads()
+    {
+        var (root, user) = (_node.TokenOf("root"), _node.TokenOf(await _node.AddUserAsync(null, TestUsers.Permission("read +topics/t"))));
+        await AskAsync("PUT", "/v1/topics/t/groups/g", root, $$$"""{"webhook": {"url": "{{{guarded.Http}}}/private", "secret": "s"}}""");
+        for (var i = 0; i < _node.Settings.Breakers.Default.MaxFailures; i++)
+        {
+            await Assert.ThrowsAsync<IOException>(() => _node.Breakers.CallAsync<int>("b", _ => throw new IOException("private"), default));
+        }
+
+        await Processes.Eventually.HoldsAsync("it opens", async () => (await AskAsync("GET", "/status", user)).Contains("b is open"));
+        Assert.DoesNotContain("private", await AskAsync("POST", "/v3/maintenance/status", null));
+        foreach (var path in new[] { "/status", "/v1/breakers", "/ui/api/overview", "/v1/topics/t/groups", "/v1/topics/t/groups/g" })
+        {
+            await Processes.Eventually.HoldsAsync($"root sees {path}", async () => (await AskAsync("GET", path, root)).Contains("private"));
+            Assert.DoesNotContain("private", await AskAsync("GET", path, user));
+        }
+
+        async Task<string> AskAsync(string method, string path, string? token, string body = "")
+        {
+            using var answer = await guarded.SendAsync(method, guarded.Http + path, body, ("token", token));
+            return await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        }
+    }
+
+    [Fact]
     public async Task Passwords_may_come_hashed_and_are_never_cut_short_or_guessed_empty()
     {
         var longest = new string('x', 72);
