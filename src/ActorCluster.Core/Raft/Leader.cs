@@ -182,6 +182,15 @@ public sealed partial class Leader : Role
             return;
         }
 
+        // The asker knew no later term after its read began, and this member knows none now. If the two are a quorum, as among three,
+        // no later leader was elected before the read began: that is all a round would prove.
+        if (read.From != Self && !mayUseLease && VouchesForEarlierTerms && SpeakerCounts(read.From)
+            && Member.Configuration.IsQuorum(node => node == Self || node == read.From))
+        {
+            Answer(read, Member.Commit);
+            return;
+        }
+
         reads.Queue(read.From, read.ReadId);
         AdvanceReads();
     }

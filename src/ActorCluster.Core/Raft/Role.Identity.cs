@@ -22,6 +22,10 @@ public abstract partial class Role
         Effects.Send(from, new IdentityRefused(Term, reason, refused, known with { ClusterId = Member.Identity.ClusterId, MemberId = refused.MemberId }));
     }
 
+    /// <summary>Whether the member that is being heard has shown an identity under which its vote would count.</summary>
+    private protected bool SpeakerCounts(NodeId from) =>
+        Member.Speaker.IsKnown && Has(Member.Configuration, from) && !Member.Identities.IsUnwritten(Member.Speaker.MemberId);
+
     private Role Judge(Input.Received received)
     {
         var (from, message, identity) = received;

@@ -106,6 +106,8 @@ internal static class PlantedLogBugs
         }
 
         public override ReadOnlyMemory<byte> CommittedAt(LogIndex index) => index <= restored ? ReadOnlyMemory<byte>.Empty : base.CommittedAt(index);
+
+        public override bool IsAppliedAt(EntryId awaited, LogIndex index) => index > restored && base.IsAppliedAt(awaited, index);
     }
 
     /// <summary>Figure 2: votedFor is persistent state.</summary>

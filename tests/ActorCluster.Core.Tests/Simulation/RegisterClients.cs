@@ -97,7 +97,9 @@ internal sealed class RegisterClients(World world)
             _ => new RegisterOperation(operations, key, RegisterOperationKind.Delete),
         };
         client.Asked = (operation, world.Now, knownValue);
-        var nodes = world.InUse;
+
+        // A node that is no member never answers. Once the faults have ended, a run of bad luck must not look like a cluster that is stuck.
+        var nodes = world.Network.IsPerfect && world.Operators.Members.ToList() is [_, ..] members ? members : world.InUse;
         var node = nodes[world.Rng.Between(0, nodes.Count - 1)];
         world.Schedule(1, new Event(EventKind.RegisterRequest, node.Number, What: new Happening.RegisterRequested(operation)));
         world.Schedule(PatienceUnits, new Event(EventKind.RegisterClient, Attempt: new Attempt(number, operation.Id)));
