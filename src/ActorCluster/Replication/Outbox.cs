@@ -20,6 +20,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
 
     private readonly Dictionary<NodeId, Parcel> _parcels = [];
     private readonly Dictionary<NodeId, (TimeSpan Pause, TimeSpan NextAt)> _lost = [];
+    private Envelope? _lastReply;
     private bool _isFlushDue;
 
     /// <summary>The role's actor.</summary>
@@ -52,6 +53,17 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
 
     public void Add(Envelope envelope)
     {
+        if (envelope.Message is AppendReply { Accepted: true, Stamps.SentAt.Value: not 0 })
+        {
+            // News of a commit is answered with what the leader has just heard. The stamps let a repetition pass from the next tick on.
+            if (envelope == _lastReply)
+            {
+                return;
+            }
+
+            _lastReply = envelope;
+        }
+
         // The rules take what is left out for lost, as they must anyway.
         if (envelope.Message is not (AppendRequest or SnapshotChunk) || MayTry(envelope.To))
         {
