@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -34,7 +35,7 @@ internal static class Json
     /// <summary>Writes a body.</summary>
     public static ReadOnlyMemory<byte> Write(Action<Utf8JsonWriter> write)
     {
-        using var body = new MemoryStream();
+        var body = new ArrayBufferWriter<byte>(initialCapacity: 512);
         using (var writer = new Utf8JsonWriter(body, Writing))
         {
             writer.WriteStartObject();
@@ -42,7 +43,7 @@ internal static class Json
             writer.WriteEndObject();
         }
 
-        return body.ToArray();
+        return body.WrittenMemory;
     }
 
     /// <summary>Writes a property that is a text.</summary>

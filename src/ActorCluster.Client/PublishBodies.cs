@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 
@@ -27,6 +28,22 @@ internal static class PublishBodies
 
         writer.WriteEndArray();
     });
+
+    /// <summary>One body with the events of several, none of which expects an offset.</summary>
+    public static ReadOnlyMemory<byte> Join(IReadOnlyList<ReadOnlyMemory<byte>> bodies)
+    {
+        var head = "{\"events\":["u8;
+        var tail = "]}"u8;
+        var joined = new ArrayBufferWriter<byte>(bodies.Sum(body => body.Length));
+        foreach (var body in bodies)
+        {
+            joined.Write(joined.WrittenCount == 0 ? head : ","u8);
+            joined.Write(body.Span[head.Length..^tail.Length]);
+        }
+
+        joined.Write(tail);
+        return joined.WrittenMemory;
+    }
 
     /// <summary>A command in protobuf's JSON form: a put if the key has a version (null: any), and publishes in that branch.</summary>
     public static object Transaction(Bytes key, Bytes value, long? version, IEnumerable<EventBatch> batches)

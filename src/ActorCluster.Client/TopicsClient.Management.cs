@@ -109,10 +109,13 @@ public sealed partial class TopicsClient
 
     private async Task<PublishedBatch> PublishBatchAsync(EventBatch batch, CancellationToken cancellationToken)
     {
-        var request = new ApiRequest(HttpMethod.Post, $"{PathOf(batch.Topic)}/events?envelope=true", PublishBodies.Of(batch));
-        var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf([batch]), cancellationToken).ConfigureAwait(false);
+        var answer = await SendBatchAsync(batch.Topic, PublishBodies.Of(batch), PublishBodies.RepetitionOf([batch]), cancellationToken)
+            .ConfigureAwait(false);
         return answer.Deserialize<PublishedBatch>(BodyOptions)!;
     }
+
+    private Task<JsonElement> SendBatchAsync(string topic, ReadOnlyMemory<byte> body, Repetition repetition, CancellationToken token) =>
+        _calls.SendAsync(new ApiRequest(HttpMethod.Post, $"{PathOf(topic)}/events?envelope=true", body), repetition, token);
 
     private Task<JsonElement> SendAsync(
         HttpMethod method, string path, object body, Repetition repetition, CancellationToken cancellation) =>

@@ -11,10 +11,11 @@ public sealed partial class TopicsClient
     private static readonly TimeSpan RedeliveryPause = TimeSpan.FromSeconds(1);
 
     private readonly ClusterCalls _calls;
+    private readonly PublishBatcher _batcher;
 
-    internal TopicsClient(ClusterCalls calls) => _calls = calls;
+    internal TopicsClient(ClusterCalls calls) => (_calls, _batcher) = (calls, new PublishBatcher(SendBatchAsync));
 
-    /// <summary>Publishes an event.</summary>
+    /// <summary>Publishes an event. Calls for one topic that are made at the same time share a request.</summary>
     /// <param name="topic">The topic, which begins with its first event.</param>
     /// <param name="event">The event.</param>
     /// <param name="cancellationToken">Gives up. The event may be published nevertheless.</param>
@@ -33,8 +34,11 @@ public sealed partial class TopicsClient
     /// <exception cref="ActorClusterException">They were not published.</exception>
     public async Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default)
     {
-        var published = await PublishBatchAsync(new EventBatch(topic, events), cancellationToken).ConfigureAwait(false);
-        return published.LastOffset;
+        // A request belongs to one trace.
+        var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity));
+        return isAlone
+            ? (await PublishBatchAsync(new EventBatch(topic, events), cancellationToken).ConfigureAwait(false)).LastOffset
+            : await _batcher.PublishAsync(topic, events, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

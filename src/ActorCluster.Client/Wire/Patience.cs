@@ -35,7 +35,7 @@ internal sealed class Patience(TimeSpan? limit)
 
         try
         {
-            return await request(patience.Token);
+            return await request(patience.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (patience.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.Benchmarks.Events;
@@ -16,15 +17,19 @@ internal sealed class OwnBroker : IBroker
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-events-").FullName;
     private readonly ClusterLayout _layout;
     private readonly HttpClient _http;
+    private readonly bool _usesLibrary;
+    private ActorClusterClient? _client;
     private ClusterProcesses? _cluster;
     private string _topics = "";
 
-    public OwnBroker(Version version)
+    /// <param name="version">Of plain requests, one for each publish; null: publish with <see cref="ActorClusterClient"/>.</param>
+    public OwnBroker(Version? version)
     {
+        _usesLibrary = version is null;
         _layout = ClusterLayout.OnFreePorts(3, Path.Combine(_folder, "data"), null);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
         {
-            DefaultRequestVersion = version,
+            DefaultRequestVersion = version ?? HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
     }
@@ -51,7 +56,9 @@ internal sealed class OwnBroker : IBroker
         _cluster = ClusterProcesses.Start(_layout, restart: false, fresh: false, (_, _) => { });
         await Readiness.WhenAllServeAsync(_cluster);
         var proof = (await _http.GetFromJsonAsync<JsonElement>(TopicsAt(_cluster.Nodes[0]))).GetProperty("proof");
-        _topics = TopicsAt(_cluster.Nodes.Single(node => proof.GetProperty("leader").ValueEquals(node.Name)));
+        var leader = _cluster.Nodes.Single(node => proof.GetProperty("leader").ValueEquals(node.Name));
+        _client?.Dispose();
+        (_topics, _client) = (TopicsAt(leader), new ActorClusterClient(leader.Client));
     }
 
     public async Task CreateAsync(string topic) => (await _http.PutAsync($"{_topics}/{topic}", null)).EnsureSuccessStatusCode();
@@ -60,6 +67,12 @@ internal sealed class OwnBroker : IBroker
 
     public Task PublishAsync(string topic, byte[] data, int count)
     {
+        if (_usesLibrary)
+        {
+            return _client!.Topics.PublishAsync(
+                topic, [.. Enumerable.Range(0, count).Select(_ => new NewEvent("", $"{Random.Shared.Next(Keys)}", data))]);
+        }
+
         var json = Encoding.UTF8.GetString(data);
         var events = string.Join(
             ',', Enumerable.Range(0, count).Select(_ => $$"""{"key":"{{Random.Shared.Next(Keys)}}","data":{{json}}}"""));
@@ -91,6 +104,7 @@ internal sealed class OwnBroker : IBroker
     public async ValueTask DisposeAsync()
     {
         _http.Dispose();
+        _client?.Dispose();
         await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
         Directory.Delete(_folder, recursive: true);
     }

@@ -1,0 +1,164 @@
+using System.Text.Json;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <summary>Sends one request that publishes to a topic, and gives its answer.</summary>
+internal delegate Task<JsonElement> SendEvents(string topic, ReadOnlyMemory<byte> body, Repetition repetition, CancellationToken token);
+
+/// <summary>
+/// Joins the publishes to a topic that arrive while a request is under way into the next request. Each caller gets its own offset or its
+/// own failure, as if it had been sent alone. A publish to an idle topic leaves at once.
+/// </summary>
+/// <param name="send">Sends a request.</param>
+/// <param name="longestWait">How long a slow request holds the next one back; null: 10 ms.</param>
+internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = null)
+{
+    private const int MaxBytes = 48 << 10;
+
+    private readonly TimeSpan _longestWait = longestWait ?? TimeSpan.FromMilliseconds(10);
+    private readonly Lock _gate = new();
+
+    /// <summary>A lane is here while it has a sender.</summary>
+    private readonly Dictionary<Lane, List<Call>> _waiting = [];
+
+    /// <returns>The last event's offset.</returns>
+    public Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var batch = new EventBatch(topic, events);
+        var (lane, call) = (new Lane(topic, PublishBodies.RepetitionOf([batch])), new Call(batch, cancellation));
+        if (call.Body.Length > MaxBytes / 2)
+        {
+            _ = SendAsync(lane, [call]);
+        }
+        else if (!TryQueue(lane, call))
+        {
+            _ = RunAsync(lane, [call]);
+        }
+
+        return call.Task.WaitAsync(cancellation);
+    }
+
+    private static IEnumerable<List<Call>> Requests(List<Call> calls)
+    {
+        var (request, bytes) = (new List<Call>(), 0);
+        foreach (var call in calls)
+        {
+            if (bytes + call.Body.Length > MaxBytes)
+            {
+                yield return request;
+                (request, bytes) = ([], 0);
+            }
+
+            request.Add(call);
+            bytes += call.Body.Length;
+        }
+
+        yield return request;
+    }
+
+    /// <summary>Offsets follow each other, unless the answer lists them because some events were duplicates.</summary>
+    private static void Answer(List<Call> calls, JsonElement answer)
+    {
+        var (first, last) = (answer.GetProperty("firstOffset").GetInt64(), -1);
+        var isListed = answer.TryGetProperty("offsets", out var offsets);
+        foreach (var call in calls)
+        {
+            last += call.Count;
+            call.SetResult(isListed ? offsets[last].GetInt64() : first + last);
+        }
+    }
+
+    /// <returns>False if the lane was idle: the caller is its sender now.</returns>
+    private bool TryQueue(Lane lane, Call call)
+    {
+        lock (_gate)
+        {
+            if (_waiting.TryGetValue(lane, out var calls))
+            {
+                calls.Add(call);
+                return true;
+            }
+
+            _waiting[lane] = [];
+            return false;
+        }
+    }
+
+    private async Task RunAsync(Lane lane, List<Call> calls)
+    {
+        while (calls.Count > 0)
+        {
+            await Task.WhenAll(Requests(calls).Select(request => SendAsync(lane, request))).WaitAsync(_longestWait)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+
+            // Behind the callers that were just answered: their next events make this request too.
+            await Task.Yield();
+            lock (_gate)
+            {
+                _waiting.Remove(lane, out calls!);
+                if (calls.Count > 0)
+                {
+                    _waiting[lane] = [];
+                }
+            }
+        }
+    }
+
+    /// <summary>Hands every failure to the callers. The request and its repetitions end when all callers have given up.</summary>
+    private async Task SendAsync(Lane lane, List<Call> calls)
+    {
+        calls.RemoveAll(call => call.Cancellation.IsCancellationRequested);
+        if (calls.Count == 0)
+        {
+            return;
+        }
+
+        using var abandoned = new CancellationTokenSource();
+        var callers = calls.Count;
+        var registrations = calls.ConvertAll(call => call.Cancellation.Register(GiveUp));
+        try
+        {
+            var body = calls is [var only] ? only.Body : PublishBodies.Join(calls.ConvertAll(call => call.Body));
+            Answer(calls, await send(lane.Topic, body, lane.Repetition, abandoned.Token).ConfigureAwait(false));
+        }
+        catch (ActorClusterException refusal) when (calls.Count > 1 && refusal.Code is ErrorCodes.Invalid or ErrorCodes.TooLarge)
+        {
+            // Nothing was published, and one caller may be the cause.
+            await Task.WhenAll(calls.Select(call => SendAsync(lane, [call]))).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            calls.ForEach(call => call.Fail(failure));
+        }
+        finally
+        {
+            registrations.ForEach(registration => registration.Dispose());
+        }
+
+        void GiveUp()
+        {
+            if (Interlocked.Decrement(ref callers) == 0)
+            {
+                abandoned.Cancel();
+            }
+        }
+    }
+
+    /// <summary>Events with IDs go apart from those without, because only their requests may be repeated.</summary>
+    private readonly record struct Lane(string Topic, Repetition Repetition);
+
+    private sealed class Call(EventBatch batch, CancellationToken cancellation)
+        : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public ReadOnlyMemory<byte> Body { get; } = PublishBodies.Of(batch);
+
+        public int Count { get; } = batch.Events.Count;
+
+        public CancellationToken Cancellation => cancellation;
+
+        public void Fail(Exception failure) =>
+            _ = cancellation.IsCancellationRequested ? TrySetCanceled(cancellation) : TrySetException(failure);
+    }
+}
