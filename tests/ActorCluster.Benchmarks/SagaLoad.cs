@@ -33,15 +33,17 @@ internal sealed class SagaLoad(WebApplication service) : IAsyncDisposable
     }
 
     /// <summary>A closed loop: each client starts a saga, and the next one when that has ended.</summary>
-    public static async Task MeasureAsync(string name, (int WarmUp, int Measured) seconds, Func<string, Task> run)
+    public static async Task MeasureAsync(
+        string name, (int WarmUp, int Measured) seconds, Func<string, Task> run, Func<double>? processorMs = null)
     {
         await LoopAsync(32, seconds.WarmUp, run);
         foreach (var clients in new[] { 32, 1 })
         {
-            var clock = Stopwatch.StartNew();
+            var (clock, before) = (Stopwatch.StartNew(), processorMs?.Invoke());
             var times = await LoopAsync(clients, seconds.Measured, run);
+            var cost = processorMs is null ? "" : $", servers {(processorMs() - before) / times.Length:F2} ms a saga";
             Console.WriteLine($"{name}, {clients} clients: {times.Length / clock.Elapsed.TotalSeconds:F0} sagas a second, "
-                + $"p50 {times[times.Length / 2]:F1} ms, p99 {times[times.Length * 99 / 100]:F1} ms");
+                + $"p50 {times[times.Length / 2]:F1} ms, p99 {times[times.Length * 99 / 100]:F1} ms{cost}");
         }
     }
 

@@ -46,11 +46,13 @@ internal static class SagasCommand
             }
 
             await using var cluster = await LocalCluster.StartAsync();
-            await SagaLoad.MeasureAsync("three steps", times, id => Run(id, $"\"steps\":[{Steps}]"));
+            await SagaLoad.MeasureAsync("three steps", times, id => Run(id, $"\"steps\":[{Steps}]"), ProcessorMs);
             if (!parsed.GetValue(plain))
             {
-                await SagaLoad.MeasureAsync("with features", (times.Item1 / 3, times.Item2), id => Run(id, Features));
+                await SagaLoad.MeasureAsync("with features", (times.Item1 / 3, times.Item2), id => Run(id, Features), ProcessorMs);
             }
+
+            double ProcessorMs() => cluster.Nodes.Sum(node => Process.GetProcessById(node.Pid).TotalProcessorTime.TotalMilliseconds);
 
             Task Run(string id, string fields) =>
                 load.PostAsync($"http://{cluster.Nodes[0].Http}/v1/sagas?wait=30s", Start(id, fields), "\"status\":\"completed\"");
@@ -145,9 +147,11 @@ internal static class SagasCommand
             await Eventually.HoldsAsync("all are called", () => Task.FromResult(load.Held == count / every));
             var clock = Stopwatch.StartNew();
             await LocalCluster.KillAsync(leader);
+            await Eventually.HoldsAsync("one is called again", () => Task.FromResult(load.Repeated > 0));
+            var first = clock.Elapsed.TotalSeconds;
             await Eventually.HoldsAsync("all are called again", () => Task.FromResult(load.Repeated == count / every));
-            Console.WriteLine(
-                $"{count:N0} sagas, {count / every:N0} in a call: all calls repeated {clock.Elapsed.TotalSeconds:F2} s after the kill");
+            Console.WriteLine($"{count:N0} sagas, {count / every:N0} in a call: "
+                + $"the first call is repeated {first:F2} s after the kill, the last {clock.Elapsed.TotalSeconds:F2} s");
         }
     }
 }

@@ -11,7 +11,8 @@ namespace ActorCluster.Sagas;
 /// One saga that has work to do, on the leader: does the tasks of a <see cref="SagaRun"/>. It stops when the saga ends or has long to wait.
 /// Another one can take over at any moment, and repeats at most the calls that were under way, with the same idempotency keys.
 /// </summary>
-internal sealed class SagaActor(IReplica replica, SagaLeader leader, SagaQueryResult first, IReadOnlyList<OpenStep> doubts)
+internal sealed class SagaActor(
+    IReplica replica, SagaLeader leader, SagaQueryResult first, IReadOnlyList<OpenStep> doubts, ILoggingAdapter log)
     : UntypedActor, IWithTimers
 {
     /// <summary>A saga that waits for longer has no actor meanwhile.</summary>
@@ -19,7 +20,6 @@ internal sealed class SagaActor(IReplica replica, SagaLeader leader, SagaQueryRe
 
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
-    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stopping = new();
     private readonly SagaRun _run = new(leader, doubts);
 
@@ -105,7 +105,7 @@ internal sealed class SagaActor(IReplica replica, SagaLeader leader, SagaQueryRe
         }
         else if (_run.Take(found) is { } problem)
         {
-            _log.Error("Saga {0} cannot go on at this node: {1}", found.Saga.Id, problem);
+            log.Error("Saga {0} cannot go on at this node: {1}", found.Saga.Id, problem);
             Rest(null);
         }
         else
@@ -167,7 +167,7 @@ internal sealed class SagaActor(IReplica replica, SagaLeader leader, SagaQueryRe
         var (commit, failure) = (committed.Commit, committed.Answer.Failure);
         if (failure is null)
         {
-            SagaLog.Write(_log, committed.After, commit.Move);
+            SagaLog.Write(log, committed.After, commit.Move);
         }
 
         if (_run.Answered(commit, committed.After, failure))
@@ -199,7 +199,7 @@ internal sealed class SagaActor(IReplica replica, SagaLeader leader, SagaQueryRe
 
     private void ReadLater(string why)
     {
-        _log.Info("Saga {0} waits {1} ms: {2}", first.Saga.Id, Pause.TotalMilliseconds, why);
+        log.Info("Saga {0} waits {1} ms: {2}", first.Saga.Id, Pause.TotalMilliseconds, why);
         Timers.StartSingleTimer(Hint.ReadAgain, Hint.ReadAgain, Pause);
     }
 

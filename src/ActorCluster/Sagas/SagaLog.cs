@@ -24,6 +24,11 @@ internal static class SagaLog
         {
             log.Info("Saga {0}: the {1} is to be tried again: {2}", saga.Id, what, retry.Error);
         }
+        else if (saga.Status == SagaStatus.Completed)
+        {
+            // A line for each ordinary end would bury the others, and cost a tenth of the leader's time.
+            log.Debug("Saga {0} is {1}", saga.Id, saga.Status);
+        }
         else if (saga.IsEnded)
         {
             log.Info("Saga {0} is {1}", saga.Id, saga.Status);

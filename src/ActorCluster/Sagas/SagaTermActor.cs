@@ -12,6 +12,13 @@ namespace ActorCluster.Sagas;
 /// </summary>
 internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 {
+    /// <summary>
+    /// How many inherited sagas are read and started at a time. The first calls are then answered while later sagas start, and these reuse
+    /// the connections instead of opening thousands.
+    /// </summary>
+    private const int TakenOverAtOnce = 32;
+
+    private readonly Queue<Tracked> _inherited = [];
     private readonly IReplica _replica;
     private readonly SagaLeader _leader;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -78,9 +85,10 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         foreach (var state in found.Reverse().Where(state => !early.ContainsKey(state.Id)))
         {
             var saga = _sagas[state.Id] = new Tracked(state.Id);
-            if (state.Flow is { Children.Count: > 0 })
+            if (state.Flow is { Children.Count: > 0 } || FlowRules.IdleUntil(state) <= _leader.NowUnixMs)
             {
-                Look(saga);
+                saga.IsBusy = true;
+                _inherited.Enqueue(saga);
             }
             else
             {
@@ -91,6 +99,29 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         foreach (var touched in early.Values)
         {
             Touch(touched);
+        }
+
+        for (var i = 0; i < TakenOverAtOnce; i++)
+        {
+            LookAtInherited();
+        }
+    }
+
+    private void LookAtInherited()
+    {
+        if (_inherited.TryDequeue(out var saga))
+        {
+            saga.HoldsTurn = true;
+            Look(saga);
+        }
+    }
+
+    private void PassTurn(Tracked saga)
+    {
+        if (saga.HoldsTurn)
+        {
+            saga.HoldsTurn = false;
+            LookAtInherited();
         }
     }
 
@@ -126,6 +157,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private void Take(Tracked saga, ReadAnswer answer)
     {
+        PassTurn(saga);
         if (saga.IsTouched)
         {
             Look(saga);
@@ -151,7 +183,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
 
         (saga.IsBusy, saga.IsOfThisTerm, saga.Doubts) = (true, false, null);
-        var props = Props.CreateBy(new Producer(() => new SagaActor(_replica, _leader, found, doubts)));
+        var props = Props.CreateBy(new Producer(() => new SagaActor(_replica, _leader, found, doubts, _log))).WithDeploy(Deploy.Local);
         saga.Actor = Context.Watch(Context.ActorOf(props, saga.Id));
     }
 
@@ -186,6 +218,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private void LookLater(Tracked saga, string why)
     {
+        PassTurn(saga);
         _log.Info("Saga {0} waits {1} ms: {2}", saga.Id, SagaActor.Pause.TotalMilliseconds, why);
         Park(saga, _leader.NowUnixMs + (long)SagaActor.Pause.TotalMilliseconds);
     }
@@ -231,6 +264,9 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
         /// <summary>It was first heard of by a move in this term, and has had no actor since.</summary>
         public bool IsOfThisTerm { get; set; }
+
+        /// <summary>It is one of the inherited sagas that are being read.</summary>
+        public bool HoldsTurn { get; set; }
 
         public long AlarmUnixMs { get; set; }
 
