@@ -11,6 +11,16 @@ namespace ActorCluster.Benchmarks;
 /// </summary>
 internal static class ChaosCommand
 {
+    /// <summary>Snapshots all the time, of a state that stays small enough for that.</summary>
+    public const string Settings = OrderLoad.Settings + """
+        actorcluster {
+          snapshot.entries = 300
+          raft.compaction { tail-entries = 100, max-chunk-bytes = 64KiB }
+          keys.keep-revisions = 50000
+          sagas.keep-ended = 3m
+        }
+        """;
+
     private const int Spares = 2;
 
     /// <summary>Of each round: a fault that is to fail nothing fails little, and that is what one wants to read.</summary>
@@ -39,16 +49,17 @@ internal static class ChaosCommand
         var clock = Stopwatch.StartNew();
         var (rounds, operations, unanswered) = (0, 0L, 0L);
         var answered = Levels.ToDictionary(level => level, _ => 0L);
-        await using var cluster = await FaultCluster.StartAsync(network, FaultCluster.FewEntries, Spares);
+        await using var cluster = await FaultCluster.StartAsync(network, Settings, Spares);
         while (clock.Elapsed < length && !cancellation.IsCancellationRequested)
         {
             var fault = faults[rounds % faults.Length == 0 ? Shuffle(faults, random) : rounds % faults.Length];
+            using var orders = await OrderLoad.StartAsync(cluster, rounds);
             var load = Workload.Start(cluster, clients);
             var side = SideLoad.Start(cluster, rounds);
             var broken = await StrikeAsync(cluster, load, fault, random);
-            broken ??= await side.StopAndJudgeAsync();
+            broken ??= await side.StopAndJudgeAsync() ?? await orders.StopAndJudgeAsync();
             rounds++;
-            operations += load.Count + side.Count;
+            operations += load.Count + side.Count + orders.Count;
             unanswered += load.Errors.Count;
             foreach (var level in Levels) answered[level] += load.CountAnswered(level);
             Console.WriteLine($"{clock.Elapsed:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered, {(broken is null ? "ok" : "BROKEN")}");

@@ -12,6 +12,8 @@ var commands = new RootCommand("Measures ActorCluster.")
     RegistersCommand.Create(),
     RecoveryCommand.Create(),
     ChaosCommand.Create(),
+    SteadyCommand.Create(),
+    UpgradeCommand.Create(),
     CatchUpCommand.Create(),
     IdleCommand.Create(),
     BreakersCommand.Create(),

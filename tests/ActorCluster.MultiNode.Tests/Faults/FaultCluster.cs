@@ -80,6 +80,13 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     /// <summary>A client of one node for everything that it offers over HTTP.</summary>
     public ClusterClient Client(string endpoint) => new([endpoint], CallsEndWithin, network is null ? null : network.OpenSocket);
 
+    /// <summary>The client library's calls to one node, or to all that are or may become members. They outlast any one fault.</summary>
+    public ClusterCalls Calls(FaultNode? only = null) => new(
+        [.. (only is null ? all : [only]).Select(node => node.Client)],
+        TimeSpan.FromMinutes(1),
+        Credentials.None,
+        network is null ? null : network.OpenSocket);
+
     /// <summary>Waits until each node that runs, or each of those given, answers a linearizable read.</summary>
     public Task WhenServingAsync(params IEnumerable<FaultNode> asked) => Eventually.HoldsAsync("the nodes serve", async () =>
     {

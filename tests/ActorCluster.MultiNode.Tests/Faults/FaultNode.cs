@@ -33,6 +33,11 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
     /// <summary>The settings that its process is started with.</summary>
     public string SettingsFile => Path.Combine(folder, $"{Name}.conf");
 
+    /// <summary>The program of another release that it is started with; null: this build's.</summary>
+    public string? Program { get; set; }
+
+    public int ProcessId => process!.Id;
+
     public bool IsRunning => process is { HasExited: false };
 
     /// <summary>Whether its last process ended by <see cref="KillAsync"/>, or there was none.</summary>
@@ -57,6 +62,11 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
         if (IsRunning) throw new InvalidOperationException($"{Name} runs already");
         process?.Dispose();
         var start = OwnProcess.Command("node", "--config", SettingsFile, "--name", Name, "--data", folder, "--stop-with-input");
+        if (Program is not null)
+        {
+            start = new ProcessStartInfo(Program, start.ArgumentList.SkipWhile(argument => argument != "node"));
+        }
+
         if (join is not null)
         {
             start.ArgumentList.Add("--join");

@@ -10,7 +10,8 @@ public sealed class FaultSpec
     [Fact]
     public async Task NodesThatAreKilledInALoopCostNoPromise()
     {
-        await using var cluster = await FaultCluster.StartAsync(settings: FaultCluster.FewEntries);
+        await using var cluster = await FaultCluster.StartAsync(settings: OrderLoad.Settings + FaultCluster.FewEntries);
+        using var orders = await OrderLoad.StartAsync(cluster, round: 0, perSecond: 10);
         var load = Workload.Start(cluster);
         var random = new Random(1);
         for (var round = 0; round < 6; round++)
@@ -24,6 +25,7 @@ public sealed class FaultSpec
         }
 
         await AssertAsync(cluster, load);
+        Assert.Null(await orders.StopAndJudgeAsync());
         Assert.True(cluster.SnapshotsReceived > 0, cluster.Log);
     }
 
