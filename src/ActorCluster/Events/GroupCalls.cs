@@ -13,6 +13,8 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
 
     public TimeProvider Time => time;
 
+    public WaitingMembers Waiting { get; } = new(replica, time);
+
     /// <summary>Whether the same call can succeed later: a leader was lost, or the cluster is overloaded.</summary>
     public static bool IsPassing(Exception failure) =>
         failure is ReadUnavailableException
@@ -71,7 +73,12 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             }
             else
             {
-                await news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(dueInMs, Math.Ceiling(leftMs))), time, cancellationToken);
+                var woken = news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(dueInMs, Math.Ceiling(leftMs))), time, cancellationToken);
+                var ask = new Machine.Wire.Operation { TopicChange = TopicChangeTranslation.ToWire(receive with { CreateAt = null }) };
+                if (await Waiting.WaitAsync(receive.Topic, ask, woken, cancellationToken) is { } answer)
+                {
+                    return TopicChangeTranslation.ToCore(answer.EnsureSuccess().Results[0].Received);
+                }
             }
 
             // A group that is deleted meanwhile stays deleted.

@@ -43,7 +43,7 @@ public sealed partial class Topics : ITopics
             .SetTag("messaging.batch.message_count", publish.Events.Count);
         if (Traces.Current is { } trace)
             (publish.Traceparent, publish.Tracestate) = (trace.Parent, trace.State);
-        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), new Operation { Publish = publish }), cancellationToken);
+        var answer = await Calls.Waiting.PublishAsync(publish, cancellationToken);
         if (answer.Failure is { } failure)
             span.Fail(failure.Code.ToString(), failure.Message);
         return answer;
@@ -159,7 +159,15 @@ public sealed partial class Topics : ITopics
                 return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ToWire(fetch)), cancellationToken);
             if (left <= TimeSpan.Zero)
                 return Nothing(read, new Fetched([], standing.Position, busy));
-            await news.WaitAsync(busy is null || left < BusyPause ? left : BusyPause, time, cancellationToken);
+            var woken = news.WaitAsync(busy is null || left < BusyPause ? left : BusyPause, time, cancellationToken);
+            if (busy is not null)
+            {
+                await woken;
+            }
+            else if (await Calls.Waiting.WaitAsync(topic, ToWire(fetch), woken, cancellationToken) is { } answer)
+            {
+                return answer;
+            }
         }
     }
 

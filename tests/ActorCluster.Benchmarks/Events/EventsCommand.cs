@@ -87,6 +87,7 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
                 });
             }
 
+            await MeasureAsync("warm-up of single deliveries", DeliverAsync);
             await MeasureAsync("publish to delivery", DeliverAsync);
         }
 

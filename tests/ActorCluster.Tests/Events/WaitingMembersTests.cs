@@ -1,0 +1,80 @@
+using ActorCluster.Core;
+using ActorCluster.Events;
+using ActorCluster.Machine.Wire;
+using Xunit;
+using Operation = ActorCluster.Machine.Wire.Operation;
+using OperationResult = ActorCluster.Machine.Wire.OperationResult;
+
+namespace ActorCluster.Tests.Events;
+
+public sealed class WaitingMembersTests
+{
+    private readonly Log _log = new();
+    private readonly TaskCompletionSource _news = new();
+    private readonly WaitingMembers _members;
+
+    public WaitingMembersTests() => _members = new WaitingMembers(_log, TimeProvider.System);
+
+    [Fact]
+    public async Task A_member_is_asked_for_once_right_behind_a_publish_to_its_topic()
+    {
+        var waiting = Wait();
+        Publish("other", "t", "t");
+        Assert.Equal(["Publish", "Publish", "Fetch", "Publish"], _log.Kinds);
+        var answer = new Answer { Results = { new OperationResult { Fetched = new() } } };
+        answer.Results[0].Fetched.Events.Add(item: new());
+        _news.SetResult();
+        _log.Answer.SetResult(answer);
+        Assert.Same(answer, await waiting);
+    }
+
+    [Theory]
+    [InlineData(Failure.Types.Code.Unavailable, false)]
+    [InlineData(Failure.Types.Code.OutcomeUnknown, true)]
+    public async Task A_member_hears_of_a_failure_only_if_it_may_hold_events(Failure.Types.Code code, bool isTold)
+    {
+        var waiting = Wait();
+        Publish("t");
+        _log.Answer.SetResult(Failures.Of(code, "no"));
+        _news.SetResult();
+        Assert.Equal(isTold, await waiting is not null);
+    }
+
+    [Fact]
+    public async Task A_member_that_has_stopped_waiting_is_handed_nothing()
+    {
+        _news.SetResult();
+        Assert.Null(await Wait());
+        Publish("t");
+        Assert.Equal(["Publish"], _log.Kinds);
+    }
+
+    [Fact]
+    public void Many_members_cost_a_publish_no_entries()
+    {
+        _ = (Wait(), Wait(), Wait(), Wait(), Wait());
+        Publish("t");
+        Assert.Equal(["Publish"], _log.Kinds);
+    }
+
+    private Task<Answer?> Wait() => _members.WaitAsync("t", new Operation { Fetch = new() }, _news.Task, default);
+
+    private void Publish(params string[] topics) => Array.ForEach(topics, topic => _members.PublishAsync(new() { Topic = topic }, default));
+
+    private sealed class Log : IReplica
+    {
+        public NodeId Name => new("n1");
+
+        public List<string> Kinds { get; } = [];
+
+        public TaskCompletionSource<Answer> Answer { get; } = new();
+
+        public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+        {
+            Kinds.Add($"{Command.Parser.ParseFrom(command.Span).Operations[0].KindCase}");
+            return Answer.Task;
+        }
+
+        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken token) => throw new NotSupportedException();
+    }
+}
