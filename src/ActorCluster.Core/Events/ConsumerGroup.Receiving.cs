@@ -57,7 +57,10 @@ internal sealed partial class ConsumerGroup
 
         var heartbeat = Options.Webhook is null ? member.HeardUnixMs + (Options.SessionTimeoutMs / HeartbeatsOfSession) : long.MaxValue;
         var events = Exclusive?.UntilUnixMs ?? (MayHaveEventsFor(member) ? 0 : long.MaxValue);
-        return new ReceiveDue(Math.Min(events, Math.Min(heartbeat, DueUnixMs)), member.Generation);
+        return new ReceiveDue(Math.Min(events, Math.Min(heartbeat, DueUnixMs)), member.Generation)
+        {
+            HasOneAttempt = Options.MaxAttempts == 1,
+        };
     }
 
     private bool MayHaveEventsFor(GroupMember member)

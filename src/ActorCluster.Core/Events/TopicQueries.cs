@@ -56,7 +56,11 @@ public sealed record ReceiveDueQuery(string Topic, string Group, string Member) 
 
 /// <param name="AtUnixMs">0: at once; <see cref="long.MaxValue"/>: not before the topic changes.</param>
 /// <param name="Generation">The member's; 0 if it is none.</param>
-public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult;
+public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
+{
+    /// <summary>A delivery whose answer is lost would make its events dead letters.</summary>
+    public bool HasOneAttempt { get; init; }
+}
 
 /// <summary>Asks what the leader has to do for topics.</summary>
 public sealed record TopicDutiesQuery : EventQuery;

@@ -185,6 +185,7 @@ public sealed partial class Leader : Role
         // The asker knew no later term after its read began, and this member knows none now. If the two are a quorum, as among three,
         // no later leader was elected before the read began: that is all a round would prove.
         if (read.From != Self && !mayUseLease && VouchesForEarlierTerms && SpeakerCounts(read.From)
+            && Find(read.From) is { HasLost: false, IsReplicating: true }
             && Member.Configuration.IsQuorum(node => node == Self || node == read.From))
         {
             Answer(read, Member.Commit);

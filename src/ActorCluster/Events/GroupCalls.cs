@@ -75,7 +75,11 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             {
                 var woken = news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(dueInMs, Math.Ceiling(leftMs))), time, cancellationToken);
                 var ask = new Machine.Wire.Operation { TopicChange = TopicChangeTranslation.ToWire(receive with { CreateAt = null }) };
-                if (await Waiting.WaitAsync(receive.Topic, ask, woken, cancellationToken) is { } answer)
+                if (due.HasOneAttempt)
+                {
+                    await woken;
+                }
+                else if (await Waiting.WaitAsync(receive.Topic, ask, woken, cancellationToken) is { } answer)
                 {
                     return TopicChangeTranslation.ToCore(answer.EnsureSuccess().Results[0].Received);
                 }

@@ -16,7 +16,7 @@ internal sealed class WaitingMembers(IReplica replica, TimeProvider time)
     private readonly Dictionary<string, HashSet<Member>> _byTopic = [];
 
     /// <summary>Waits for news of a topic. A publish may ask for the member's events meanwhile.</summary>
-    /// <returns>The answer to that; null if the member certainly got nothing.</returns>
+    /// <returns>The answer to that; null if the member is to go on as if nothing had been asked.</returns>
     public async Task<Answer?> WaitAsync(string topic, Operation ask, Task news, CancellationToken cancellationToken)
     {
         var member = new Member(ask, cancellationToken);
@@ -41,10 +41,10 @@ internal sealed class WaitingMembers(IReplica replica, TimeProvider time)
         }
 
         var answer = member.Asked is null ? null : await member.Asked;
-        return answer is { Failure.Code: Failure.Types.Code.OutcomeUnknown }
-            or { Results: [{ Received.Events.Count: > 0 } or { Fetched.Events.Count: > 0 }] }
-            ? answer
-            : null;
+
+        // An exclusive member gets its events again by asking again.
+        var mayHold = answer is { Failure.Code: Failure.Types.Code.OutcomeUnknown } && ask.Fetch is null;
+        return mayHold || answer is { Results: [{ Received.Events.Count: > 0 } or { Fetched.Events.Count: > 0 }] } ? answer : null;
     }
 
     public Task<Answer> PublishAsync(Wire.Publish publish, CancellationToken cancellationToken)

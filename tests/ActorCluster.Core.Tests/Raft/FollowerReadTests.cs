@@ -36,6 +36,14 @@ public sealed class FollowerReadTests
         Assert.Null(Assert.Single(IndexesFor("n2", Known, _leader.Term.Next)));
     }
 
+    [Fact]
+    public void An_asker_that_has_lost_acknowledged_entries_confirms_nothing()
+    {
+        Commit();
+        Hear(_leader, "n2", Reject(_leader, _leader.Committed.Value), Known);
+        Assert.Empty(IndexesFor("n2", Known, _leader.Term));
+    }
+
     private void Commit()
     {
         _leader.Step(new Input.Persisted(_leader.Log.Last));

@@ -33,10 +33,11 @@ public sealed class WaitingMembersTests
     [InlineData(Failure.Types.Code.OutcomeUnknown, true)]
     public async Task A_member_hears_of_a_failure_only_if_it_may_hold_events(Failure.Types.Code code, bool isTold)
     {
-        var waiting = Wait();
+        var (exclusive, waiting) = (Wait(), _members.WaitAsync("t", new Operation { TopicChange = new() }, _news.Task, default));
         Publish("t");
         _log.Answer.SetResult(Failures.Of(code, "no"));
         _news.SetResult();
+        Assert.Null(await exclusive);
         Assert.Equal(isTold, await waiting is not null);
     }
 
