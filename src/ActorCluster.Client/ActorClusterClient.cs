@@ -30,6 +30,7 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
         Topics = new TopicsClient(_calls);
         Sagas = new SagasClient(_calls);
         Registers = new RegistersClient(_calls);
+        ReadModels = new ReadModelsClient(_calls);
         Shared = new SharedClient(_calls);
     }
 
@@ -53,6 +54,9 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
 
     /// <summary>Counters, flags, sets and maps that a node reads and writes also if it is cut off from the others.</summary>
     public SharedClient Shared { get; }
+
+    /// <summary>Queries with parameters, and the control of read models.</summary>
+    public ReadModelsClient ReadModels { get; }
 
     /// <summary>Queries the read models, which are SQL tables of events.</summary>
     /// <param name="sql">One SELECT.</param>

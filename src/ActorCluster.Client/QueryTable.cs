@@ -1,12 +1,24 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace ActorCluster.Client;
 
 /// <summary>The answer to a query.</summary>
 public sealed class QueryTable
 {
+    private static readonly JsonSerializerOptions RowOptions = new(JsonSerializerDefaults.Web)
+    {
+        Converters = { new FlagConverter(), new JsonStringEnumConverter() },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+    };
+
+    private readonly JsonElement _rows;
+
     internal QueryTable(JsonElement json)
     {
+        _rows = json.GetProperty("rows");
+        Stale = json.TryGetProperty("stale", out var stale) ? [.. stale.EnumerateArray().Select(name => name.GetString()!)] : [];
         Columns = [.. json.GetProperty("columns").EnumerateArray().Select(column => column.GetString()!)];
         Rows = [.. json.GetProperty("rows").EnumerateArray().Select(row => (IReadOnlyList<object?>)[.. row.EnumerateArray().Select(ValueOf)])];
         IsTruncated = json.GetProperty("truncated").GetBoolean();
@@ -21,10 +33,35 @@ public sealed class QueryTable
     /// <summary>Whether there are more rows than a node answers with.</summary>
     public bool IsTruncated { get; }
 
+    /// <summary>In a local read: the read models that are paused or stand still, so that the rows lack their latest changes.</summary>
+    public IReadOnlyList<string> Stale { get; }
+
+    /// <summary>
+    /// The rows as objects. A column such as <c>order_id</c> fills the property <c>OrderId</c>, and a decimal keeps all digits.
+    /// </summary>
+    /// <exception cref="JsonException">A value does not fit its property.</exception>
+    public IReadOnlyList<T> As<T>() => RowsAs<T>(Columns, _rows.EnumerateArray().Select(row => row.EnumerateArray().Cast<object?>()));
+
+    internal static IReadOnlyList<T> RowsAs<T>(IReadOnlyList<string> columns, IEnumerable<IEnumerable<object?>> rows)
+    {
+        var properties = RowOptions.GetTypeInfo(typeof(T)).Properties.Select(each => each.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var names = columns.Select(name => properties.TryGetValue(name.Replace("_", ""), out var property) ? property : name).ToList();
+        var objects = rows.Select(row => names.Zip(row).DistinctBy(cell => cell.First).ToDictionary());
+        return JsonSerializer.Deserialize<List<T>>(JsonSerializer.SerializeToUtf8Bytes(objects), RowOptions)!;
+    }
+
     private static object? ValueOf(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Null => null,
         JsonValueKind.Number => value.TryGetInt64(out var whole) ? whole : (object)value.GetDouble(),
         _ => value.ToString(),
     };
+
+    /// <summary>Answers have 1 and 0 for true and false.</summary>
+    private sealed class FlagConverter : JsonConverter<bool>
+    {
+        public override bool Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetInt64() != 0;
+
+        public override void Write(Utf8JsonWriter writer, bool value, JsonSerializerOptions options) => writer.WriteBooleanValue(value);
+    }
 }

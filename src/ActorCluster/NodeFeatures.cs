@@ -33,7 +33,7 @@ internal sealed class NodeFeatures
     public NodeFeatures(NodeSettings settings, IEnumerable<SagaDefinition> definitions, IEnumerable<ProjectionClass>? projections = null)
     {
         this.settings = settings;
-        models = [.. settings.ReadModels, .. projections ?? []];
+        models = [.. settings.ReadModels, .. ProjectionClass.Newest(projections ?? [])];
         if (models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } twice)
             throw new ArgumentException($"there are two read models named '{twice.Key}'");
 
@@ -61,7 +61,7 @@ internal sealed class NodeFeatures
     public SharedData Shared => shared ?? throw NotStarted();
 
     /// <summary>Starts the features' actors; before the log's, so that they hear of everything.</summary>
-    public void Start(ActorSystem system, IReplica replica)
+    public void Start(ActorSystem system, ClusterNode replica)
     {
         var time = new SchedulerTime(system.Scheduler);
         topics = new Topics(replica, topicNews, settings.Events, time);
@@ -80,8 +80,16 @@ internal sealed class NodeFeatures
         var databaseFile = DataDirectory.ReadModelsFile(settings);
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, time);
         Projections = progress;
-        readModels = new ReadModelQueries(databaseFile, settings.Requests.Timeout, replica, progress);
-        system.ActorOf(ReadModelsActor.Props(models, databaseFile, replica, progress), ReadModelsActor.Name);
+        var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)
+        {
+            WatchKeys = replica.View.KeyFeed.WakeOnce,
+            JsonOfSaga = SagaJson.Of,
+            ClusterId = () => replica.FoundedClusterId,
+            Peers = () => replica.Members.Members.Where(member => member.Name != replica.Name)
+                .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
+        };
+        readModels = new ReadModelQueries(databaseFile, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, system);
+        system.ActorOf(ReadModelsActor.Props(parts, databaseFile), ReadModelsActor.Name);
 
         // The actors subscribe themselves when they start, which may be after the first news.
         void Subscribe<T>(IActorRef actor) => system.EventStream.Subscribe(actor, typeof(T));

@@ -1,6 +1,8 @@
 using ActorCluster.Breakers;
 using ActorCluster.Core.Sagas;
+using ActorCluster.ReadModels;
 using ActorCluster.Replication;
+using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using static ActorCluster.Telemetry.MetricKind;
 
@@ -37,7 +39,9 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>All metrics as they are now, in Prometheus' text format.</summary>
     public string ToPrometheus() => PrometheusText.Of(_metrics.Value, _tag);
 
-    /// <summary>Offers the metrics to all who listen to meters. That takes some milliseconds, which a node does not have at its start.</summary>
+    /// <summary>
+    /// Offers the metrics to all who listen to meters. That takes some milliseconds, which a node does not have at its start.
+    /// </summary>
     public void Publish()
     {
         lock (_turn)
@@ -78,7 +82,10 @@ internal sealed class NodeMetrics : IDisposable
         Some("journal.size", "By", "Size of the log on this node's disk.", JournalSize),
         Durations("apply.duration", "Time to apply a batch of committed entries.", new Durations(_view.Applies)),
         Some("consumer_group.lag", "{event}", "Events of a topic that a consumer group has not acknowledged.", GroupLags),
-        Some("read_model.lag", "{event}", "Events of a topic that are not in this node's read model yet.", ReadModelLags),
+        Some("read_model.lag", "{event}", "Events of a topic that are not in this node's read model yet.", () => ReadModelLags(Lane.Live)),
+        Some("read_model.rebuild.lag", "{event}", "Events that a rebuild at this node has yet to take.", () => ReadModelLags(Lane.Next)),
+        Some("read_model.skipped", "{event}", "Events that the tables of a read model lack.", ReadModelSkips),
+        Some("read_model.state", null, "1 for the state that a read model is in at this node, 0 for the others.", ReadModelStates),
         Some("sagas", "{saga}", "Sagas by status.", Sagas),
         Some("breaker.state", null, "1 for the state that a circuit breaker of this node is in, 0 for the others.", BreakerStates),
         Some("breaker.active_calls", "{call}", "Calls of a circuit breaker that are under way.", () => OfBreakers(breaker => breaker.Active)),
@@ -136,18 +143,32 @@ internal sealed class NodeMetrics : IDisposable
             Lag(last.GetValueOrDefault(group.Topic).Value, group.Position.Value), new("topic", group.Topic), new("group", group.Group)));
     }
 
-    private IEnumerable<Sample> ReadModelLags()
+    private IReadOnlyList<ModelState> Models => _features.Projections?.Models ?? [];
+
+    private IEnumerable<Sample> ReadModelLags(Lane lane)
     {
-        if (_features.Projections is not { IsEmpty: false } projections || _view.Counts is not { } counts)
+        var models = Models.Select(state => (State: state, Tables: (lane == Lane.Live ? state.Live : state.Next).Record)).ToList();
+        if (models.Count == 0 || _view.Counts?.LastOffsets() is not { } last)
         {
             return [];
         }
 
-        var positions = projections.Positions.ToList();
-        var last = counts.LastOffsets();
-        return positions.Select(one => new Sample(
-            Lag(last.GetValueOrDefault(one.Model.Topic).Value, one.Position.Value), new("read_model", one.Model.Name), new("topic", one.Model.Topic)));
+        return
+            from each in models
+            let source = each.Tables?.Source ?? each.State.Model.Source
+            let head = source.Kind == SourceKind.Topic ? last.GetValueOrDefault(source.Name).Value : each.State.Head
+            let position = each.Tables?.At.Position ?? (lane == Lane.Live ? 0 : head)
+            select new Sample(Lag(head, position), new("read_model", each.State.Model.Name), new("topic", each.State.Topic));
     }
+
+    private IEnumerable<Sample> ReadModelStates() =>
+        from state in Models
+        let now = state.Word
+        from word in new[] { "starting", "running", "standby", "rebuilding", "paused", "failed" }
+        select new Sample(ToNumber(now == word), new("read_model", state.Model.Name), new("state", word));
+
+    private IEnumerable<Sample> ReadModelSkips() =>
+        Models.Select(state => new Sample(state.Live.Record?.Skipped.Count ?? 0, new Tag("read_model", state.Model.Name)));
 
     private IEnumerable<Sample> Sagas() => _view.Counts is { } counts
         ? Enum.GetValues<SagaStatus>().Select(status => new Sample(counts.SagasOf(status), new Tag("status", NameOf(status))))

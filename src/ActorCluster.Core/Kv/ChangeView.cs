@@ -39,3 +39,9 @@ public sealed record ChangeView(ReadOnlyMemory<KeyChange> Changes, Revision Olde
         return low;
     }
 }
+
+/// <summary>Asks for the changes that the store keeps.</summary>
+public sealed record ChangesQuery : KvQuery;
+
+/// <summary>The answer to a <see cref="ChangesQuery"/>.</summary>
+public sealed record ChangesQueryResult(ChangeView View) : QueryResult;

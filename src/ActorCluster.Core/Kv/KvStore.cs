@@ -93,6 +93,7 @@ public sealed class KvStore
     {
         LeaseQuery(var id, var withKeys) =>
             (new LeaseQueryResult(Leases.Find(id), withKeys ? Array.ConvertAll(Leases.KeysOf(id), key => key.Key) : []), null),
+        ChangesQuery => (new ChangesQueryResult(Changes), null),
         LeasesQuery => (new LeasesQueryResult(Leases.All()), null),
         VersionsQuery(var through) when CheckRevision(through) is { } rejection => (null, rejection),
         VersionsQuery(var through) => (Versions(through > Revision.Newest ? through : Revision), null),

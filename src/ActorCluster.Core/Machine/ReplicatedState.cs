@@ -148,6 +148,8 @@ public sealed class ReplicatedState
                 return (events.Ask(group), null);
             case SagaQuery saga:
                 return sagas.Ask(saga);
+            case SagaFeedQuery feed:
+                return (sagas.Ask(feed, Applied.Index), null);
             case SagasQuery some:
                 return sagas.Ask(some);
             default:
@@ -225,7 +227,7 @@ public sealed class ReplicatedState
         }
 
         kv.Seal();
-        var touched = sagas.Seal(NowUnixMs);
+        var touched = sagas.Seal(NowUnixMs, Applied.Index);
         var changes = topics is null && touched is null ? Changes.None : new Changes(topics ?? [], touched ?? []);
         return new ApplyResult(results, null, changes);
     }

@@ -16,6 +16,9 @@ public sealed class SagaStore
     private readonly Queue<SagaState> _deleted = [];
     private List<string>? _touched;
 
+    /// <summary>No saga has changed after this entry. Null while that is not known: snapshots do not have it.</summary>
+    private LogIndex? _lastChange;
+
     /// <summary>How many sagas are stuck.</summary>
     public int Stuck => CountOf(SagaStatus.Stuck);
 
@@ -94,7 +97,7 @@ public sealed class SagaStore
 
     /// <summary>Ends a command: delivers its events, deletes, and lets queued sagas begin.</summary>
     /// <returns>The ids of the sagas that the command concerns; null for none.</returns>
-    internal List<string>? Seal(long nowUnixMs)
+    internal List<string>? Seal(long nowUnixMs, LogIndex? index = null)
     {
         for (var i = 0; i < _published.Count && _inbox.HasListeners; i++)
         {
@@ -116,8 +119,17 @@ public sealed class SagaStore
         }
 
         (var touched, _touched) = (_touched, null);
+        _lastChange = touched is null ? _lastChange : index;
         return touched;
     }
+
+    internal QueryResult Ask(SagaFeedQuery query, LogIndex applied) => query switch
+    {
+        SagaHeadQuery => new SagaHead(_lastChange ??= applied),
+        SagaOutlinesQuery => _table.Outlines(),
+        SagaChangesQuery(var follower, var maxSagas) => _table.ChangesFor(follower, maxSagas),
+        _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about sagas"),
+    };
 
     /// <summary>Moves ended sagas to an archive, now and from now on.</summary>
     internal void Use(ISagaArchive archive) => _table.Use(archive);

@@ -1,7 +1,7 @@
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>Sagas by id and by age. Of an archived saga only the fields that lists filter by stay in memory.</summary>
-internal sealed class SagaTable
+internal sealed partial class SagaTable
 {
     private const int MaxSharedDefinitions = 256;
 
@@ -35,6 +35,7 @@ internal sealed class SagaTable
         _counts[(int)saga.Status]++;
         (row.Status, row.ChangedUnixMs, row.Moves, row.Content) = (saga.Status, saga.ChangedUnixMs, saga.History.Count, saga);
         Archive(row);
+        TellFollowers(row);
     }
 
     public void Remove(string id)
@@ -42,6 +43,7 @@ internal sealed class SagaTable
         if (_rows.Remove(id, out var row))
         {
             _newestFirst.Remove(row);
+            TellFollowers(row);
             _counts[(int)row.Status]--;
         }
     }

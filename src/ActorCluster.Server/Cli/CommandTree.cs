@@ -34,6 +34,7 @@ internal static class CommandTree
         GroupCommand.Create(),
             SagaCommand.Create(),
             BreakerCommand.Create(),
+            ReadModelCommand.Create(),
             QueryCommand.Create(),
             SharedCommand.Create(),
             CheckCommand.Create(),

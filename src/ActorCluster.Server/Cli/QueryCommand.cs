@@ -1,36 +1,101 @@
 using System.CommandLine;
+using System.Text.Json;
+using ActorCluster.ReadModels;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster query "select …"</c>: reads the read models of a node.</summary>
+/// <summary><c>actorcluster query "select …"</c>: reads the read models.</summary>
 internal static class QueryCommand
 {
+    private const int LongestPath = 4000;
+
     public static Command Create()
     {
-        var sql = new Argument<string>("sql") { Description = "A select; the tables are those of the read models" };
-        var output = CommandRun.OutputOption();
+        var sql = new Argument<string>("sql") { Description = "A select on the read models, or on _sagas, _topics, _groups and _keys" };
+        var output = new Option<string>("--output", "-o") { Description = "How the answer is printed", DefaultValueFactory = _ => "table" };
+        output.AcceptOnlyFromAmong("table", "json", "csv");
+        var values = new Option<string[]>("--param", "-p") { Description = "For $NAME: NAME=TEXT, or NAME:=JSON for a number or null" };
+        var rows = new Option<int>("--max-rows") { Description = "At most so many rows. Default: the node's limit" }.Between(1, 1_000_000);
         var levels = new ReadOptions();
-        var command = new Command("query", "Queries the read models with SQL") { sql, output };
+        var command = new Command("query", "Queries the read models with SQL") { sql, output, values, rows };
         levels.AddTo(command);
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
-            var path = "/v1/query?sql=" + Uri.EscapeDataString(parsed.GetValue(sql)!.TrimStart('\uFEFF')); // A file's byte order mark.
-            var answer = await client.CallAsync(HttpMethod.Get, path, null, cancellation, levels.Metadata(parsed));
-            var rows = answer.GetProperty("rows");
-            if (answer.GetProperty("truncated").GetBoolean())
-                await Console.Error.WriteLineAsync($"only the first {rows.GetArrayLength()} rows are shown; there are more: narrow the query, or page with limit and offset");
-            if (parsed.GetValue(output) == "json")
-            {
-                Console.WriteLine(answer.GetRawText());
-                return ExitCodes.Ok;
-            }
+            var text = parsed.GetValue(sql)!.TrimStart('\uFEFF'); // A file's byte order mark.
+            var parameters = ParametersOf(parsed.GetValue(values) ?? []);
+            int? maxRows = parsed.GetValue(rows) is > 0 and var limit ? limit : null;
 
-            var table = Tables.Of([.. answer.GetProperty("columns").EnumerateArray().Select(column => column.GetString()!)]);
-            foreach (var row in rows.EnumerateArray())
-                table.AddTexts(row.EnumerateArray().Select(value => PlainText.OneLine(value.ToString())));
-            Tables.Print(table);
+            // A GET is repeated at another node, and nodes of every release take it.
+            var path = $"/v1/query?sql={Uri.EscapeDataString(text)}";
+            var body = JsonSerializer.Serialize(new { sql = text, parameters, maxRows });
+            var answer = parameters.Count == 0 && maxRows is null && path.Length <= LongestPath
+                ? await client.CallAsync(HttpMethod.Get, path, null, cancellation, levels.Metadata(parsed))
+                : await client.CallAsync(HttpMethod.Post, "/v1/query", body, cancellation, levels.Metadata(parsed));
+            Warn(answer);
+            Print(answer, parsed.GetValue(output));
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    private static Dictionary<string, object> ParametersOf(string[] given)
+    {
+        Dictionary<string, object> parameters = [];
+        foreach (var text in given)
+        {
+            if (text.Split('=', 2) is not [{ Length: > 0 } name, var value])
+            {
+                throw new FormatException($"--param: give NAME=TEXT or NAME:=JSON, not '{PlainText.OneLine(text)}'");
+            }
+
+            try
+            {
+                parameters[name.TrimEnd(':')] = name.EndsWith(':') ? JsonElement.Parse(value) : value;
+            }
+            catch (JsonException)
+            {
+                throw new FormatException($"--param: '{PlainText.OneLine(value)}' is not JSON; a text is given as NAME=TEXT");
+            }
+        }
+
+        return parameters;
+    }
+
+    private static void Warn(JsonElement answer)
+    {
+        if (answer.GetProperty("truncated").GetBoolean())
+        {
+            var count = answer.GetProperty("rows").GetArrayLength();
+            Console.Error.WriteLine(
+                $"only the first {count} rows are shown; there are more: narrow the query, or page with limit and offset");
+        }
+
+        if (answer.TryGetProperty("stale", out var stale) && stale.GetArrayLength() > 0)
+        {
+            Console.Error.WriteLine(
+                $"the answer lacks the latest changes of {PlainText.OneLine(string.Join(", ", stale.EnumerateArray()))}");
+        }
+    }
+
+    private static void Print(JsonElement answer, string? format)
+    {
+        string[] columns = [.. answer.GetProperty("columns").EnumerateArray().Select(column => column.GetString()!)];
+        var rows = answer.GetProperty("rows").EnumerateArray().Select(row => row.EnumerateArray()).ToList();
+        if (format == "json")
+        {
+            Console.WriteLine(answer.GetRawText());
+        }
+        else if (format == "csv")
+        {
+            Console.Write(QueryCsv.Line(columns));
+            rows.ForEach(row => Console.Write(
+                QueryCsv.Line(row.Select(object? (value) => value.ValueKind == JsonValueKind.String ? value.GetString() : value))));
+        }
+        else
+        {
+            var table = Tables.Of([.. columns]);
+            rows.ForEach(row => table.AddTexts(row.Select(value => PlainText.OneLine(value.ToString()))));
+            Tables.Print(table);
+        }
     }
 }

@@ -22,6 +22,9 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
     /// <summary>Whether a node answers it without a leader, so that the check must not wait for one.</summary>
     public bool IsLocal { get; init; }
 
+    /// <summary>Whether it takes the level of a read although it is no GET.</summary>
+    public bool IsRead { get; init; }
+
     /// <summary>Whether it is a stream over HTTP, which ends when its caller loses a permission.</summary>
     public bool IsStream { get; init; }
 

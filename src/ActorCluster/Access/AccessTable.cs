@@ -59,6 +59,13 @@ internal static class AccessTable
         ["GET /v1/schemas/saga.json"] = Anyone,
         ["POST /v1/commands"] = Request(CheckCommandAsync),
         ["GET /v1/query"] = Needs(Read, "+queries"),
+        ["POST /v1/query"] = Needs(Read, "+queries") with { IsRead = true },
+        ["GET /v1/read-models"] = Local(AnyUser),
+        ["GET /v1/read-models/{name}"] = Local(AnyUser),
+        ["POST /v1/read-models/{name}/rebuild"] = Root,
+        ["POST /v1/read-models/{name}/pause"] = Root,
+        ["POST /v1/read-models/{name}/resume"] = Root,
+        ["POST /v1/read-models/{name}/skip"] = Root,
 
         ["GET /v1/topics"] = Needs(Read, "+topics/*"),
         ["POST /v1/topics/{topic}/events"] = Needs(Write, "+topics/{topic}"),

@@ -58,7 +58,7 @@ internal sealed class HttpGuard(ClusterNode node)
     private async Task CheckAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next)
     {
         var level = rule.IsLocal || IsStream(context, rule) ? Consistency.Local
-            : HttpMethods.IsGet(context.Request.Method) ? AccessRule.LevelOfRead(context, Consistency.Linearizable)
+            : rule.IsRead || HttpMethods.IsGet(context.Request.Method) ? AccessRule.LevelOfRead(context, Consistency.Linearizable)
             : Consistency.Linearizable;
         try
         {

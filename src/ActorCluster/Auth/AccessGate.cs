@@ -45,6 +45,9 @@ internal sealed class AccessGate
     /// <summary>Whether an answer to an admitted request may show any data.</summary>
     public bool MayReadAll(HttpContext context) => IsOpen || context.Features.Get<Caller>() is { Grants.IsRoot: true };
 
+    /// <summary>The permissions by which a request was admitted; null while authentication is off.</summary>
+    public Grants? GrantsOf(HttpContext context) => context.Features.Get<Caller>()?.Grants;
+
     /// <summary>Whether an answer must leave out causes of failures and URLs of services: they can quote data or hold keys.</summary>
     public bool HidesDetails(HttpContext context) => _view.Current.State.IsEnabled && !MayReadAll(context);
 

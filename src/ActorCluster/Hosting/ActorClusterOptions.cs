@@ -82,7 +82,8 @@ public sealed class ActorClusterOptions
     {
         var declaration = typeof(T).GetCustomAttribute<ProjectionAttribute>()
             ?? throw new ArgumentException($"{typeof(T).Name} has no attribute that names it: write [Projection(\"name\", topic: \"topic\")] before the class");
-        if (Names.Check("topic", declaration.Topic) is { } rejection)
+        if (declaration is not ({ Source: ProjectionSource.Keys } or { Source: ProjectionSource.Sagas, Topic: "*" })
+            && Names.Check(declaration.Source == ProjectionSource.Topic ? "topic" : "definition", declaration.Topic) is { } rejection)
         {
             throw new ArgumentException($"{typeof(T).Name}: {rejection.Message}");
         }

@@ -44,6 +44,7 @@ public static class ActorClusterServices
         Add<ITopics>(node => node.Topics);
         Add<ISagas>(node => node.Sagas);
         Add<IReadModels>(node => node.ReadModels);
+        Add(node => node.ReadModels.Controls);
         Add<ICircuitBreakers>(node => node.Breakers);
         Add(node => node.Shared);
         services.AddHostedService<NodeService>();

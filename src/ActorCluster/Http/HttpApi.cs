@@ -53,7 +53,7 @@ internal static class HttpApi
         web.MapGet("/v1/registers/{key}", registers.GetAsync);
         web.MapPut("/v1/registers/{key}", registers.SetAsync);
         web.MapDelete("/v1/registers/{key}", registers.DeleteAsync);
-        web.MapGet("/v1/query", new QueryApi(node).QueryAsync);
+        new ReadModelsApi(node).Map(web);
         var shared = new SharedApi(node);
         web.MapGet("/v1/shared", shared.NamesAsync);
         web.MapGet("/v1/shared/counters/{name}", shared.CounterAsync);

@@ -1,25 +1,109 @@
+using System.Globalization;
+using System.Text.Json;
+using ActorCluster.ReadModels;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
-/// <summary><c>GET /v1/query?sql=</c>: read-only SQL on this node's read models.</summary>
+/// <summary><c>/v1/query</c>: read-only SQL on the read models.</summary>
 internal sealed class QueryApi(ClusterNode node)
 {
-    private const int MaxRows = 10_000;
+    private const string ParameterPrefix = "param.";
 
-    public async Task QueryAsync(HttpContext context)
+    private int MaxRows => node.Settings.Queries.MaxRows;
+
+    /// <summary><c>GET /v1/query?sql=&amp;param.NAME=&amp;maxRows=&amp;format=</c>.</summary>
+    public Task GetAsync(HttpContext context)
     {
-        var sql = context.Request.Query["sql"].ToString();
-        if (sql.Length == 0) throw new BadRequestException("the query parameter sql is missing: give a SELECT");
-        var (table, rejection) = await node.ReadModels.QueryAsync(sql, null, MaxRows, HttpReads.LevelOf(context), context.RequestAborted);
-        if (rejection is not null)
+        var query = context.Request.Query;
+        var sql = query["sql"].ToString() is { Length: > 0 } text
+            ? text
+            : throw new BadRequestException("the query parameter sql is missing: give a SELECT");
+        var maxRows = !query.ContainsKey("maxRows") ? MaxRows
+            : int.TryParse(query["maxRows"], CultureInfo.InvariantCulture, out var rows) && rows >= 1 && rows <= MaxRows ? rows
+            : throw new BadRequestException($"the query parameter maxRows must be from 1 to {MaxRows}");
+        var parameters = query.Where(each => each.Key.StartsWith(ParameterPrefix, StringComparison.Ordinal))
+            .ToDictionary(each => each.Key[ParameterPrefix.Length..], object? (each) => each.Value.ToString());
+        return AnswerAsync(context, sql, parameters, maxRows);
+    }
+
+    /// <summary><c>POST /v1/query?format=</c>: {"sql", "parameters", "maxRows"}.</summary>
+    public async Task PostAsync(HttpContext context)
+    {
+        QueryParameters.AllowOnly(context, "format");
+        var body = await JsonBodies.ReadObjectAsync(context, "sql", "parameters", "maxRows");
+        Dictionary<string, object?> parameters = [];
+        if (JsonBodies.Optional(body, "parameters") is { } given)
         {
-            await HttpReplies.FailAsync(context, rejection);
-            return;
+            if (given.ValueKind != JsonValueKind.Object)
+            {
+                throw new BadRequestException("\"parameters\" must be an object, such as {\"id\": 7} for $id");
+            }
+
+            foreach (var parameter in given.EnumerateObject())
+            {
+                parameters[JsonBodies.NameOf(parameter)] = ValueOf(parameter.Value, parameter.Name);
+            }
         }
 
-        // A node's answers have a proof.
-        ReadHeaders.Prove(context.Response.Headers, table!.Proof!);
-        await HttpReads.WriteAsync(context, table.Proof!, new { columns = table.Columns, rows = table.Rows, truncated = table.IsTruncated });
+        var maxRows = JsonBodies.Optional(body, "maxRows") is null ? MaxRows : (int)JsonBodies.Number(body, "maxRows", 1, MaxRows);
+        await AnswerAsync(context, JsonBodies.Text(body, "sql"), parameters, maxRows);
+    }
+
+    private static object? ValueOf(JsonElement value, string name) => value.ValueKind switch
+    {
+        JsonValueKind.Null => null,
+        JsonValueKind.String => JsonBodies.TextOf(value, name),
+        JsonValueKind.True or JsonValueKind.False => value.GetBoolean(),
+        JsonValueKind.Number when value.TryGetInt64(out var whole) => whole,
+        JsonValueKind.Number when value.TryGetDecimal(out var exact) && ReadModelDatabase.Nearest(exact) == value.GetDouble() => exact,
+        JsonValueKind.Number => value.GetDouble(),
+        _ => value.GetRawText(),
+    };
+
+    private static bool WantsCsv(HttpContext context) => context.Request.Query["format"].ToString().ToLowerInvariant() switch
+    {
+        "" => context.Request.Headers.Accept.ToString().StartsWith("text/csv", StringComparison.OrdinalIgnoreCase),
+        "csv" => true,
+        "json" => false,
+        _ => throw new BadRequestException("the query parameter format must be json or csv"),
+    };
+
+    private static async Task WriteCsvAsync(HttpContext context, QueryTable table)
+    {
+        context.Response.ContentType = "text/csv; charset=utf-8";
+        context.Response.Headers["actorcluster-truncated"] = table.IsTruncated ? "true" : "false";
+        if (table.Stale.Count > 0)
+        {
+            context.Response.Headers["actorcluster-stale"] = string.Join(',', table.Stale.Select(Uri.EscapeDataString));
+        }
+
+        foreach (var rows in table.Rows.Prepend(table.Columns).Chunk(100))
+        {
+            await context.Response.WriteAsync(string.Concat(rows.Select(QueryCsv.Line)), context.RequestAborted);
+        }
+    }
+
+    private async Task AnswerAsync(HttpContext context, string sql, Dictionary<string, object?> parameters, int maxRows)
+    {
+        try
+        {
+            var (isCsv, rights) = (WantsCsv(context), new QueryRights(node.Gate.GrantsOf(context)));
+            var table = await node.ReadModels.RunAsync(
+                sql, parameters, maxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
+            ReadHeaders.Prove(context.Response.Headers, table.Proof!);
+            object json = table.Stale.Count == 0
+                ? new { table.Columns, table.Rows, truncated = table.IsTruncated }
+                : new { table.Columns, table.Rows, truncated = table.IsTruncated, table.Stale };
+            await (isCsv ? WriteCsvAsync(context, table) : HttpReads.WriteAsync(context, table.Proof!, json));
+        }
+        catch (QueryRefusedException refusal)
+        {
+            throw new BadRequestException(refusal.Message);
+        }
+        catch (QueryDeniedException denial)
+        {
+            await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, Client.ErrorCodes.PermissionDenied, denial.Message);
+        }
     }
 }

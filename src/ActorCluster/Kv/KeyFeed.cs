@@ -58,6 +58,24 @@ internal sealed class KeyFeed
         watch.Wake();
     }
 
+    /// <summary>Calls back once, when keys may have changed at a revision or later. It does not count as a watch.</summary>
+    /// <returns>Calls it off.</returns>
+    public Action WakeOnce(KeyRange keys, Revision from, Action wake)
+    {
+        var watch = new KeyWatch(keys, from, _ => wake());
+        lock (_gate)
+        {
+            // Changes of other keys since then must not wake it.
+            if (watch.Read(_latest) is [] && _idle.TryAdd(watch))
+            {
+                return () => TakeBack(watch);
+            }
+        }
+
+        wake();
+        return () => { };
+    }
+
     /// <summary>Lets the owner read a watch now. False if the watch has been woken already, or is about to be.</summary>
     public bool TakeBack(KeyWatch watch)
     {

@@ -1,91 +1,84 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>Makes tables of events as an application's class says. Whatever the class throws becomes a <see cref="ProjectionFailedException"/>.</summary>
+/// <summary>
+/// Makes tables as an application's class says. Whatever the class throws becomes a <see cref="ProjectionFailedException"/>.
+/// </summary>
 internal sealed class ClassProjector(ProjectionClass model) : IProjector
 {
-    public string Declaration => $"class {model.Declaration.Version} {model.Topic} {model.Declaration.EventType}";
+    public void Create(ModelDatabase database) =>
+        Attempt(database, 0, null, () => model.Use(projection => database.Lend(mayCreate: true, projection.CreateIn)));
 
-    public void Create(ReadModelDatabase database) => Attempt(0, null, () =>
-        model.Use(projection => database.CreateTables(model.Name, projection.CreateIn)));
-
-    public IReadOnlyList<string> TablesIn(ReadModelDatabase database) => database.TablesOf(model.Name);
-
-    public void Project(IReadOnlyList<Event> events, ReadModelDatabase database, Action<ProjectedEvents> commit)
-    {
-        var isMade = false;
-        try
+    public void Project(IReadOnlyList<Change> changes, ModelDatabase database, Action<ProjectedChanges> commit) =>
+        Attempt(database, 0, changes[0], () => model.Use(projection =>
         {
-            model.Use(projection =>
-            {
-                isMade = true;
-                var projected = Read(projection, events, database);
+            var projected = Read(projection, changes, database);
 
-                // What fails as late as that, such as a foreign key, names no event: half as many are tried then.
-                Attempt(events.Count / 2, events[0], () => commit(projected));
+            // What fails as late as that, such as a foreign key, names no event: half as many are tried then.
+            Attempt(database, changes.Count / 2, changes[0], () => commit(projected));
+        }));
+
+    private ProjectedChanges Read(Projection projection, IReadOnlyList<Change> changes, ModelDatabase database)
+    {
+        List<(int Index, Action<ProjectionTables> Call)> calls = [];
+        List<(Change, string)> skipped = [];
+        foreach (var (index, change) in changes.Index())
+        {
+            Attempt(database, index, change, () =>
+            {
+                if (change.Previous is { } previous)
+                {
+                    // A version that cannot be read was never applied, and was counted as skipped then.
+                    Add(index, previous, retracts: true);
+                }
+
+                if (!change.IsDeletion && Add(index, change.Event, retracts: false) is { } reason)
+                {
+                    skipped.Add((change, reason));
+                }
             });
         }
-        catch (Exception cause) when (!isMade)
-        {
-            throw new ProjectionFailedException(0, events[0].Offset, Explain(cause), cause);
-        }
-    }
 
-    private ProjectedEvents Read(Projection projection, IReadOnlyList<Event> events, ReadModelDatabase database)
-    {
-        List<(int Index, Action<ProjectionTables> Change)> changes = [];
-        List<(Offset Offset, string Reason)> skipped = [];
-        for (var i = 0; i < events.Count; i++)
+        return new ProjectedChanges(() => database.Lend(mayCreate: false, Write), skipped);
+
+        void Write(ProjectionTables tables) =>
+            calls.ForEach(each => Attempt(database, each.Index, changes[each.Index], () => each.Call(tables)));
+
+        string? Add(int index, Event source, bool retracts)
         {
-            var (index, next) = (i, events[i]);
-            if (model.Declaration.EventType is { } type && next.Type != type)
+            try
             {
-                continue;
+                if (model.Declaration.EventType is not { } type || source.Type == type)
+                {
+                    calls.Add((index, projection.Read(source, model.Source.Kind == SourceKind.Keys, retracts, changes[index].IsDeletion)));
+                }
+
+                return null;
             }
-
-            Attempt(index, next, () =>
+            catch (JsonException unfit)
             {
-                try
-                {
-                    changes.Add((index, projection.Read(next)));
-                }
-                catch (JsonException unfit)
-                {
-                    skipped.Add((next.Offset, ProblemOf(next, unfit)));
-                }
-            });
+                return ProblemOf(source, unfit);
+            }
         }
-
-        return new ProjectedEvents(
-            () => database.Apply(tables =>
-            {
-                foreach (var (index, change) in changes)
-                {
-                    Attempt(index, events[index], () => change(tables));
-                }
-            }),
-            skipped);
     }
 
-    /// <summary>Runs code of the application's.</summary>
-    /// <param name="index">Which of the events it takes.</param>
-    /// <param name="next">That event; null: it makes the tables.</param>
-    /// <param name="work">Calls the code.</param>
-    private static void Attempt(int index, Event? next, Action work)
+    /// <summary>Runs code of the application's. Without a change it makes the tables.</summary>
+    private static void Attempt(ModelDatabase database, int index, Change? change, Action work)
     {
         try
         {
             work();
         }
-        catch (Exception cause) when (cause is not (
-            ProjectionFailedException or ProjectionException or SqliteException { SqliteErrorCode: raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB }))
+        catch (Exception cause) when (
+            cause is not (ProjectionFailedException or ProjectionException or TablesMovedException) && !database.IsOwnFailure(cause))
         {
-            var what = next is null ? "it cannot make its tables: " : "";
-            throw new ProjectionFailedException(index, next?.Offset ?? Offset.Zero, $"{what}{Explain(cause)}", cause);
+            var what = change is null ? "it cannot make its tables: " : "";
+            throw new ProjectionFailedException(index, change, $"{what}{Explain(cause)}", cause);
         }
     }
 
@@ -97,16 +90,4 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
         JsonText.ProblemIn(source.Data.Span, JsonText.MaxDepth) is { } problem ? $"its data is not JSON: {problem}"
         : unfit.Path is null ? unfit.Message
         : PlainText.OneLine($"{JsonText.ProblemOf(unfit)} at {unfit.Path}");
-}
-
-/// <summary>The code of an application's projection has thrown.</summary>
-/// <param name="index">How many events of those that it was handed come before the one that it cannot take.</param>
-/// <param name="offset">That event; zero: it was to make its tables.</param>
-/// <param name="reason">What it threw, on one line.</param>
-/// <param name="cause">What it threw.</param>
-internal sealed class ProjectionFailedException(int index, Offset offset, string reason, Exception cause) : Exception(reason, cause)
-{
-    public int Index => index;
-
-    public Offset Offset => offset;
 }

@@ -1,60 +1,68 @@
-using ActorCluster.Core.Events;
+using System.Data.Common;
+using System.Runtime.InteropServices;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>Makes one table of events, with the columns that the settings declare.</summary>
-internal sealed class ColumnsProjector(ReadModelSettings model) : IProjector
+/// <summary>Makes one table, with the columns that the settings declare.</summary>
+internal sealed class ColumnsProjector(ReadModelSettings model, bool isPostgres) : IProjector
 {
-    private readonly Projector _projector = new(model);
-    private readonly Dictionary<string, string> _upserts = [];
+    private readonly RowRules _rules = new(model, isPostgres);
 
-    public string Declaration =>
-        string.Join('\n', model.Columns.Select(column => $"{column.Name} {column.Path} {column.Type}").Prepend($"1 {model.Topic} {model.Table} {model.Key}"));
+    public void Create(ModelDatabase database) => database.Create(_rules.Shape, _rules.Indexes);
 
-    public void Create(ReadModelDatabase database)
+    public void Project(IReadOnlyList<Change> changes, ModelDatabase database, Action<ProjectedChanges> commit)
     {
-        if (database.OwnerOf(model.Table) is { } owner)
+        List<RowEdit> edits = new(changes.Count);
+        List<(Change, string)> skipped = [];
+        var read = changes.Select(change => (From: edits.Count, Unfit: Read(change, edits), To: edits.Count)).ToList();
+        try
         {
-            throw new ProjectionException($"table {model.Table} is one of read model {owner}: give read model {model.Name} another", null);
+            commit(new ProjectedChanges(Write, skipped));
+        }
+        catch (DbException refusal) when (refusal.SqlState?[..2] is "22" or "23" or "54")
+        {
+            // PostgreSQL refuses a value, perhaps for a constraint that a user has added. Halving finds its event.
+            throw new ProjectionFailedException(changes.Count / 2, changes[0], refusal.Message, refusal);
         }
 
-        // ReadModelDatabase knows the tables of projections by this statement.
-        var columns = model.Columns.Select(column => $"\"{column.Name}\" {column.Type}{(column.Name == model.Key ? " NOT NULL PRIMARY KEY" : "")}");
-        database.Execute($"DROP TABLE IF EXISTS \"{model.Table}\"");
-        database.Execute($"CREATE TABLE \"{model.Table}\" ({string.Join(", ", columns)})");
-    }
-
-    public IReadOnlyList<string> TablesIn(ReadModelDatabase database) => [model.Table];
-
-    public void Project(IReadOnlyList<Event> events, ReadModelDatabase database, Action<ProjectedEvents> commit)
-    {
-        List<ProjectedRow> rows = [.. events.Select(_projector.Project)];
-        commit(new ProjectedEvents(
-            () =>
+        void Write()
+        {
+            var fold = new RowFold(_rules, database.Find(_rules.Shape, RowFold.KeysToRead(_rules, edits)));
+            for (var i = 0; i < read.Count; i++)
             {
-                foreach (var row in rows.Where(row => row.SkipReason is null))
+                var overflow = fold.Apply(CollectionsMarshal.AsSpan(edits)[read[i].From..read[i].To]);
+                if (overflow is not null && model.Rules.IsMirror)
                 {
-                    database.Execute(UpsertOf(row.Columns), [.. row.Values]);
+                    // The next version would take back what was never added.
+                    throw new ProjectionFailedException(i, changes[i], overflow, null);
                 }
-            },
-            [.. events.Zip(rows, (source, row) => (source.Offset, Reason: row.SkipReason!)).Where(each => each.Reason is not null)]));
+
+                if ((read[i].Unfit ?? overflow) is { } reason)
+                {
+                    skipped.Add((changes[i], reason));
+                }
+            }
+
+            database.Delete(_rules.Shape, _rules.Scope, fold.Deleted);
+            database.Upsert(_rules.Shape, fold.Written);
+        }
     }
 
-    /// <summary>Events of a topic mostly have the same columns: there is one statement for each set of them.</summary>
-    private string UpsertOf(IReadOnlyList<int> present)
+    private string? Read(Change change, List<RowEdit> edits)
     {
-        var columns = string.Join(',', present);
-        if (_upserts.TryGetValue(columns, out var known))
+        if (!model.Rules.IsMirror)
         {
-            return known;
+            var source = change.IsDeletion ? change.Event with { Data = change.Previous!.Data } : change.Event;
+            return _rules.Read(source, EditKind.Write, edits);
         }
 
-        var names = present.Select(i => $"\"{model.Columns[i].Name}\"").ToList();
-        var values = present.Select((_, i) => ReadModelDatabase.Parameter(i));
-        var updates = names.Where(name => name != $"\"{model.Key}\"").Select(name => $"{name} = excluded.{name}").ToList();
-        var onConflict = updates.Count == 0 ? "NOTHING" : $"UPDATE SET {string.Join(", ", updates)}";
-        return _upserts[columns] = $"INSERT INTO \"{model.Table}\" ({string.Join(", ", names)}) VALUES ({string.Join(", ", values)}) "
-            + $"ON CONFLICT (\"{model.Key}\") DO {onConflict}";
+        if (change.Previous is { } previous)
+        {
+            // A version that does not fit has added nothing, and was counted as skipped then.
+            _rules.Read(previous, EditKind.Retract, edits);
+        }
+
+        return change.IsDeletion ? null : _rules.Read(change.Event, EditKind.Write, edits);
     }
 }

@@ -1,103 +1,72 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using ActorCluster.Core.Events;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>
-/// Where a column's value stands in an event: <c>$.a.b</c> and <c>$.items[0].x</c> in its JSON, or one of <c>@offset</c>, <c>@at</c>,
-/// <c>@type</c>, <c>@key</c>.
-/// </summary>
-internal sealed class EventPath
+/// <summary>Where a value stands in an event: in its JSON, in an element of a list, or beside the data.</summary>
+/// <param name="text">A path that the settings have found well-formed.</param>
+internal sealed class EventPath(string text)
 {
-    private readonly string text;
-    private readonly JsonPath path;
+    private readonly JsonPath _path = JsonPath.Parse(text.IndexOfAny(['.', '[']) is > 0 and var steps ? text[steps..] : "");
 
-    private EventPath(string text)
+    /// <summary>A long, a string or a <see cref="JsonElement"/>; null if the event has nothing there.</summary>
+    /// <exception cref="UnfitValueException">The event's data cannot be read.</exception>
+    public object? Find(EventView view, bool wantsText = false) => text switch
     {
-        this.text = text;
-        path = JsonPath.Parse(text.TrimStart('$'));
-    }
+        ['$', ..] => _path.Find(view.Json),
+        "" => 1L,
+        "@offset" => view.Event.Offset.Value,
+        "@at" when view.Event.AtUnixMs == 0 => null,
+        "@at" => wantsText ? TimeText(view.Event.AtUnixMs) : view.Event.AtUnixMs,
+        "@type" => view.Event.Type,
+        "@key" => view.Event.Key,
+        "@data" => Encoding.UTF8.GetString(view.Text.Span),
+        "@index" => view.Index,
+        _ => _path.Find(view.Item),
+    };
 
-    /// <summary>The value is in the event's JSON.</summary>
-    public bool NeedsJson => text[0] == '$';
-
-    /// <summary>Reads a path that the settings have found well-formed.</summary>
-    public static EventPath Parse(string text) => new(text);
-
-    /// <summary>The value for a column; null where the event has none.</summary>
-    /// <param name="source">The event.</param>
-    /// <param name="json">Its data, where any path needs it.</param>
-    /// <param name="type">TEXT, INTEGER or REAL.</param>
-    public ColumnValue? Read(Event source, JsonElement json, string type)
-    {
-        switch (text)
-        {
-            case "@offset":
-                return ColumnValue.Of(source.Offset.Value, type);
-            case "@at":
-                return type == "TEXT"
-                    ? new ColumnValue(DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs).ToString("O", CultureInfo.InvariantCulture))
-                    : ColumnValue.Of(source.AtUnixMs, type);
-            case "@type":
-                return ColumnValue.Of(source.Type, type);
-            case "@key":
-                return ColumnValue.Of(source.Key, type);
-            default:
-                return path.Find(json) is { } element ? ColumnValue.Of(element, type) : null;
-        }
-    }
+    public static string TimeText(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("O", CultureInfo.InvariantCulture);
 
     public override string ToString() => text;
 }
 
-/// <summary>A value as SQLite stores it: a string, a long, a finite double or null.</summary>
-internal sealed record ColumnValue(object? Value)
+/// <summary>An event whose JSON is parsed when a path first needs it.</summary>
+internal sealed class EventView(Event source) : IDisposable
 {
-    private const int LongestShown = 100;
+    private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = JsonText.MaxDepth };
 
-    public static ColumnValue Of(long number, string type) => new(type switch
+    private JsonDocument? _json;
+
+    public Event Event => source;
+
+    public JsonElement Item { get; set; }
+
+    public long Index { get; set; }
+
+    public ReadOnlyMemory<byte> Text =>
+        Utf8.IsValid(source.Data.Span) ? WithoutMark(source.Data) : throw new UnfitValueException("its data is not UTF-8");
+
+    public JsonElement Json => (_json ??= Parse(Text)).RootElement;
+
+    /// <summary>A value that came from a file may begin with a byte order mark.</summary>
+    public static ReadOnlyMemory<byte> WithoutMark(ReadOnlyMemory<byte> data) => data.Span.StartsWith("\uFEFF"u8) ? data[3..] : data;
+
+    public void Dispose() => _json?.Dispose();
+
+    private static JsonDocument Parse(ReadOnlyMemory<byte> text)
     {
-        "TEXT" => number.ToString(CultureInfo.InvariantCulture),
-        "REAL" => (double)number,
-        _ => number,
-    });
-
-    /// <exception cref="UnfitValueException">The text is no number where the column has numbers.</exception>
-    public static ColumnValue Of(string text, string type) =>
-        type == "TEXT" ? new ColumnValue(text) : Number(text, type) ?? throw Unfit($"\"{text}\"", type);
-
-    /// <exception cref="UnfitValueException">The value does not fit the column.</exception>
-    public static ColumnValue Of(JsonElement element, string type) => element.ValueKind switch
-    {
-        JsonValueKind.Null => new((object?)null),
-        JsonValueKind.String => Of(element.GetString()!, type),
-        _ when type == "TEXT" => new(element.GetRawText()),
-        JsonValueKind.True or JsonValueKind.False => Of(element.GetBoolean() ? 1 : 0, type),
-        JsonValueKind.Number => Number(element.GetRawText(), type) ?? throw Unfit(element.GetRawText(), type),
-        _ => throw Unfit(element.GetRawText(), type),
-    };
-
-    /// <summary>
-    /// A number for an INTEGER or a REAL column, if the text is one. Languages without integers write 3.0 or 3e0 for 3. "NaN" and "Infinity"
-    /// are no numbers: neither JSON nor SQLite has them.
-    /// </summary>
-    private static ColumnValue? Number(string text, string type)
-    {
-        if (type == "REAL")
+        try
         {
-            return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var real) && double.IsFinite(real) ? new(real) : null;
+            return JsonDocument.Parse(JsonText.EscapeHalves(text), AnyDepth);
         }
-
-        return decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-            && decimal.IsInteger(number) && number is >= long.MinValue and <= long.MaxValue
-                ? new((long)number)
-                : null;
+        catch (JsonException malformed)
+        {
+            throw new UnfitValueException(
+                $"its data is not JSON: {JsonText.ProblemIn(text.Span, JsonText.MaxDepth) ?? JsonText.ProblemOf(malformed)}");
+        }
     }
-
-    private static UnfitValueException Unfit(string shown, string type) =>
-        new($"{(shown.Length > LongestShown ? $"{shown[..LongestShown]}…" : shown)} is no {type}");
 }
-
-/// <summary>A value does not fit its column.</summary>
-internal sealed class UnfitValueException(string message) : Exception(PlainText.OneLine(message));

@@ -1,27 +1,37 @@
-using ActorCluster.Core.Events;
-
 namespace ActorCluster.ReadModels;
 
-/// <summary>How a read model makes tables of events.</summary>
+/// <summary>How a read model makes tables of changes.</summary>
 internal interface IProjector
 {
-    /// <summary>What the tables are made of: with another declaration they are other tables.</summary>
-    string Declaration { get; }
-
     /// <summary>Makes the tables, in an open transaction.</summary>
-    void Create(ReadModelDatabase database);
+    void Create(ModelDatabase database);
 
-    /// <summary>The names of the tables, in an open transaction.</summary>
-    IReadOnlyList<string> TablesIn(ReadModelDatabase database);
-
-    /// <summary>Reads events before the transaction, for which other read models wait.</summary>
-    /// <param name="events">The next ones.</param>
+    /// <summary>Reads changes before the transaction, for which other read models may wait.</summary>
+    /// <param name="changes">The next ones.</param>
     /// <param name="database">Where the tables are.</param>
     /// <param name="commit">Is called once, and writes what it is handed.</param>
-    void Project(IReadOnlyList<Event> events, ReadModelDatabase database, Action<ProjectedEvents> commit);
+    void Project(IReadOnlyList<Change> changes, ModelDatabase database, Action<ProjectedChanges> commit);
 }
 
-/// <summary>What events make of the tables.</summary>
+/// <summary>What changes make of the tables.</summary>
 /// <param name="Write">Writes it, in an open transaction.</param>
-/// <param name="Skipped">The events that cannot be read, and why.</param>
-internal sealed record ProjectedEvents(Action Write, IReadOnlyList<(Offset Offset, string Reason)> Skipped);
+/// <param name="Skipped">The changes that do not fit, and why; complete once they are written.</param>
+internal sealed record ProjectedChanges(Action Write, IReadOnlyList<(Change Change, string Reason)> Skipped);
+
+/// <summary>A read model cannot take a change, or cannot make its tables.</summary>
+/// <param name="index">How many changes of the batch may be tried without it.</param>
+/// <param name="change">That change; null for the tables.</param>
+/// <param name="reason">Why, on one line.</param>
+/// <param name="cause">What was thrown.</param>
+internal sealed class ProjectionFailedException(int index, Change? change, string reason, Exception? cause) : Exception(reason, cause)
+{
+    public int Index => index;
+
+    public Change? Change => change;
+}
+
+/// <summary>A read model cannot go on for now.</summary>
+internal sealed class ProjectionException(string message, Exception? cause) : Exception(message, cause);
+
+/// <summary>The tables were swapped, paused or written by another node: nothing of this transaction is kept.</summary>
+internal sealed class TablesMovedException() : Exception("the tables of the read model have changed");

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
@@ -8,8 +9,8 @@ namespace ActorCluster.ReadModels;
 public abstract class Projection
 {
     /// <summary>
-    /// Makes the tables, views and indexes. It is called before the first event, and again when everything is to be built anew: what it
-    /// made before is dropped by then.
+    /// Makes the tables, views and indexes. It is called before the first event, and again when everything is to be built anew: it then
+    /// works beside what it made before, and uses the same names.
     /// </summary>
     /// <param name="tables">The open transaction.</param>
     protected abstract void Create(ProjectionTables tables);
@@ -19,7 +20,7 @@ public abstract class Projection
     /// <summary>Reads an event, outside of the transaction.</summary>
     /// <returns>What the event changes.</returns>
     /// <exception cref="JsonException">Its data are no such object.</exception>
-    internal abstract Action<ProjectionTables> Read(Event source);
+    internal abstract Action<ProjectionTables> Read(Event source, bool isOfKey, bool retracts, bool isDeleted);
 }
 
 /// <summary>
@@ -56,17 +57,30 @@ public abstract class Projection<T> : Projection
     /// <param name="tables">The open transaction.</param>
     protected abstract void Apply(ProjectedEvent<T> next, ProjectionTables tables);
 
-    internal sealed override Action<ProjectionTables> Read(Event source)
+    /// <summary>
+    /// Takes back what <see cref="Apply"/> made of a version of a key or a saga. It is called before the next version is applied, and
+    /// for a deletion; never for a topic. By default it does nothing.
+    /// </summary>
+    /// <param name="previous">The version that was applied last.</param>
+    /// <param name="tables">The open transaction.</param>
+    protected virtual void Retract(ProjectedEvent<T> previous, ProjectionTables tables)
+    {
+    }
+
+    internal sealed override Action<ProjectionTables> Read(Event source, bool isOfKey, bool retracts, bool isDeleted)
     {
         if (!Utf8.IsValid(source.Data.Span))
         {
             throw new JsonException("its data is not UTF-8");
         }
 
-        var data = JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(source.Data).Span, Json) ?? throw new JsonException("its data is null");
+        var text = EventView.WithoutMark(source.Data);
+        var data = isOfKey && typeof(T) == typeof(string)
+            ? (T)(object)Encoding.UTF8.GetString(text.Span)
+            : JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(text).Span, Json) ?? throw new JsonException("its data is null");
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
-        var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key);
-        return tables => Apply(next, tables);
+        var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
+        return retracts ? tables => Retract(next, tables) : tables => Apply(next, tables);
     }
 }
 
@@ -76,4 +90,8 @@ public abstract class Projection<T> : Projection
 /// <param name="At">When it was published, by the clock of the node that took it.</param>
 /// <param name="Type">What happened.</param>
 /// <param name="Key">What it happened to.</param>
-public sealed record ProjectedEvent<T>(T Data, Offset Offset, DateTimeOffset At, string Type, string Key);
+public sealed record ProjectedEvent<T>(T Data, Offset Offset, DateTimeOffset At, string Type, string Key)
+{
+    /// <summary>For a version that is retracted: its key or saga was deleted, so no other version follows.</summary>
+    public bool IsDeleted { get; init; }
+}

@@ -6,10 +6,20 @@ namespace ActorCluster.ReadModels;
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]
 public sealed class ProjectionAttribute(string name, string topic) : Attribute
 {
+    /// <summary>A read model of any source.</summary>
+    /// <param name="name">The read model's name.</param>
+    /// <param name="source">What it follows.</param>
+    /// <param name="from">The topic, the prefix of the keys, or the definition of the sagas ("*" for all).</param>
+    public ProjectionAttribute(string name, ProjectionSource source, string from)
+        : this(name, from) => Source = source;
+
+    /// <summary>What it follows.</summary>
+    public ProjectionSource Source { get; }
+
     /// <summary>The read model's name.</summary>
     public string Name => name;
 
-    /// <summary>Where the events come from.</summary>
+    /// <summary>The topic, the prefix of the keys, or the definition of the sagas.</summary>
     public string Topic => topic;
 
     /// <summary>Only events with this type are taken; null: all of the topic.</summary>
@@ -19,4 +29,17 @@ public sealed class ProjectionAttribute(string name, string topic) : Attribute
     /// Set another number when the class writes something else than before: its tables are then built anew from the topic.
     /// </summary>
     public int Version { get; set; } = 1;
+}
+
+/// <summary>What a projection follows.</summary>
+public enum ProjectionSource
+{
+    /// <summary>The events of a topic.</summary>
+    Topic = Settings.SourceKind.Topic,
+
+    /// <summary>The keys with a prefix. An event has the key, its value as data, its revision as offset, and no time.</summary>
+    Keys = Settings.SourceKind.Keys,
+
+    /// <summary>The sagas of a definition. An event has the saga's ID as key, its status as type, and its JSON as data.</summary>
+    Sagas = Settings.SourceKind.Sagas,
 }

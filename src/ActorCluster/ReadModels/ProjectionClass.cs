@@ -9,5 +9,15 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
 {
     public string Name => Declaration.Name;
 
-    public string Topic => Declaration.Topic;
+    public ModelSource Source => new((SourceKind)Declaration.Source, Declaration.Topic);
+
+    /// <summary>Classes with the same name and lower versions. They keep their tables up to date until this one's are built.</summary>
+    public IReadOnlyList<ProjectionClass> Earlier { get; init; } = [];
+
+    /// <summary>The classes with the highest version of their name.</summary>
+    public static IEnumerable<ProjectionClass> Newest(IEnumerable<ProjectionClass> all) =>
+        from same in all.GroupBy(each => each.Name)
+        from newest in same
+        where newest.Declaration.Version == same.Max(each => each.Declaration.Version)
+        select newest with { Earlier = [.. same.Except([newest])] };
 }

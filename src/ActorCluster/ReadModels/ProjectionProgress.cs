@@ -1,180 +1,141 @@
-using System.Collections.Concurrent;
 using ActorCluster.Core.Events;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>
-/// How far this node's projections are, so that a query sees what a read of its level would see: the topics' last offsets are read at that
-/// level, and the projections awaited there. Safe for use by many threads at once.
-/// </summary>
+/// <summary>What this node knows of its read models, for queries, operators and metrics. Safe for use by many threads at once.</summary>
 /// <param name="models">What is declared.</param>
-/// <param name="timeout">How long a query waits.</param>
+/// <param name="timeout">How long a query waits for them.</param>
 /// <param name="time">By which clock.</param>
 internal sealed class ProjectionProgress(IReadOnlyList<IReadModel> models, TimeSpan timeout, TimeProvider time)
 {
-    private readonly ConcurrentDictionary<string, Offset> _positions = new();
-    private readonly ConcurrentDictionary<string, IReadOnlyList<string>> _tables = new();
-    private readonly ConcurrentDictionary<string, SkippedEvents> _skipped = new();
-    private readonly ConcurrentDictionary<string, ProjectionProblem> _problems = new();
-    private readonly Signals _news = new();
+    public IReadOnlyList<ModelState> Models { get; } = [.. models.Select(model => new ModelState(model))];
 
-    /// <summary>No read model is declared.</summary>
-    public bool IsEmpty => models.Count == 0;
+    /// <summary>Raised with a read model's name when its state has changed.</summary>
+    public Signals News { get; } = new();
 
-    /// <summary>How far each projection is; zero where its table is not there yet.</summary>
-    public IEnumerable<(IReadModel Model, Offset Position)> Positions =>
-        models.Select(model => (model, _positions.GetValueOrDefault(model.Name, Offset.Zero)));
+    public TimeSpan Timeout => timeout;
 
-    /// <summary>What can be said of each projection.</summary>
-    public IEnumerable<ReadModelStatus> Status() => Positions.Select(each =>
-    {
-        var skipped = _skipped.GetValueOrDefault(each.Model.Name, SkippedEvents.None);
-        return new ReadModelStatus(each.Model.Name, each.Model.Topic, each.Position)
+    public TimeProvider Time => time;
+
+    public ModelState? Find(string name) => Models.FirstOrDefault(state => state.Model.Name == name);
+
+    public IEnumerable<ReadModelStatus> Status() =>
+        from state in Models
+        let record = state.Live.Record
+        select new ReadModelStatus(state.Model.Name, state.Topic, new Offset(record?.At.Position ?? 0))
         {
-            Skipped = skipped.Count,
-            LastSkipped = skipped.Reason is null ? null : $"offset {skipped.Last}: {skipped.Reason}",
-            Problem = ProblemOf(each.Model)?.Text,
+            Skipped = record?.Skipped.Count ?? 0,
+            LastSkipped = record?.LastSkipped,
+            Problem = state.Problem?.Text,
         };
-    });
+}
 
-    /// <summary>A projection's tables are there and hold its topic up to an offset.</summary>
-    public void Report(string model, Offset position)
+/// <summary>One read model at this node.</summary>
+internal sealed class ModelState(IReadModel model)
+{
+    public IReadModel Model => model;
+
+    public Declaration Declaration { get; } = Declaration.Of(model);
+
+    public LaneState Live { get; } = new();
+
+    public LaneState Next { get; } = new();
+
+    /// <summary>As the live lane read it last.</summary>
+    public ModelControl? Control { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>For keys and sagas: the position that the tables needed at the live lane's last look.</summary>
+    public long Head { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>When a query first found the tables to be of an earlier declaration; 0 before that.</summary>
+    public long OutdatedSince { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Empty for keys and sagas: a prefix is not for every user's eyes.</summary>
+    public string Topic => model.Source.Kind == SourceKind.Topic ? model.Source.Name : "";
+
+    public bool IsRebuilding => Control is { } control && Live.Record is { } live && control.Identity != live.Identity;
+
+    /// <summary>Another node's declaration is the wanted one.</summary>
+    public bool IsSuperseded => Control is { } control && control.Declaration.Hash != Declaration.Hash;
+
+    /// <summary>Without one that a swap or an operator has just overtaken.</summary>
+    public ProjectionProblem? Problem => Live.Problem is { } problem && problem.IsAt(Live.Record) ? problem : RebuildProblem;
+
+    public string Word => Control is { IsPaused: true } ? "paused"
+        : IsRebuilding && RebuildProblem is null ? "rebuilding"
+        : Problem is not null ? "failed"
+        : Live.Record is null ? "starting"
+        : Live.IsProjecting ? "running"
+        : "standby";
+
+    private ProjectionProblem? RebuildProblem => Next.Problem is { } problem && problem.Control == Control ? problem : null;
+}
+
+/// <summary>One lane of a read model. Its actor writes this, and any thread may read it or wake the actor.</summary>
+internal sealed class LaneState
+{
+    private int _isWoken;
+    private int _isLookWanted;
+
+    public ModelRecord? Record { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public ProjectionProblem? Problem { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>This node writes the tables, and has found them to be of its cluster's history.</summary>
+    public bool IsProjecting { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>While keys or sagas are compared, which moves no position: how many of them are taken.</summary>
+    public Client.RebuildProgress? Compared { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public Action? Step { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The source may have changed. However often it is called, one message waits for the actor.</summary>
+    public void Wake()
     {
-        _positions[model] = position;
-        if (_problems.TryGetValue(model, out var problem) && position >= problem.Offset)
+        if (IsProjecting)
         {
-            _problems.TryRemove(model, out _);
+            Schedule();
         }
-
-        _news.Raise(model);
     }
 
-    /// <summary>As the other overload, with more of the projection.</summary>
-    public void Report(string model, ReadModelTable table)
+    /// <summary>The record or the control may have changed.</summary>
+    public void Look()
     {
-        _tables[model] = table.Names;
-        _skipped[model] = table.Skipped;
-        Report(model, table.Position);
+        Volatile.Write(ref _isLookWanted, 1);
+        Schedule();
     }
 
-    /// <summary>A projection stands still: the class of an application has thrown.</summary>
-    /// <param name="model">The projection.</param>
-    /// <param name="offset">The event that it cannot take; zero: it has no tables yet.</param>
-    /// <param name="text">What it threw.</param>
-    /// <returns>How often it has now thrown there.</returns>
-    public int Fail(string model, Offset offset, string text)
+    /// <returns>Whether a look is wanted.</returns>
+    public bool BeginStep()
     {
-        var problem = _problems.AddOrUpdate(
-            model,
-            new ProjectionProblem(offset, text, Times: 1),
-            (_, known) => new ProjectionProblem(offset, text, known.Offset == offset ? known.Times + 1 : 1));
-        _news.Raise(model);
-        return problem.Times;
+        Interlocked.Exchange(ref _isWoken, 0);
+        return Interlocked.Exchange(ref _isLookWanted, 0) == 1;
     }
 
-    /// <summary>How often the class of a projection that stands still has thrown there; zero for one that does not.</summary>
-    public int FailuresOf(string model) => _problems.TryGetValue(model, out var problem) ? problem.Times : 0;
-
-    /// <summary>Waits until every declared table is there: right after a node's start some may not be.</summary>
-    /// <exception cref="ReadUnavailableException">One is not there in time.</exception>
-    public async Task TablesAsync(CancellationToken cancellationToken)
+    private void Schedule()
     {
-        foreach (var model in models)
+        if (Interlocked.Exchange(ref _isWoken, 1) == 0)
         {
-            await WaitAsync(model, Offset.Zero, isRead: false, cancellationToken);
-        }
-    }
-
-    /// <summary>Waits until tables show what a read of a level would see now.</summary>
-    /// <param name="tables">The tables that a query reads. Those that begin with <c>_</c> speak of all projections.</param>
-    /// <param name="replica">Where the topics are.</param>
-    /// <param name="level">How fresh.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The read on which the answer rests.</returns>
-    /// <exception cref="ReadUnavailableException">The read was not confirmed in time, or a projection is behind.</exception>
-    public async Task<ReadAnswer> CatchUpAsync(
-        IReadOnlySet<string> tables, IReplica replica, ReadDemand level, CancellationToken cancellationToken)
-    {
-        var all = tables.Any(table => table.StartsWith('_'));
-        var read = models.Where(model => all || IsRead(model)).ToList();
-        var topics = read.Select(model => model.Topic).DefaultIfEmpty(models[0].Topic).Distinct().ToList();
-
-        // One read has the level; the state that answers the others is the same or a later one.
-        var proof = await LastAsync(topics[0], level);
-        Dictionary<string, Offset> last = new() { [topics[0]] = LastOf(proof) };
-        foreach (var topic in topics.Skip(1))
-        {
-            last[topic] = LastOf(await LastAsync(topic, Consistency.Local));
-        }
-
-        foreach (var model in read)
-        {
-            await WaitAsync(model, last[model.Topic], IsRead(model), cancellationToken);
-        }
-
-        return proof;
-
-        bool IsRead(IReadModel model) => TablesOf(model).Any(tables.Contains);
-
-        Task<ReadAnswer> LastAsync(string topic, ReadDemand demand) =>
-            replica.ReadAsync(new EventsQuery(topic, new Offset(long.MaxValue), MaxEvents: 1, MaxBytes: 1), demand, cancellationToken);
-
-        static Offset LastOf(ReadAnswer answer) => ((EventsResult)answer.Result!).Last;
-    }
-
-    private ProjectionProblem? ProblemOf(IReadModel model) => _problems.GetValueOrDefault(model.Name);
-
-    private IReadOnlyList<string> TablesOf(IReadModel model) =>
-        model is ReadModelSettings columns ? [columns.Table] : _tables.GetValueOrDefault(model.Name, []);
-
-    private async Task WaitAsync(IReadModel model, Offset wanted, bool isRead, CancellationToken cancellationToken)
-    {
-        var began = time.GetTimestamp();
-        while (true)
-        {
-            var news = _news.Next(model.Name);
-            var position = _positions.TryGetValue(model.Name, out var known) ? known : (Offset?)null;
-            if (position >= wanted)
-            {
-                return;
-            }
-
-            if (ProblemOf(model) is { } problem)
-            {
-                // It may stand still for long: what does not read its tables goes on without it.
-                if (!isRead)
-                {
-                    return;
-                }
-
-                throw new ReadUnavailableException($"read model {model.Name} stands still at this node: {problem.Text}");
-            }
-
-            var left = timeout - time.GetElapsedTime(began);
-            if (left <= TimeSpan.Zero)
-            {
-                throw new ReadUnavailableException(position is null
-                    ? $"read model {model.Name} has no table yet at this node; repeat the query later, or ask another node"
-                    : $"read model {model.Name} is at offset {position} of topic {model.Topic} at this node, and the answer needs {wanted}; "
-                        + "repeat the query later, or ask another node");
-            }
-
-            await news.WaitAsync(left, time, cancellationToken);
+            Step?.Invoke();
         }
     }
 }
 
-/// <summary>Why a projection stands still.</summary>
-/// <param name="Offset">The event that its class cannot take; zero: it has no tables yet.</param>
-/// <param name="Text">What the class threw, and where.</param>
-/// <param name="Times">How often.</param>
-internal sealed record ProjectionProblem(Offset Offset, string Text, int Times);
+/// <summary>Why a lane stands still.</summary>
+/// <param name="Text">In words.</param>
+/// <param name="ChangeId">The change that it cannot take; null if no change is the cause.</param>
+/// <param name="Record">Where its tables were.</param>
+/// <param name="Control">What was wanted then.</param>
+internal sealed record ProjectionProblem(string Text, string? ChangeId, ModelRecord? Record, ModelControl? Control)
+{
+    public bool IsAt(ModelRecord? now) => (Record?.Identity, Record?.At.Position) == (now?.Identity, now?.At.Position);
+}
 
 /// <summary>How a read model of a node stands.</summary>
 /// <param name="Name">The read model.</param>
-/// <param name="Topic">The topic that it follows.</param>
-/// <param name="Position">The last event that it has taken.</param>
+/// <param name="Topic">The topic that it follows; empty if it follows keys or sagas.</param>
+/// <param name="Position">The last event that it has taken; a revision for keys, an entry of the log for sagas.</param>
 public sealed record ReadModelStatus(string Name, string Topic, Offset Position)
 {
     /// <summary>How many events it could not read, and has skipped.</summary>

@@ -6,12 +6,12 @@ using SQLitePCL;
 namespace ActorCluster.ReadModels;
 
 /// <summary>
-/// The only connection that writes to a node's read-models.db. The projections share it, one transaction after another: SQLite lets one write at a time anyway. Opening it drops the
-/// tables of read models that are not declared any more. Safe for use by many threads at once.
+/// The only connection that writes to an SQLite file of read models. The projections share it, one transaction after another. Opening it
+/// drops the tables of read models that are not declared any more. Safe for use by many threads at once.
 /// </summary>
 /// <param name="file">The database; its folder exists.</param>
 /// <param name="declared">The read models that there are to be.</param>
-internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IReadModel> declared) : IDisposable
+internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IReadModel> declared) : ModelDatabase
 {
     /// <summary>More are those of an application that writes values into the texts of its statements.</summary>
     private const int MaxPrepared = 1000;
@@ -23,11 +23,16 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
     private SqliteTransaction? _transaction;
     private bool _isDisposed;
 
+    public override bool IsPostgres => false;
+
+    /// <summary>If this file is that of a rebuild: the one whose other tables a class may read.</summary>
+    public string? LiveFile { get; init; }
+
     /// <summary>Does some work in a transaction. A failure closes the connection; the next work opens another.</summary>
     /// <param name="work">Calls <see cref="Execute"/> and <see cref="Ask"/>, and returns soon.</param>
     /// <exception cref="SqliteException">The database cannot be used; nothing of the work is done.</exception>
     /// <exception cref="ProjectionException">It was damaged, and is deleted: all of it can be made again.</exception>
-    public void Write(Action work)
+    public override void Write(Action work)
     {
         lock (_gate)
         {
@@ -46,7 +51,7 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
             catch (SqliteException damage) when (damage.SqliteErrorCode is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB)
             {
                 Close();
-                Array.ForEach([file, $"{file}-wal", $"{file}-shm"], File.Delete);
+                DeleteFiles(file);
                 throw new ProjectionException($"{file} was damaged and is made anew from the log: {damage.Message}", damage);
             }
             finally
@@ -59,51 +64,78 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
         }
     }
 
-    /// <summary>Runs a statement of the present transaction. Each text is prepared once.</summary>
-    /// <returns>How many rows it has changed.</returns>
-    public int Execute(string sql, params ReadOnlySpan<object?> values) => Prepared(sql, values).ExecuteNonQuery();
-
-    /// <summary>The first value that a statement of the present transaction gives; null for none.</summary>
-    public object? Ask(string sql, params ReadOnlySpan<object?> values) => Prepared(sql, values).ExecuteScalar();
-
-    /// <summary>Has an application's class make the tables of a read model, in the present transaction.</summary>
-    public void CreateTables(string model, Action<ProjectionTables> create)
+    /// <summary>As <see cref="Write"/>, with another file as the schema <c>next</c>, and without checks of foreign keys.</summary>
+    public void WriteBeside(string other, Action work)
     {
-        var before = AllTables();
-        _guard.Create(() => create(Tables));
-        foreach (var table in AllTables().Except(before))
+        lock (_gate)
         {
-            Execute("INSERT INTO _tables (name, model) VALUES ($0, $1)", table, model);
-        }
-    }
-
-    /// <summary>Has an application's class write into its tables, in the present transaction.</summary>
-    public void Apply(Action<ProjectionTables> change) => _guard.Apply(() => change(Tables));
-
-    /// <summary>The tables and views that an application's class has made for a read model, in their order.</summary>
-    public IReadOnlyList<string> TablesOf(string model) => Names("SELECT name, '' FROM _tables WHERE model = $0 ORDER BY rowid", null, model);
-
-    /// <summary>The read model whose class has made a table; null for none.</summary>
-    public string? OwnerOf(string table) => (string?)Ask("SELECT model FROM _tables WHERE name = $0 COLLATE NOCASE", table);
-
-    /// <summary>Drops what an application's class has made for a read model.</summary>
-    public void DropTablesOf(string model)
-    {
-        foreach (var table in TablesOf(model))
-        {
-            if (Ask("SELECT type FROM sqlite_master WHERE name = $0 AND type IN ('table', 'view')", table) is string type)
+            Write(() => { });
+            try
             {
-                Execute($"DROP {type} \"{table.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
+                Run("PRAGMA foreign_keys = OFF");
+                Attach(other, "next");
+                Transact(work);
+            }
+            catch (SqliteException damage) when (damage.SqliteErrorCode is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB)
+            {
+                // Either file may be the damaged one, and the other costs less.
+                Close();
+                DeleteFiles(other);
+                throw;
+            }
+            finally
+            {
+                Close();
             }
         }
-
-        Execute("DELETE FROM _tables WHERE model = $0", model);
     }
+
+    public override int Execute(string sql, params ReadOnlySpan<object?> values) => Prepared(sql, values).ExecuteNonQuery();
+
+    public override object? Ask(string sql, params ReadOnlySpan<object?> values) => Prepared(sql, values).ExecuteScalar();
+
+    public override List<object?[]> Rows(string sql, params ReadOnlySpan<object?> values) => RowsOf(Prepared(sql, values));
+
+    public override void Lend(bool mayCreate, Action<ProjectionTables> work)
+    {
+        if (mayCreate)
+        {
+            _guard.Create(() => work(Tables));
+            return;
+        }
+
+        if (LiveFile is not null && Ask("SELECT 1 FROM pragma_database_list WHERE name = 'live'") is null)
+        {
+            Attach(LiveFile, "live");
+        }
+
+        _guard.Apply(() => work(Tables));
+    }
+
+    public override bool IsOwnFailure(Exception cause) => cause is SqliteException
+    {
+        SqliteErrorCode: raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB or raw.SQLITE_FULL or raw.SQLITE_IOERR or raw.SQLITE_BUSY,
+    };
+
+    public override List<(string Name, string Kind)> AllTables() =>
+        Rows("SELECT name, type FROM sqlite_master WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*' ORDER BY rowid")
+            .ConvertAll(row => ((string)row[0]!, (string)row[1]!));
+
+    public override void MakeRoomFor(string table, string model)
+    {
+        base.MakeRoomFor(table, model);
+        Drop([(table, "table")]);
+    }
+
+    /// <summary>The file in which a read model is rebuilt.</summary>
+    public static string NextFile(string live, string model) => $"{live}.{Digest.Short(model)}.next";
+
+    public static void DeleteFiles(string database) => Array.ForEach([$"{database}-wal", $"{database}-shm", database], File.Delete);
 
     /// <summary>The name of a statement's parameter: $0, $1, ….</summary>
     public static string Parameter(int index) => $"${index}";
 
-    public void Dispose()
+    public override void Dispose()
     {
         lock (_gate)
         {
@@ -112,7 +144,13 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
         }
     }
 
-    /// <summary>What a projection writes to make its table. Tables that were made by hand look otherwise, and stay.</summary>
+    protected override void Drop(List<(string Name, string Kind)> tables)
+    {
+        Run("PRAGMA defer_foreign_keys = ON");
+        tables.ForEach(table => Execute($"DROP {table.Kind} IF EXISTS main.{Quote(table.Name)}"));
+    }
+
+    /// <summary>How the first release made a declared table. Tables that were made by hand look otherwise, and stay.</summary>
     [GeneratedRegex("""^CREATE TABLE "[^"]+" \(("[^"]+" (TEXT|INTEGER|REAL)( NOT NULL PRIMARY KEY)?(, )?)+\)$""")]
     private static partial Regex TableOfProjection();
 
@@ -153,20 +191,26 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
 
     private void Open()
     {
-        _connection = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = file, Pooling = false, DefaultTimeout = 30 }.ToString());
+        _connection = new SqliteConnection(
+            new SqliteConnectionStringBuilder { DataSource = UriOf(file), Pooling = false, DefaultTimeout = 30 }.ToString());
         _connection.Open();
         _guard.Watch(_connection);
         Run("PRAGMA journal_mode = WAL");
         Run("PRAGMA synchronous = NORMAL");
+        Run("PRAGMA cache_size = -16384");
+        Run("PRAGMA wal_autocheckpoint = 8192");
+        Run("PRAGMA journal_size_limit = 67108864");
         var hasDropped = false;
         Transact(() =>
         {
-            Execute("CREATE TABLE IF NOT EXISTS _projections (name TEXT PRIMARY KEY, declaration TEXT NOT NULL, topic TEXT NOT NULL, position INTEGER NOT NULL)");
-            Execute(
-                "CREATE TABLE IF NOT EXISTS _skipped (name TEXT PRIMARY KEY, topic TEXT NOT NULL, events INTEGER NOT NULL, last_offset INTEGER NOT NULL, "
-                + "last_reason TEXT NOT NULL)");
-            Execute("CREATE TABLE IF NOT EXISTS _tables (name TEXT PRIMARY KEY, model TEXT NOT NULL)");
+            ModelRecord.CreateTables(this);
+            if (Ask("SELECT 1 FROM pragma_table_info('_projections') WHERE name = 'build'") is null)
+            {
+                Array.ForEach(ModelRecord.LaterColumns, column => Execute($"ALTER TABLE _projections ADD {column}"));
+            }
+
             hasDropped = DropUndeclared();
+            Adopt();
         });
         if (hasDropped && declared.Count == 0)
         {
@@ -184,12 +228,12 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
     private bool DropUndeclared()
     {
         var before = AllTables().Count;
-        const string All = "SELECT name, '' FROM _projections UNION SELECT name, '' FROM _skipped UNION SELECT model, '' FROM _tables";
+        const string All = "SELECT name, '' FROM _projections UNION SELECT name, '' FROM _controls UNION SELECT model, '' FROM _tables";
         foreach (var name in Names(All).Except(declared.Select(model => model.Name)))
         {
-            DropTablesOf(name);
-            Execute("DELETE FROM _projections WHERE name = $0", name);
-            Execute("DELETE FROM _skipped WHERE name = $0", name);
+            Drop(name);
+            Execute("DELETE FROM _controls WHERE name = $0", name);
+            DeleteFiles(NextFile(file, name));
         }
 
         var tables = Names("SELECT name, sql FROM sqlite_master WHERE type = 'table'", TableOfProjection())
@@ -200,8 +244,24 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
         return AllTables().Count < before;
     }
 
-    private List<string> AllTables() =>
-        Names("SELECT name, '' FROM sqlite_master WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite!_%' ESCAPE '!' ORDER BY rowid");
+    /// <summary>The first release noted neither the table of a declaration nor its text.</summary>
+    private void Adopt()
+    {
+        foreach (var model in declared.OfType<ReadModelSettings>().Where(model => ModelRecord.Find(this, model.Name) is { Tables: [] }))
+        {
+            const string Own = "INSERT OR IGNORE INTO _tables SELECT name, $0 FROM sqlite_master WHERE name = $1 COLLATE NOCASE";
+            var (hash, json) = Declaration.Of(model);
+            Execute("UPDATE _projections SET definition = $0 WHERE name = $1 AND declaration = $2", json, model.Name, hash);
+            if (Execute(Own, model.Name, model.Table) == 0)
+            {
+                Drop(model.Name);
+            }
+        }
+    }
+
+    private void Attach(string other, string schema) => Run($"ATTACH '{UriOf(other)}?mode=ro' AS {schema}");
+
+    private static string UriOf(string path) => $"file:{Uri.EscapeDataString(path)}";
 
     /// <summary>The first column of the rows whose second one fits.</summary>
     private List<string> Names(string sql, Regex? fits = null, params ReadOnlySpan<object?> values)

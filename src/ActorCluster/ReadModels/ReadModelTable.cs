@@ -1,148 +1,87 @@
-using System.Security.Cryptography;
-using System.Text;
-using ActorCluster.Core.Events;
 using ActorCluster.Settings;
-using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>
-/// One read model's tables in read-models.db, with its position in the topic: both move in one transaction. Belongs to one actor. All of
-/// it can be made again from the log.
-/// </summary>
-internal sealed class ReadModelTable
+/// <summary>One read model's tables with its position in the source: both move in one transaction. Belongs to one actor.</summary>
+internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, ModelRecord record)
 {
-    private readonly IReadModel _model;
-    private readonly ReadModelDatabase _database;
-    private readonly IProjector _projector;
-    private readonly string _declaration;
+    private readonly IProjector _projector = model is ReadModelSettings columns
+        ? new ColumnsProjector(columns, database.IsPostgres)
+        : new ClassProjector((ProjectionClass)model);
 
-    private ReadModelTable(IReadModel model, ReadModelDatabase database)
-    {
-        _model = model;
-        _database = database;
-        _projector = model switch
-        {
-            ReadModelSettings columns => new ColumnsProjector(columns),
-            ProjectionClass code => new ClassProjector(code),
-            _ => throw new ArgumentOutOfRangeException(nameof(model), model, "an unknown kind of read model"),
-        };
-        _declaration = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(_projector.Declaration)));
-    }
+    public ModelRecord Record { get; private set; } = record;
 
-    /// <summary>The last offset that is in the tables.</summary>
-    public Offset Position { get; private set; }
+    public bool IsMirror => model is ReadModelSettings { Rules.IsMirror: true };
 
-    /// <summary>The names of the tables.</summary>
-    public IReadOnlyList<string> Names { get; private set; } = [];
+    /// <summary>How many changes a batch should have. A class runs statements for each.</summary>
+    public int MaxChanges => model is ReadModelSettings ? 5000 : 500;
 
-    /// <summary>The events that could not be read.</summary>
-    public SkippedEvents Skipped { get; private set; } = SkippedEvents.None;
+    /// <summary>Null for a topic.</summary>
+    public SeenVersions? Seen { get; } = model.Source.Kind == SourceKind.Topic ? null : new SeenVersions(model.Name, database);
 
-    /// <summary>The tables were made anew by <see cref="Open"/>, because there were none or because their declaration has changed.</summary>
-    public bool IsRebuilt { get; private set; }
-
-    /// <summary>Makes the tables where they are missing or declared otherwise.</summary>
-    /// <exception cref="SqliteException">The database cannot be used.</exception>
+    /// <summary>Makes empty tables in the place of those that the read model has in this database.</summary>
     /// <exception cref="ProjectionFailedException">The application's class has thrown.</exception>
-    public static ReadModelTable Open(ReadModelDatabase database, IReadModel model)
+    public static ReadModelTable Create(ModelDatabase database, IReadModel model, long build, long cluster)
     {
-        var table = new ReadModelTable(model, database);
-        database.Write(table.Prepare);
+        var table = new ReadModelTable(database, model, new(model.Name, Declaration.Of(model), build, model.Source, default, cluster));
+        database.Write(() =>
+        {
+            database.Drop(model.Name);
+            if (model is ReadModelSettings declared)
+            {
+                database.MakeRoomFor(declared.Table, model.Name);
+            }
+
+            var before = database.AllTables();
+            table._projector.Create(database);
+            table.Seen?.Create();
+            table.Record = table.Record with { Tables = [.. database.AllTables().Except(before).Select(made => made.Name)] };
+            table.Record.Insert(database);
+        });
         return table;
     }
 
-    /// <summary>Puts events into the tables, and the position behind the last of them.</summary>
-    /// <returns>The events that cannot be read, and why.</returns>
-    /// <exception cref="ProjectionException">The database was made anew meanwhile: the tables have to be opened again.</exception>
-    /// <exception cref="ProjectionFailedException">The application's class has thrown. Nothing was written.</exception>
-    public IReadOnlyList<(Offset Offset, string Reason)> Apply(IReadOnlyList<Event> events)
+    /// <summary>Commits a batch.</summary>
+    /// <param name="batch">The changes after the position.</param>
+    /// <param name="skips">See <see cref="ModelControl.Skips"/>.</param>
+    /// <returns>What was not taken.</returns>
+    /// <exception cref="TablesMovedException">Nothing was written.</exception>
+    /// <exception cref="ProjectionFailedException">A change cannot be taken. Nothing was written.</exception>
+    public List<SkippedEvents> Apply(ChangeBatch batch, string skips = "")
     {
-        IReadOnlyList<(Offset Offset, string Reason)> skipped = [];
-        _projector.Project(events, _database, projected =>
+        var passed = batch.Changes.Where(change => skips != "" && skips.Contains(change.Id, StringComparison.Ordinal)).ToList();
+        var changes = passed.Count == 0 ? batch.Changes : [.. batch.Changes.Except(passed)];
+        changes = Seen is null || changes.Count == 0 ? changes : Seen.WithPrevious(changes);
+        List<SkippedEvents> skipped = batch.Missed is { } missed ? [missed] : [];
+        if (changes.Count > 0)
         {
-            _database.Write(() => Write(projected, events[^1].Offset));
-            Position = events[^1].Offset;
-            skipped = projected.Skipped;
-        });
-        if (skipped.Count > 0)
+            _projector.Project(changes, database, Commit);
+        }
+        else if (batch.After != Record.At || passed.Count > 0)
         {
-            Skipped = new SkippedEvents(Skipped.Count + skipped.Count, skipped[^1].Offset, skipped[^1].Reason);
+            Commit(new ProjectedChanges(() => { }, []));
         }
 
         return skipped;
-    }
 
-    /// <summary>Moves the position over events that the topic does not have any more, and counts them as skipped.</summary>
-    public void SkipRemoved(Offset through)
-    {
-        const string Reason = "it was removed from the topic before it was projected";
-        _database.Write(() =>
+        void Commit(ProjectedChanges projected) => Record = database.Read(() =>
         {
-            WritePosition(through);
-            WriteSkipped(through - Position, through, Reason);
+            Record.MoveTo(database, batch.After);
+            projected.Write();
+            Seen?.Write(changes);
+            skipped.AddRange(passed.Select(change => Skip(change, "an operator has skipped it")));
+            skipped.AddRange(projected.Skipped.Select(each => Skip(each.Change, each.Reason)));
+            var next = Record with { At = batch.After };
+            if (skipped.Count > 0)
+            {
+                next = next with { Skipped = skipped[^1] with { Count = Record.Skipped.Count + skipped.Sum(each => each.Count) } };
+                next.WriteSkipped(database);
+            }
+
+            return next;
         });
-        Skipped = new SkippedEvents(Skipped.Count + (through - Position), through, Reason);
-        Position = through;
     }
 
-    private void Write(ProjectedEvents projected, Offset position)
-    {
-        projected.Write();
-        WritePosition(position);
-        foreach (var (offset, reason) in projected.Skipped)
-        {
-            WriteSkipped(1, offset, reason);
-        }
-    }
-
-    private void WritePosition(Offset position)
-    {
-        if (_database.Execute("UPDATE _projections SET position = $0 WHERE name = $1 AND declaration = $2",
-            position.Value, _model.Name, _declaration) == 0)
-        {
-            throw new ProjectionException($"the tables of read model {_model.Name} are not there any more", null);
-        }
-    }
-
-    private void WriteSkipped(long count, Offset last, string reason) => _database.Execute(
-        "INSERT INTO _skipped (name, topic, events, last_offset, last_reason) VALUES ($0, $1, $2, $3, $4) ON CONFLICT (name) DO "
-        + "UPDATE SET events = events + excluded.events, last_offset = excluded.last_offset, last_reason = excluded.last_reason",
-        _model.Name, _model.Topic, count, last.Value, reason);
-
-    private void Prepare()
-    {
-        if (_database.Ask("SELECT position FROM _projections WHERE name = $0 AND declaration = $1", _model.Name, _declaration) is long position)
-        {
-            Position = new Offset(position);
-            Skipped = SkippedBefore();
-        }
-        else
-        {
-            _database.DropTablesOf(_model.Name);
-            _projector.Create(_database);
-            _database.Execute("DELETE FROM _skipped WHERE name = $0", _model.Name);
-            _database.Execute(
-                "INSERT OR REPLACE INTO _projections (name, declaration, topic, position) VALUES ($0, $1, $2, 0)", _model.Name, _declaration, _model.Topic);
-            IsRebuilt = true;
-        }
-
-        Names = _projector.TablesIn(_database);
-    }
-
-    private SkippedEvents SkippedBefore() => _database.Ask("SELECT events FROM _skipped WHERE name = $0", _model.Name) is long events
-        ? new SkippedEvents(
-            events,
-            new Offset((long)_database.Ask("SELECT last_offset FROM _skipped WHERE name = $0", _model.Name)!),
-            (string)_database.Ask("SELECT last_reason FROM _skipped WHERE name = $0", _model.Name)!)
-        : SkippedEvents.None;
-}
-
-/// <summary>The events of a topic that a read model could not read.</summary>
-/// <param name="Count">How many.</param>
-/// <param name="Last">The last one.</param>
-/// <param name="Reason">Why it was skipped; null: none was.</param>
-internal sealed record SkippedEvents(long Count, Offset Last, string? Reason)
-{
-    public static readonly SkippedEvents None = new(0, Offset.Zero, null);
+    private SkippedEvents Skip(Change change, string reason) =>
+        new(1, change.Event.Offset, Seen is null ? reason : $"'{PlainText.OneLine(ColumnType.Shorten(change.Event.Key))}': {reason}");
 }

@@ -1,86 +1,120 @@
+using System.Data.Common;
+using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
-using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>/user/read-models: runs one projection for each declared read model, and starts it again where it failed.</summary>
-internal sealed class ReadModelsActor : ReceiveActor, IWithTimers
+/// <summary>
+/// /user/read-models: runs the lanes of each read model, wakes them, and answers the other members' <see cref="ReadModelControls"/>.
+/// </summary>
+internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile) : UntypedActor, IWithTimers
 {
     public const string Name = "read-models";
 
-    private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CompareInterval = TimeSpan.FromSeconds(2);
 
-    private readonly IReadOnlyList<IReadModel> models;
-    private readonly ReadModelDatabase database;
-    private readonly Dictionary<IActorRef, IReadModel> running = [];
-    private readonly string databaseFile;
-    private readonly IReplica replica;
-    private readonly ProjectionProgress progress;
-    private readonly ILoggingAdapter log = Context.GetLogger();
-
-    public ReadModelsActor(IReadOnlyList<IReadModel> models, string databaseFile, IReplica replica, ProjectionProgress progress)
-    {
-        this.models = models;
-        this.databaseFile = databaseFile;
-        database = new ReadModelDatabase(databaseFile, models);
-        this.replica = replica;
-        this.progress = progress;
-        Receive<IReadModel>(Start);
-        Receive<Terminated>(terminated =>
-        {
-            running.Remove(terminated.ActorRef, out var model);
-            var pause = PauseAfter(progress.FailuresOf(model!.Name));
-            log.Warning("Read model {0} has stopped; it is started again in {1} s", model.Name, pause.TotalSeconds);
-            Timers.StartSingleTimer(model.Name, model, pause);
-        });
-    }
+    private readonly ReadModelControls _controls = new(parts, Context.System);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="models">What is declared.</param>
+    /// <param name="parts">Its store ends with the actor.</param>
     /// <param name="databaseFile">This node's read-models.db; its folder exists.</param>
-    /// <param name="replica">Where the topics are read.</param>
-    /// <param name="progress">Hears how far the projections are.</param>
-    public static Props Props(
-        IReadOnlyList<IReadModel> models, string databaseFile, IReplica replica, ProjectionProgress progress) =>
-        Akka.Actor.Props.Create(() => new ReadModelsActor(models, databaseFile, replica, progress));
+    public static Props Props(ReadModelParts parts, string databaseFile) =>
+        Akka.Actor.Props.Create(() => new ReadModelsActor(parts, databaseFile));
 
     protected override void PreStart()
     {
-        foreach (var model in models)
-            Start(model);
-        if (models.Count == 0 && File.Exists(databaseFile))
+        var models = parts.Progress.Models;
+        if (models.Count > 0)
+        {
+            Context.System.EventStream.Subscribe(Self, typeof(TopicAdvanced));
+        }
+        else if (!parts.Store.IsShared && File.Exists(databaseFile))
+        {
             Clear();
+        }
+
+        if (models.Any(state => state.Model.Source.Kind == SourceKind.Sagas))
+        {
+            Context.System.EventStream.Subscribe(Self, typeof(SagaTouched));
+        }
+
+        if (parts.Store.IsShared && models.Count > 0)
+        {
+            Self.Tell(new Compared(null));
+        }
+
+        foreach (var (i, state) in models.Index())
+        {
+            Context.ActorOf(ProjectionActor.Props(state, Lane.Live, parts), $"{i}-live");
+            Context.ActorOf(ProjectionActor.Props(state, Lane.Next, parts), $"{i}-next");
+        }
     }
 
-    protected override void PostStop() => database.Dispose();
-
-    protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
-
-    /// <summary>An application's class that throws is called again ever more seldom: mostly it needs another version.</summary>
-    private static TimeSpan PauseAfter(int failures) =>
-        failures > 6 ? LongestPause : RestartPause * Math.Pow(2, Math.Max(0, failures - 1));
-
-    private void Start(IReadModel model)
+    protected override void OnReceive(object message)
     {
-        // Not every name is one for an actor.
-        var name = ActorPath.IsValidPathElement(model.Name) ? model.Name : null;
-        running[Context.Watch(Context.ActorOf(ProjectionActor.Props(model, database, replica, progress), name))] = model;
+        switch (message)
+        {
+            case TopicAdvanced advanced:
+                Wake(SourceKind.Topic, advanced.Topic);
+                break;
+            case SagaTouched:
+                Wake(SourceKind.Sagas, null);
+                break;
+            case byte[] question:
+                _controls.AnswerAsync(question).PipeTo(Sender, useConfigureAwait: true);
+                break;
+            case CompareDeclarations:
+                _controls.TakeBackAsync()
+                    .PipeTo(Self, useConfigureAwait: true, success: () => new Compared(null), failure: cause => new Compared(cause));
+                break;
+            case Compared(var failure):
+                if (failure is not null)
+                {
+                    Context.GetLogger().Info("The members' declarations of read models cannot be compared now: {0}", failure.Message);
+                }
+
+                Timers.StartSingleTimer(nameof(CompareDeclarations), new CompareDeclarations(), CompareInterval);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
     }
 
-    /// <summary>No read model is declared any more, and no projection opens the database to drop what there was.</summary>
+    protected override void PostStop()
+    {
+        parts.Progress.News.Close();
+        parts.Store.Dispose();
+    }
+
+    private void Wake(SourceKind kind, string? name)
+    {
+        foreach (var state in parts.Progress.Models)
+        {
+            if (state.Live.Record?.Source is { } source && source.Kind == kind && (name is null || source.Name == name))
+            {
+                state.Live.Wake();
+            }
+        }
+    }
+
+    /// <summary>No read model is declared any more, and no lane opens the database to drop what there was.</summary>
     private void Clear()
     {
         try
         {
-            database.Write(() => { });
+            parts.Store.Use(database => database.AllTables());
         }
-        catch (Exception cause) when (cause is SqliteException or ProjectionException)
+        catch (Exception cause) when (cause is DbException or ProjectionException)
         {
-            log.Warning("The tables of earlier read models cannot be dropped from {0}: {1}", databaseFile, cause.Message);
+            Context.GetLogger().Warning("The tables of earlier read models cannot be dropped from {0}: {1}", databaseFile, cause.Message);
         }
     }
+
+    private sealed record CompareDeclarations;
+
+    private sealed record Compared(Exception? Failure);
 }

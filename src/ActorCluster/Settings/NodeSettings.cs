@@ -43,6 +43,12 @@ public sealed record NodeSettings(
     /// <summary>Shared data. The default of reference.conf, for programs that make these settings themselves.</summary>
     public SharedSettings Shared { get; init; } = new(256 << 10);
 
+    /// <summary>Where the read models of all nodes are; null: in SQLite at each.</summary>
+    internal PostgresSettings? ReadModelStore { get; init; }
+
+    /// <summary>SQL queries. The defaults of reference.conf, for programs that make these settings themselves.</summary>
+    internal QuerySettings Queries { get; init; } = new(10_000, null);
+
     /// <summary>This node's own entry among the members.</summary>
     public MemberSettings Self => Members.Single(member => member.Name == Name);
 
@@ -227,32 +233,6 @@ public sealed record BreakerRule(int MaxFailures, TimeSpan FailureWindow, TimeSp
     /// <summary>Whether it has to know how many calls there were.</summary>
     internal bool CountsCalls => FailureRatio > 0 || SlowCall > TimeSpan.Zero;
 }
-
-/// <summary>What follows a topic into tables of this node's read-model database.</summary>
-internal interface IReadModel
-{
-    /// <summary>The projection.</summary>
-    string Name { get; }
-
-    /// <summary>Where its events come from.</summary>
-    string Topic { get; }
-}
-
-/// <summary>One projection of a topic into a table of this node's read-model database.</summary>
-/// <param name="Name">The projection.</param>
-/// <param name="Topic">Where its events come from.</param>
-/// <param name="Table">The table it fills.</param>
-/// <param name="Key">The column that is the primary key: a later event with the same key replaces the row's columns that it has.</param>
-/// <param name="Columns">The columns, in the order of their names.</param>
-public sealed record ReadModelSettings(string Name, string Topic, string Table, string Key, IReadOnlyList<ReadModelColumn> Columns) : IReadModel;
-
-/// <summary>One column of a projection.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Path">
-/// Where its value stands in the event's JSON: <c>$.a.b</c>; or one of <c>@offset</c>, <c>@at</c>, <c>@type</c>, <c>@key</c>.
-/// </param>
-/// <param name="Type">TEXT, INTEGER or REAL.</param>
-public sealed record ReadModelColumn(string Name, string Path, string Type);
 
 /// <summary>This node's own log lines.</summary>
 /// <param name="Level">DEBUG, INFO, WARNING or ERROR.</param>

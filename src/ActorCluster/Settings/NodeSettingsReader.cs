@@ -46,6 +46,8 @@ internal static partial class NodeSettingsReader
         {
             Keys = ReadKeys(reader.Section("keys")),
             Shared = ReadShared(reader.Section("shared")),
+            ReadModelStore = ReadReadModelStore(reader.Section("read-model-store")),
+            Queries = ReadQueries(reader.Section("queries")),
             Auth = ReadAuth(reader.Section("auth")),
             Tls = ReadTls(reader.Section("tls"), name, config),
         };

@@ -150,12 +150,23 @@ internal sealed class SettingsReader(Config config, string path, List<SettingsEr
         return [.. value.GetStringList()];
     }
 
+    public bool Has(string key) => Raw(key) is not null;
+
+    public bool IsList(string key) => Value(key)?.Values.Any(element => element.IsArray()) == true;
+
+    /// <summary>A list, or a single text in its place.</summary>
+    public IReadOnlyList<string> OneOrMore(string key) =>
+        Value(key)?.IsString() == true && OptionalText(key) is { } one ? [one] : Texts(key);
+
+    /// <summary>Off if it is missing.</summary>
+    public bool Switch(string key) => Has(key) && OneOf(key, "on", "off", "true", "false", "yes", "no") is "on" or "true" or "yes";
+
     /// <summary>Notes every key that nothing has asked for.</summary>
-    public void RefuseUnknown()
+    public void RefuseUnknown(bool showsValues = true)
     {
         foreach (var key in Keys.Where(key => !_known.Contains(key)))
         {
-            Refuse(key, Shown(key), $"is not known; {path} has {string.Join(", ", _known)}");
+            Refuse(key, showsValues ? Shown(key) : "…", $"is not known; {path} has {string.Join(", ", _known)}");
         }
     }
 

@@ -148,6 +148,20 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
     }
 
     [FactNeeding("chromium")]
+    public async Task A_read_model_is_paused_resumed_and_rebuilt()
+    {
+        var page = await browser.OpenAsync($"{host.Own}/#/models");
+        await page.PushAsync("Pause…");
+        await page.Locator("dialog .primary").ClickAsync();
+        await page.ShowsAsync("paused");
+        await page.PushAsync("Resume");
+        await page.ShowsAsync("running");
+        await page.PushAsync("Rebuild…");
+        await page.PushAsync("Rebuild");
+        await page.ShowsAsync("The rebuild has begun", "#toast");
+    }
+
+    [FactNeeding("chromium")]
     public async Task A_query_gives_a_table_or_its_error()
     {
         await host.PostAsync("/v1/topics/notes/events", $$"""{"id": "{{Markup}}"}""");

@@ -50,19 +50,19 @@ public sealed class NodeWithoutStateSpec : TestKit
     }
 
     [Fact]
-    public void A_read_model_that_finds_no_state_logs_no_error()
+    public async Task A_read_model_that_finds_no_state_logs_no_error()
     {
         slow.Fails = 1;
         var folder = Directory.CreateTempSubdirectory("read-model-").FullName;
         try
         {
             var model = new ReadModelSettings("m", "t", "t", "k", [new ReadModelColumn("k", "@key", "TEXT")]);
-            using var database = new ReadModelDatabase(Path.Combine(folder, "read-models.db"), [model]);
-            EventFilter.Error().Expect(0, () =>
-            {
-                var actor = Watch(Sys.ActorOf(ProjectionActor.Props(model, database, slow, new ProjectionProgress([model], Soon, TimeProvider.System))));
-                ExpectTerminated(actor, Soon);
-            });
+            var progress = new ProjectionProgress([model], Soon, TimeProvider.System);
+            var parts = ReadModels.SteppedNode.PartsOf(slow, Path.Combine(folder, "read-models.db"), progress);
+            using var store = parts.Store;
+            using var lane = new ProjectionLane(progress.Models[0], Lane.Live, parts, Sys.Log);
+            await EventFilter.Error().ExpectAsync(0, () => lane.StepAsync(looks: true));
+            Assert.True(lane is { State: { IsProjecting: false, Problem: null }, Interval: not null });
         }
         finally
         {

@@ -22,9 +22,11 @@ public sealed class ProjectionClassSpec : TestKit
     private readonly Topics _topics;
     private readonly Shelf _shelf = new();
     private ProjectionProgress _progress = null!;
+    private ReadModelParts _parts = null!;
     private IActorRef? _running;
 
     public ProjectionClassSpec()
+        : base(SteppedNode.Dispatcher)
     {
         _replica = new FakeReplica(Sys);
         _topics = new Topics(_replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System);
@@ -130,7 +132,7 @@ public sealed class ProjectionClassSpec : TestKit
         await StopAsync();
         _shelf.Factor = 10;
         Start(Sales(version: 2));
-        Assert.Equal("tea 20", await AskAsync(Totals));
+        await AwaitAssertAsync(async () => Assert.Equal("tea 20", await AskAsync(Totals)), Patience);
         Assert.Equal("1", await AskAsync("select count(*) from best"));
         await StopAsync();
         Start(new ReadModelSettings("keys", "orders", "keys", "at", [new("at", "@offset", "INTEGER")]));
@@ -161,7 +163,8 @@ public sealed class ProjectionClassSpec : TestKit
     private void Start(params IReadModel[] models)
     {
         _progress = new ProjectionProgress(models, Patience, TimeProvider.System);
-        _running = Watch(Sys.ActorOf(ReadModelsActor.Props(models, Path.Combine(_folder, "read-models.db"), _replica, _progress)));
+        _parts = SteppedNode.PartsOf(_replica, Path.Combine(_folder, "read-models.db"), _progress);
+        _running = Watch(Sys.ActorOf(ReadModelsActor.Props(_parts, Path.Combine(_folder, "read-models.db"))));
     }
 
     private async Task StopAsync()
@@ -177,7 +180,7 @@ public sealed class ProjectionClassSpec : TestKit
 
     private async Task<string> AskAsync(string sql)
     {
-        var queries = new ReadModelQueries(Path.Combine(_folder, "read-models.db"), Patience, _replica, _progress);
+        var queries = new ReadModelQueries(Path.Combine(_folder, "read-models.db"), Patience, _parts, Sys);
         var (table, rejection) = await queries.QueryAsync(sql, null, 1, default);
         return rejection?.Message ?? $"{table!.Rows[0][0]}";
     }

@@ -24,6 +24,7 @@ public sealed class ProjectionSpec : TestKit
     private readonly ProjectionProgress progress = new([Orders], Patience, TimeProvider.System);
 
     public ProjectionSpec()
+        : base(SteppedNode.Dispatcher)
     {
         replica = new FakeReplica(Sys);
         topics = new Topics(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System);
@@ -43,7 +44,7 @@ public sealed class ProjectionSpec : TestKit
         Sys.Stop(actor);
         ExpectTerminated(actor, Patience);
         await PublishAsync(1202, 1300);
-        Start();
+        Sys.ActorOf(ReadModelsActor.Props(Parts(new([Orders], Patience, TimeProvider.System)), Database));
         AwaitAssert(() => Assert.Equal("1300 o-1300", Ask()), Patience);
     }
 
@@ -63,7 +64,7 @@ public sealed class ProjectionSpec : TestKit
     public async Task A_query_sees_every_event_that_was_acknowledged_before_it_began()
     {
         Start();
-        var queries = new ReadModelQueries(Database, Patience, replica, progress);
+        var queries = new ReadModelQueries(Database, Patience, Parts(progress), Sys);
         for (var i = 1; i <= 50; i++)
         {
             await PublishAsync(i, i);
@@ -79,12 +80,13 @@ public sealed class ProjectionSpec : TestKit
     {
         await PublishAsync(1, 3);
         var late = new ProjectionProgress([Orders], TimeSpan.FromMilliseconds(50), TimeProvider.System);
-        var queries = new ReadModelQueries(Database, Patience, replica, late);
+        var queries = new ReadModelQueries(Database, Patience, Parts(late), Sys);
         var missing = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select 1", null, 1, default));
         Assert.StartsWith("read model orders has no table yet", missing.Message);
         using var database = new ReadModelDatabase(Database, [Orders]);
-        ReadModelTable.Open(database, Orders);
-        late.Report("orders", new Offset(2));
+        var table = ReadModelTable.Create(database, Orders, 0, 0);
+        table.Apply(new ChangeBatch([], new Checkpoint(2), HasMore: true));
+        late.Models[0].Live.Record = table.Record;
         var behind = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select id from orders", null, 1, default));
         Assert.StartsWith("read model orders is at offset 2 of topic orders at this node, and the answer needs 3", behind.Message);
         Assert.Equal(1L, (await queries.QueryAsync("select 1", null, 1, default)).Table!.Rows[0][0]);
@@ -96,7 +98,7 @@ public sealed class ProjectionSpec : TestKit
         Start();
         byte[][] events = [Encoding.UTF8.GetBytes(@"{""id"":""Great \ud83d"",""\ude00"":1}"), [(byte)'"', 0xFC, (byte)'"'], "{\"id\":\"o\"}"u8.ToArray()];
         Assert.Null((await topics.PublishAsync("orders", events.Select(data => new NewEvent("cut", "", data)))).Failure);
-        var queries = new ReadModelQueries(Database, Patience, replica, progress);
+        var queries = new ReadModelQueries(Database, Patience, Parts(progress), Sys);
         var (table, _) = await queries.QueryAsync("select id from orders union all select last_reason from _skipped order by 1", null, 9, default);
         Assert.Equal([@"Great \ud83d", "its data is not UTF-8", "o"], table!.Rows.Select(row => (string)row[0]!));
     }
@@ -110,6 +112,7 @@ public sealed class ProjectionSpec : TestKit
         Assert.Equal("3", await AskAsync(count, Orders, copies));
         Assert.Contains("no such table: copies", await AskAsync(count, Orders));
         Assert.Equal("orders", await AskAsync("select group_concat(name) from _projections", Orders));
+        Assert.Equal("3", await AskAsync("select count(*) from sales", Orders with { Table = "sales" }));
         Assert.Contains("no such table: orders", await AskAsync("select count(*) from orders", Orders with { Table = "sales" }));
         Assert.StartsWith("this node has no read models", await AskAsync("select 1"));
         Assert.Equal("3", await AskAsync(count, copies));
@@ -147,14 +150,16 @@ public sealed class ProjectionSpec : TestKit
     private async Task<string> AskAsync(string sql, params ReadModelSettings[] models)
     {
         var heard = new ProjectionProgress(models, Patience, TimeProvider.System);
-        var actor = Watch(Sys.ActorOf(ReadModelsActor.Props(models, Database, replica, heard)));
-        var (table, rejection) = await new ReadModelQueries(Database, Patience, replica, heard).QueryAsync(sql, null, 1, default);
+        var actor = Watch(Sys.ActorOf(ReadModelsActor.Props(Parts(heard), Database)));
+        var (table, rejection) = await new ReadModelQueries(Database, Patience, Parts(heard), Sys).QueryAsync(sql, null, 1, default);
         Sys.Stop(actor);
         ExpectTerminated(actor, Patience);
         return rejection?.Message ?? $"{table!.Rows[0][0]}";
     }
 
-    private IActorRef Start() => Sys.ActorOf(ReadModelsActor.Props([Orders], Database, replica, progress));
+    private ReadModelParts Parts(ProjectionProgress heard) => SteppedNode.PartsOf(replica, Database, heard);
+
+    private IActorRef Start() => Sys.ActorOf(ReadModelsActor.Props(Parts(progress), Database));
 
     private async Task PublishAsync(int from, int to)
     {

@@ -41,15 +41,14 @@ public sealed class ReadModelTests : IDisposable
     public async Task Rows_are_made_of_events_and_later_events_replace_the_columns_that_they_have()
     {
         var table = Open(Orders);
-        Assert.True(table.IsRebuilt);
-        Assert.Empty(table.Apply(
+        Assert.Empty(Apply(table,
         [
             Event(1, "placed", """{"id":"o-1","payment":{"amount":7},"items":[{"sku":"s"}],"price":1.5}"""),
             Event(2, "placed", """{"id":"o-2","items":[]}"""),
             Event(3, "paid", """{"id":"o-1","payment":{"amount":8},"price":null}"""),
         ]));
         Assert.Equal(["8 s o-1 paid 3 null", "null null o-2 placed 2 null"], await RowsAsync("select * from orders order by id"));
-        Assert.Equal(new Offset(3), table.Position);
+        Assert.Equal(3, table.Record.At.Position);
         Assert.Equal(["orders 3"], await RowsAsync("select name, position from _projections"));
     }
 
@@ -57,7 +56,7 @@ public sealed class ReadModelTests : IDisposable
     public async Task Events_that_do_not_fit_are_skipped_and_counted_and_the_rest_goes_on()
     {
         var table = Open(Orders);
-        var skipped = table.Apply(
+        var skipped = Apply(table,
         [
             Event(1, "t", "no json"),
             Event(2, "t", """{"amount":1}"""),
@@ -80,7 +79,7 @@ public sealed class ReadModelTests : IDisposable
     public async Task Numbers_are_read_however_a_language_writes_them(string amount, string price, string row)
     {
         var table = Open(Orders);
-        Assert.Empty(table.Apply([Event(1, "t", Priced(amount, price))]));
+        Assert.Empty(Apply(table, [Event(1, "t", Priced(amount, price))]));
         Assert.Equal([row], await RowsAsync("select amount, price from orders"));
     }
 
@@ -94,23 +93,16 @@ public sealed class ReadModelTests : IDisposable
     public void A_number_that_does_not_fit_has_its_event_skipped_with_the_reason_on_one_line(string amount, string price, string reason)
     {
         var table = Open(Orders);
-        var skipped = table.Apply([Event(1, "t", Priced(amount, price)), Event(2, "t", """{"id":"o-2"}""")]);
+        var skipped = Apply(table, [Event(1, "t", Priced(amount, price)), Event(2, "t", """{"id":"o-2"}""")]);
         Assert.Equal((new Offset(1), reason), Assert.Single(skipped));
-        Assert.Equal(new Offset(2), table.Position);
+        Assert.Equal(2, table.Record.At.Position);
     }
 
     [Fact]
-    public async Task A_table_goes_on_where_it_was_and_is_built_again_when_it_is_declared_otherwise()
+    public async Task The_time_of_an_event_is_in_milliseconds_in_a_column_of_integers()
     {
-        Open(Orders).Apply([Event(1, "t", """{"id":"o-1"}""")]);
-        var again = Open(Orders);
-        Assert.False(again.IsRebuilt);
-        Assert.Equal(new Offset(1), again.Position);
         var other = Open(Orders with { Columns = [new("id", "$.id", "TEXT"), new("at", "@at", "INTEGER")] });
-        Assert.True(other.IsRebuilt);
-        Assert.Equal(Offset.Zero, other.Position);
-        Assert.Equal(["0"], await RowsAsync("select count(*) from orders"));
-        other.Apply([Event(1, "t", """{"id":"o-1"}""")]);
+        Apply(other, [Event(1, "t", """{"id":"o-1"}""")]);
         Assert.Equal(["o-1 1000"], await RowsAsync("select id, at from orders"));
     }
 
@@ -144,7 +136,7 @@ public sealed class ReadModelTests : IDisposable
     public async Task A_query_has_parameters_a_limit_of_rows_and_a_limit_of_time()
     {
         var table = Open(Orders);
-        table.Apply([.. Enumerable.Range(1, 9).Select(i => Event(i, "t", $$"""{"id":"o-{{i}}"}"""))]);
+        Apply(table, [.. Enumerable.Range(1, 9).Select(i => Event(i, "t", $$"""{"id":"o-{{i}}"}"""))]);
         Assert.Equal(["o-3"], await RowsAsync("select id from orders where id = $id;", ("$id", "o-3")));
         var (cut, _) = await queries.QueryAsync("select id from orders", null, 5, default);
         Assert.True(cut is { IsTruncated: true, Rows.Count: 5 });
@@ -199,13 +191,17 @@ public sealed class ReadModelTests : IDisposable
 
     private static Event Event(long offset, string type, string data) => new(new(offset), 1000, type, "", Encoding.UTF8.GetBytes(data));
 
+    private static List<(Offset Offset, string Reason)> Apply(ReadModelTable table, Event[] events) => table
+        .Apply(new ChangeBatch([.. events.Select(Change.Of)], new Checkpoint(events[^1].Offset.Value), HasMore: false))
+        .ConvertAll(skipped => (skipped.Last, skipped.Reason!));
+
     private string File(string name) => Path.Combine(folder, name);
 
     /// <summary>As a node does that declares this read model and no other.</summary>
     private ReadModelTable Open(ReadModelSettings model)
     {
         databases.Add(new ReadModelDatabase(File("read-models.db"), [model]));
-        return ReadModelTable.Open(databases[^1], model);
+        return ReadModelTable.Create(databases[^1], model, 0, 0);
     }
 
     private async Task<IEnumerable<string>> RowsAsync(string sql, params (string Name, object? Value)[] parameters)

@@ -111,6 +111,7 @@ internal sealed class SeededNode
                   actor {
                     provider = local
                     default-dispatcher {{dispatcher}}
+                    read-model-dispatcher {{dispatcher}}
                     internal-dispatcher {{dispatcher}}
                     default-blocking-io-dispatcher {{dispatcher}}
                     default-mailbox.mailbox-type = "{{typeof(SeededMailbox).AssemblyQualifiedName}}"

@@ -10,6 +10,7 @@ import { askCluster, cluster, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
 import { time } from './format.js';
 import { key, keys } from './keys.js';
+import { models } from './models.js';
 import { overview } from './overview.js';
 import { address, badge, empty, field, heading } from './parts.js';
 import { query } from './query.js';
@@ -17,8 +18,8 @@ import { saga } from './saga.js';
 import { sagas } from './sagas.js';
 import { topic, topics } from './topics.js';
 
-const views = new Map(Object.entries({ '': overview, keys, key, topics, topic, sagas, saga, breakers, query }));
-const tabs = ['', 'keys', 'topics', 'sagas', 'breakers', 'query'];
+const views = new Map(Object.entries({ '': overview, keys, key, topics, topic, sagas, saga, breakers, models, query }));
+const tabs = ['', 'keys', 'topics', 'sagas', 'breakers', 'models', 'query'];
 const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };
 const main = document.querySelector('main');
 

@@ -5,8 +5,7 @@ import { duration, number } from './format.js';
 import { folded, heading, link, search, table } from './parts.js';
 
 const maxRows = 1000;
-const listTables = `SELECT name, sql FROM sqlite_master WHERE type IN ('table', 'view')
-  AND name NOT IN ('_projections', '_skipped', '_tables') AND name NOT GLOB 'sqlite_*' ORDER BY name`;
+const builtIn = { _sagas: 'All sagas', _topics: 'All topics', _groups: 'Consumer groups with their lag', _keys: 'Keys by prefix' };
 
 function onkeydown(event) {
   if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {
@@ -17,12 +16,15 @@ function onkeydown(event) {
 
 const cell = value => value === null ? h('small', {}, 'NULL') : folded(typeof value === 'string' ? value : JSON.stringify(value));
 
-const tables = ({ rows }) => table([
-  ['Table', ([name]) => link(name, 'query', { sql: `SELECT * FROM "${name.replaceAll('"', '""')}" LIMIT 100` }), 'text'],
-  ['Definition', ([, sql]) => cell(sql), 'text'],
-], rows, null, 'There are no read models. Declare one under actorcluster.read-models.');
+export const tableLink = name => link(name, 'query', { sql: `SELECT * FROM "${name.replaceAll('"', '""')}" LIMIT 100` });
 
-const result = ({ columns, rows, truncated, ms }) => [
+const tables = ({ readModels, node }) => table([['Table', ([name]) => tableLink(name), 'text'], ['Shows', ([, what]) => what, 'text']], [
+  ...readModels.filter(each => each.node === node).flatMap(each => each.tables.map(name => [name, `From ${each.source} ${each.from}`])),
+  ...Object.entries(builtIn),
+]);
+
+const result = ({ columns, rows, truncated, stale, ms }) => [
+  stale && h('p', { class: 'note warn' }, `The answer lacks the latest changes of ${stale.join(', ')}.`),
   h('p', { role: 'status' }, h('small', {},
     `${truncated ? 'More than ' : ''}${number(rows.length)} ${rows.length === 1 ? 'row' : 'rows'} in ${duration(ms)}`,
     rows.length > maxRows && `; the first ${number(maxRows)} are shown`)),
@@ -39,8 +41,11 @@ export const query = {
   ],
   async load({ sql }) {
     const began = performance.now();
-    const { leader } = cluster.overview ?? await get('ui/api/overview');
-    const answer = await get('v1/query', { sql: sql || listTables }, { level: leader ? 'linearizable' : 'local' });
+    const { leader, node } = cluster.overview ?? await get('ui/api/overview');
+    if (!sql) {
+      return { ...await get('v1/read-models'), node };
+    }
+    const answer = await get('v1/query', { sql }, { level: leader ? 'linearizable' : 'local' });
     return { ...answer, ms: performance.now() - began };
   },
   body: (answer, { sql }) => sql ? result(answer) : tables(answer),

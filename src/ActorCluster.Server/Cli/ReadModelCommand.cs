@@ -1,0 +1,113 @@
+using System.CommandLine;
+using System.Text.Json;
+using ActorCluster.Client;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster readmodel list|show|rebuild|pause|resume|skip</c>: for all nodes, whichever is asked.</summary>
+internal static class ReadModelCommand
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly Option<string> Output = CommandRun.OutputOption();
+    private static readonly Argument<string> Name = new("name") { Description = "The read model" };
+    private static readonly Option<bool> Force = new("--force") { Description = "Also if the source has lost events" };
+    private static readonly Option<bool> NoWait = new("--no-wait") { Description = "End once the rebuild has begun" };
+
+    private delegate Task<ReadModelReports> Call(ReadModelsClient models, ParseResult parsed, CancellationToken cancellation);
+
+    public static Command Create() => new("readmodel", "Shows, rebuilds, pauses and resumes the read models of all nodes")
+    {
+        With(new("list", "Shows how far each read model is at each node"), (models, _, stop) => models.ListAsync(stop)),
+        With(new("show", "Shows one read model with its tables and what it has skipped") { Name },
+            (models, parsed, stop) => models.GetAsync(parsed.GetValue(Name)!, stop)),
+        With(new("rebuild", "Builds new tables beside the old ones, then swaps them") { Name, Force, NoWait }, RebuildAsync),
+        With(new("pause", "Stops a read model until it is resumed") { Name },
+            (models, parsed, stop) => models.PauseAsync(parsed.GetValue(Name)!, stop)),
+        With(new("resume", "Lets a paused read model go on") { Name },
+            (models, parsed, stop) => models.ResumeAsync(parsed.GetValue(Name)!, stop)),
+        With(new("skip", "Passes over the event at which a read model stands still") { Name },
+            (models, parsed, stop) => models.SkipAsync(parsed.GetValue(Name)!, stop)),
+    };
+
+    private static Command With(Command command, Call call)
+    {
+        command.Options.Add(Output);
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            using var calls = client.AcrossNodes();
+            var all = await call(new ReadModelsClient(calls), parsed, cancellation);
+            if (parsed.GetValue(Output) == "json")
+            {
+                Console.WriteLine(JsonSerializer.Serialize(all, JsonSerializerOptions.Web));
+            }
+            else
+            {
+                Print(all.ReadModels, withDetails: command.Name == "show");
+            }
+
+            var isPartial = all.Unreachable.Count > 0 && command.Name is not ("list" or "show")
+                && all.ReadModels.Any(model => model.Database == "sqlite");
+            if (all.Unreachable.Count > 0)
+            {
+                var silent = $"no answer from {string.Join(", ", all.Unreachable)}";
+                Console.Error.WriteLine(isPartial ? $"error: {silent}: repeat the command once all members are back" : silent);
+            }
+
+            var hasFailed = command.Name == "rebuild" && all.ReadModels.Any(model => model.State is "failed" or "paused");
+            return isPartial || hasFailed ? ExitCodes.Failed : ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static async Task<ReadModelReports> RebuildAsync(ReadModelsClient models, ParseResult parsed, CancellationToken cancellation)
+    {
+        var name = parsed.GetValue(Name)!;
+        var all = await models.RebuildAsync(name, parsed.GetValue(Force), cancellation);
+        var (missed, shown) = (all.Unreachable, "");
+        try
+        {
+            while (!parsed.GetValue(NoWait) && all.ReadModels.Any(model => model.State == "rebuilding"))
+            {
+                var progress = string.Join(", ", all.ReadModels.Select(model => $"{model.Node} {StateOf(model)}"));
+                if (progress != shown)
+                {
+                    Console.Error.WriteLine(shown = progress);
+                }
+
+                await Task.Delay(ProgressInterval, cancellation);
+                all = await models.GetAsync(name, cancellation);
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            Console.Error.WriteLine("the rebuild goes on; 'actorcluster readmodel list' shows how far it is");
+        }
+
+        return all with { Unreachable = [.. missed.Union(all.Unreachable)] };
+    }
+
+    private static string StateOf(ReadModelReport model) => model.Rebuild is { } built ? $"{model.State} {built.Percent}%" : model.State;
+
+    private static void Print(IReadOnlyList<ReadModelReport> models, bool withDetails)
+    {
+        var table = Tables.Of(["read model", "node", "source", "state", "position", "lag", "skipped"]);
+        foreach (var model in models)
+        {
+            string[] texts = [model.Name, model.Node, $"{model.Source} {model.From}", StateOf(model)];
+            table.AddTexts([.. texts.Select(PlainText.OneLine), $"{model.Position}", $"{model.Lag}", $"{model.Skipped}"]);
+        }
+
+        Tables.Print(table);
+        var notes = models.SelectMany(model => new[]
+        {
+            withDetails ? $"tables in {model.Database}: {string.Join(", ", model.Tables)}" : null,
+            withDetails && model.LastSkipped is { } skipped ? $"last skipped: {skipped}" : null,
+            model.IsSuperseded ? "the tables follow another node's newer declaration" : null,
+            model.Problem,
+        }.OfType<string>().Select(note => (model.Name, model.Node, Note: note)));
+        foreach (var same in notes.GroupBy(each => (each.Name, each.Note), each => each.Node))
+        {
+            Console.WriteLine(PlainText.OneLine($"{same.Key.Name} at {string.Join(", ", same)}: {same.Key.Note}"));
+        }
+    }
+}

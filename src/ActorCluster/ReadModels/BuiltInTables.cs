@@ -1,0 +1,117 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Settings;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>The tables that show the cluster itself. They are made for the query that names them, of what its user may read.</summary>
+internal sealed partial class BuiltInTables(ReadModelParts parts, QueryRights rights, CancellationToken cancellation)
+{
+    private const int KeysOfPage = 20_000;
+    private const int MaxDepth = 8;
+
+    public static List<string> NamedIn(string sql) => [.. Name().Matches(sql).Select(name => name.Value.ToLowerInvariant()).Distinct()];
+
+    public async Task<(TableShape Shape, List<object?[]> Rows)> ReadAsync(string name)
+    {
+        // A # marks a column of integers.
+        var (columns, rows) = name switch
+        {
+            "_sagas" => ("id definition #version status parent started_at changed_at #duration_ms", await SagasAsync()),
+            "_groups" => ("topic name #position #lag #members #dead_letters #missed", await GroupsAsync()),
+            "_keys" => ("prefix #depth #keys #bytes", await KeysAsync()),
+            _ => ("name #first_offset #last_offset #events #bytes", (await TopicsAsync()).ConvertAll(
+                topic => new object?[] { topic.Topic, topic.FirstOffset, topic.LastOffset, topic.Events, topic.Bytes })),
+        };
+        var typed = columns.Split(' ').Select(each => (each.TrimStart('#'), each[0] == '#' ? "INTEGER" : "TEXT"));
+        return (new TableShape(name, [.. typed], []), rows);
+    }
+
+    [GeneratedRegex(@"\b_(sagas|topics|groups|keys)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Name();
+
+    private async Task<List<object?[]>> SagasAsync() =>
+    [
+        .. (await parts.ReadAsync<SagaOutlines>(new SagaOutlinesQuery())).Result.Sagas
+            .Where(saga => rights.MayRead(new ModelSource(SourceKind.Sagas, saga.Definition)))
+            .Select(saga => new object?[]
+            {
+                saga.Id, saga.Definition, (long)saga.Version, saga.Status.ToString().ToLowerInvariant(), saga.Parent,
+                EventPath.TimeText(saga.StartedUnixMs), EventPath.TimeText(saga.ChangedUnixMs), saga.ChangedUnixMs - saga.StartedUnixMs,
+            }),
+    ];
+
+    private async Task<List<TopicStatus>> TopicsAsync() =>
+    [
+        .. (await parts.ReadAsync<TopicStatuses>(new TopicStatusQuery())).Result.Topics
+            .Where(topic => rights.MayRead(new ModelSource(SourceKind.Topic, topic.Topic))),
+    ];
+
+    private async Task<List<object?[]>> GroupsAsync()
+    {
+        List<object?[]> rows = [];
+        foreach (var topic in (await TopicsAsync()).Where(topic => topic.Groups.Count > 0))
+        {
+            var (found, _) = await parts.ReadAsync<GroupStatuses>(new GroupStatusQuery(topic.Topic));
+            rows.AddRange(found.Groups.Select(group => new object?[]
+            {
+                topic.Topic, group.Group, group.Position, group.Lag, (long)group.Members.Count, (long)group.DeadLetters, group.Missed,
+            }));
+        }
+
+        return rows;
+    }
+
+    /// <summary>Reads one revision in pages, so that writes go on between them.</summary>
+    private async Task<List<object?[]>> KeysAsync()
+    {
+        Dictionary<string, (long Depth, long Keys, long Bytes)> totals = new() { [""] = default };
+        var read = new ReadRange(KeyRange.Prefix(default)) { Limit = KeysOfPage, SkipsCount = true };
+        while (true)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var (page, answer) = await parts.ReadAsync<RangeQueryResult>(new RangeQuery(read));
+            foreach (var pair in page.Range.KeyValues.Where(pair => rights.MayRead(KeyRange.Single(pair.Key))))
+            {
+                var key = KeySource.TextOf(pair.Key.Span);
+                for (int depth = 0, end = 0; depth <= MaxDepth && (depth == 0 || end > 0); depth++, end = key.IndexOf('/', end) + 1)
+                {
+                    var (_, keys, bytes) = totals.GetValueOrDefault(key[..end]);
+                    totals[key[..end]] = (depth, keys + 1, bytes + pair.Key.Length + pair.Value.Length);
+                }
+            }
+
+            if (!page.Range.More)
+            {
+                return [.. totals.Select(each => new object?[] { each.Key, each.Value.Depth, each.Value.Keys, each.Value.Bytes })];
+            }
+
+            byte[] next = [.. page.Range.KeyValues[^1].Key.Span, 0];
+            read = read with { Keys = KeyRange.From(next), Revision = read.Revision.Value > 0 ? read.Revision : new(answer.Revision) };
+        }
+    }
+}
+
+/// <summary>What the user of a query may read.</summary>
+/// <param name="Grants">Null: everything.</param>
+internal readonly record struct QueryRights(Grants? Grants)
+{
+    public bool IsRoot => Grants?.IsRoot ?? true;
+
+    public bool MayRead(KeyRange keys) => IsRoot || Grants!.Allow(KeyAccess.Read, keys);
+
+    public bool MayRead(ModelSource source) => IsRoot || MayRead(source switch
+    {
+        (SourceKind.Keys, var prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)),
+        (SourceKind.Sagas, ModelSource.AllSagas) => KeyRange.Prefix("+sagas/"u8.ToArray()),
+        (SourceKind.Sagas, var definition) => KeyRange.Single(Encoding.UTF8.GetBytes($"+sagas/{definition}")),
+        (_, var topic) => KeyRange.Single(Encoding.UTF8.GetBytes($"+topics/{topic}")),
+    });
+
+    /// <summary>The permission to query at all includes the tables of topics.</summary>
+    public bool MayQuery(ModelSource source) => source.Kind == SourceKind.Topic || MayRead(source);
+}

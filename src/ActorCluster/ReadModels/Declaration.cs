@@ -1,0 +1,38 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Settings;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>What tables are made of, as the database keeps it.</summary>
+/// <param name="Hash">With another one they are other tables.</param>
+/// <param name="Json">The settings, so that a node can go on with tables that it declares otherwise; empty for a class.</param>
+internal sealed record Declaration(string Hash, string Json)
+{
+    private static readonly JsonSerializerOptions Options = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
+
+    public static Declaration Of(IReadModel model)
+    {
+        if (model is ReadModelSettings settings)
+        {
+            var columns = settings.Columns.Select(column => $"\n{column.Name} {column.Path} {column.Type}{Beyond(column.Rules)}");
+            var text = $"1 {settings.Topic} {settings.Table} {settings.Key}{Beyond(settings.Rules)}{string.Concat(columns)}";
+            return new Declaration(Digest.Of(text), JsonSerializer.Serialize(settings, Options));
+        }
+
+        var code = ((ProjectionClass)model).Declaration;
+        var source = model.Source.Kind == SourceKind.Topic ? code.Topic : $"({model.Source})";
+        return new Declaration(Digest.Of($"class {code.Version} {source} {code.EventType}"), "");
+    }
+
+    /// <summary>The read model that this declares; null if it needs a class, or a rule of a later release, that this node lacks.</summary>
+    public IReadModel? Resolve(IReadModel own)
+    {
+        var stored = Json == "" ? null : JsonSerializer.Deserialize<ReadModelSettings>(Json, Options);
+        IReadModel?[] known = [own, .. (own as ProjectionClass)?.Earlier ?? [], stored];
+        return Array.Find(known, model => model is not null && Of(model).Hash == Hash);
+    }
+
+    /// <summary>Rules that are not used leave the hash as it was before they existed.</summary>
+    private static string Beyond<T>(T rules) => JsonSerializer.Serialize(rules, Options) is var json and not "{}" ? json : "";
+}

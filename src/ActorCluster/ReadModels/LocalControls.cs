@@ -1,0 +1,139 @@
+using System.Data.Common;
+using System.Net.Sockets;
+using ActorCluster.Client;
+using ActorCluster.Core.Kv;
+using ActorCluster.Settings;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>What an operator does to a read model. The numbers travel between nodes.</summary>
+internal enum ModelMove
+{
+    None,
+    Pause,
+    Resume,
+    Skip,
+    Rebuild,
+    RebuildFromRest,
+}
+
+/// <param name="Cluster">The asking node's.</param>
+/// <param name="Move">What to do.</param>
+/// <param name="Name">To which read model; null asks for all.</param>
+/// <param name="IsSharedDone">The asking node has made the move in PostgreSQL, which counts for all nodes.</param>
+internal sealed record ModelQuestion(ulong Cluster, ModelMove Move, string? Name, bool IsSharedDone);
+
+internal sealed record ModelAnswer(IReadOnlyList<ReadModelReport> Models, string? Code = null, string? Error = null);
+
+/// <summary>This node's part of <see cref="ReadModelControls"/>.</summary>
+internal sealed class LocalControls(ReadModelParts parts)
+{
+    private static readonly TimeSpan NoticedWithin = TimeSpan.FromSeconds(1);
+
+    public async Task<ModelAnswer> AnswerAsync(ModelQuestion question)
+    {
+        var states = parts.Progress.Models.Where(state => question.Name is null || state.Model.Name == question.Name).ToList();
+        try
+        {
+            var conflict = question.Move != ModelMove.None && states is [var moved]
+                ? await MoveAsync(moved, question.IsSharedDone && parts.Store.IsShared ? ModelMove.None : question.Move)
+                : null;
+            return new ModelAnswer(await Task.WhenAll(states.Select(ReportAsync)), conflict is null ? null : ErrorCodes.Conflict, conflict);
+        }
+        catch (Exception cause) when (
+            cause is DbException or SocketException or ProjectionException or ReadUnavailableException or ObjectDisposedException)
+        {
+            return new ModelAnswer([], ErrorCodes.Unavailable, $"{parts.Replica.Name}: {PlainText.OneLine(cause.Message)}");
+        }
+    }
+
+    /// <returns>Null, or why it is refused.</returns>
+    private async Task<string?> MoveAsync(ModelState state, ModelMove move)
+    {
+        var name = state.Model.Name;
+        var failed = state.Live.Problem?.ChangeId ?? state.Next.Problem?.ChangeId;
+        var known = state.Control ?? throw new ReadUnavailableException($"read model {name} has not reached its database yet");
+        var refusal = move switch
+        {
+            ModelMove.Pause or ModelMove.Resume when known.Cluster != parts.Owner => ProjectionLane.Foreign,
+            ModelMove.Skip when failed is null => "it does not stand still at an event",
+            ModelMove.Rebuild when await LostAsync(state.Model) is { } lost =>
+                $"{lost}, so new tables would lack what those have added; force the rebuild to go on",
+            _ => null,
+        };
+        if (refusal is not null)
+        {
+            return $"read model {name}: {refusal}";
+        }
+
+        await ChangeAsync(state, (_, control) => Moved(control));
+        return null;
+
+        ModelControl Moved(ModelControl control) => move switch
+        {
+            ModelMove.Pause or ModelMove.Resume => control with { IsPaused = move == ModelMove.Pause },
+            ModelMove.Skip => control with { Skips = $"{control.Skips} {failed}" },
+            ModelMove.Rebuild or ModelMove.RebuildFromRest =>
+                control.Rebuilding(state.Declaration) with { Cluster = parts.Owner, IsPaused = false },
+            _ => control,
+        };
+    }
+
+    /// <summary>Changes a control, and gives the lanes a moment to notice, so that a report shows it.</summary>
+    public async Task ChangeAsync(ModelState state, Func<ModelDatabase, ModelControl, ModelControl> change)
+    {
+        var wanted = await Task.Factory.StartNew(
+            () => parts.Store.Use(database => ModelControl.Change(database, state.Model.Name, control => change(database, control))),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
+        var (time, news) = (parts.Progress.Time, parts.Progress.News);
+        var (began, stepped) = (time.GetTimestamp(), news.Next(state.Model.Name));
+        state.Live.Look();
+        do
+        {
+            await stepped.WaitAsync(NoticedWithin / 10, time, CancellationToken.None);
+            stepped = news.Next(state.Model.Name);
+        }
+        while (state.Control != wanted && !news.IsClosed && time.GetElapsedTime(began) < NoticedWithin);
+
+        // The lane is in the middle of a long batch.
+        state.Control = state.Control!.Build < wanted.Build ? wanted : state.Control;
+    }
+
+    private async Task<string?> LostAsync(IReadModel model) => model.Source.Kind switch
+    {
+        SourceKind.Topic when await new TopicSource(model.Source.Name, parts).RemovedAsync() is > 0 and var removed =>
+            $"the events through offset {removed} are removed from {model.Source}",
+        SourceKind.Keys when model is not ReadModelSettings { Rules.IsMirror: true }
+            && (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Compacted is { Value: > 1 } compacted =>
+            $"the changes before revision {compacted} are compacted",
+        _ => null,
+    };
+
+    private async Task<ReadModelReport> ReportAsync(ModelState state)
+    {
+        var (word, isRebuilding) = (state.Word, state.IsRebuilding);
+        var (live, next) = (state.Live.Record, isRebuilding ? state.Next.Record : null);
+        var source = live?.Source ?? state.Model.Source;
+        return new ReadModelReport(state.Model.Name, parts.Replica.Name.Name, word)
+        {
+            Source = source.Word,
+            From = source.Name,
+            Database = parts.Store.IsShared ? "postgresql" : "sqlite",
+            Tables = [.. live?.Tables.Where(table => !table.StartsWith('_')).Order(StringComparer.Ordinal).ToList() ?? []],
+            Position = live?.At.Position ?? 0,
+            Lag = await LagAsync(source, live?.At ?? default),
+            Rebuild = next is null ? null
+                : state.Next.Compared ?? new RebuildProgress(next.At.Position, next.At.Position + await LagAsync(next.Source, next.At)),
+            Declaration = state.Declaration.Hash,
+            IsSuperseded = state.IsSuperseded,
+            Skipped = live?.Skipped.Count ?? 0,
+            LastSkipped = live?.LastSkipped,
+            Problem = state.Problem?.Text,
+        };
+    }
+
+    private async Task<long> LagAsync(ModelSource source, Checkpoint at) =>
+        Math.Max(0, await ChangeSource.Of(source, parts).HeadAsync(at) - at.Position);
+}

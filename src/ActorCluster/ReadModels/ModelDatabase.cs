@@ -1,0 +1,125 @@
+using System.Data.Common;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>
+/// A connection that writes tables of read models. Statements have $0, $1, … for their values, and run within <see cref="Write"/>.
+/// </summary>
+internal abstract class ModelDatabase : IDisposable
+{
+    public abstract bool IsPostgres { get; }
+
+    /// <summary>Does some work in one transaction.</summary>
+    public abstract void Write(Action work);
+
+    public T Read<T>(Func<T> work)
+    {
+        T result = default!;
+        Write(() => result = work());
+        return result;
+    }
+
+    /// <returns>How many rows the statement has changed.</returns>
+    public abstract int Execute(string sql, params ReadOnlySpan<object?> values);
+
+    /// <summary>The first value that a query gives; null for none.</summary>
+    public abstract object? Ask(string sql, params ReadOnlySpan<object?> values);
+
+    public abstract List<object?[]> Rows(string sql, params ReadOnlySpan<object?> values);
+
+    /// <summary>Hands the transaction to an application's class, which cannot commit it.</summary>
+    public abstract void Lend(bool mayCreate, Action<ProjectionTables> work);
+
+    /// <summary>Whether the database has failed, and not the statement.</summary>
+    public abstract bool IsOwnFailure(Exception cause);
+
+    /// <summary>The stored rows with the keys of these.</summary>
+    public abstract List<object?[]> Find(TableShape table, List<object?[]> keys);
+
+    /// <summary>Writes rows whose keys differ.</summary>
+    public abstract void Upsert(TableShape table, List<object?[]> rows);
+
+    public abstract void Delete(TableShape table, int[] columns, List<object?[]> rows);
+
+    /// <summary>Tables and views, the oldest first. No other connection makes or drops one until the transaction ends.</summary>
+    public abstract List<(string Name, string Kind)> AllTables();
+
+    public abstract void Dispose();
+
+    public void Create(TableShape table, int[][] indexes)
+    {
+        var columns = table.Columns.Select(
+            (column, i) => $"{NameOf(column.Name)} {TypeOf(column.Type)}{(table.Key.Contains(i) ? " NOT NULL" : "")}");
+        Execute($"CREATE TABLE {NameOf(table.Name)} ({string.Join(", ", columns)}, PRIMARY KEY ({List(table, table.Key)}))");
+        foreach (var (i, index) in indexes.Index())
+        {
+            Execute($"CREATE INDEX _index_{Digest.Short(table.Name)}_{i} ON {NameOf(table.Name)} ({List(table, index)})");
+        }
+    }
+
+    /// <exception cref="ProjectionException">Another read model has the table.</exception>
+    public virtual void MakeRoomFor(string table, string model)
+    {
+        if (AllTables().Exists(each => each.Name.Equals(table, StringComparison.OrdinalIgnoreCase))
+            && Ask("SELECT model FROM _tables WHERE lower(name) = lower($0)", table) is string owner)
+        {
+            throw new ProjectionException($"table {table} is one of read model {owner}: give read model {model} another", null);
+        }
+    }
+
+    /// <summary>The tables and views of a read model that exist, the oldest first.</summary>
+    public List<(string Name, string Kind)> TablesOf(string model)
+    {
+        var owned = Rows("SELECT name FROM _tables WHERE model = $0", model).Select(row => (string)row[0]!).ToHashSet();
+        return AllTables().FindAll(table => owned.Contains(table.Name));
+    }
+
+    /// <summary>Drops the tables of a read model, and its position.</summary>
+    public void Drop(string model)
+    {
+        Drop(TablesOf(model));
+        Execute("DELETE FROM _tables WHERE model = $0", model);
+        Execute("DELETE FROM _projections WHERE name = $0", model);
+        Execute("DELETE FROM _skipped WHERE name = $0", model);
+    }
+
+    public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    protected abstract void Drop(List<(string Name, string Kind)> tables);
+
+    protected virtual string NameOf(string declared) => Quote(declared);
+
+    protected abstract string TypeOf(string declared);
+
+    protected string List(TableShape table, int[] columns) => string.Join(", ", columns.Select(i => NameOf(table.Columns[i].Name)));
+
+    protected string UpsertOf(TableShape table, string rows)
+    {
+        var updates = table.All.Except(table.Key).Select(i => NameOf(table.Columns[i].Name)).Select(name => $"{name} = excluded.{name}");
+        return $"INSERT INTO {NameOf(table.Name)} ({List(table, table.All)}) {rows} ON CONFLICT ({List(table, table.Key)}) DO "
+            + (table.Key.Length == table.All.Length ? "NOTHING" : $"UPDATE SET {string.Join(", ", updates)}");
+    }
+
+    public static List<object?[]> RowsOf(DbCommand command)
+    {
+        using var reader = command.ExecuteReader();
+        List<object?[]> rows = [];
+        while (reader.Read())
+        {
+            rows.Add(RowOf(reader));
+        }
+
+        return rows;
+    }
+
+    public static object?[] RowOf(DbDataReader reader)
+    {
+        var row = new object?[reader.FieldCount];
+        for (var i = 0; i < row.Length; i++)
+        {
+            row[i] = reader.GetValue(i) is var value and not DBNull ? value : null;
+        }
+
+        return row;
+    }
+}

@@ -1,0 +1,276 @@
+using ActorCluster.Settings;
+using Akka.Event;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>Keeps one lane of a read model up to date, a batch at each step, if this node has the claim to it. Its steps block.</summary>
+internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts parts, ILoggingAdapter log) : IDisposable
+{
+    public const string Foreign = "its tables were made by another cluster, or before a restore: "
+        + "'actorcluster readmodel rebuild' replaces them, another schema keeps them";
+
+    private const int MaxLoggedSkips = 10;
+    private static readonly TimeSpan SharedInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly IModelStore _store = parts.Store;
+    private readonly TimeProvider _time = parts.Progress.Time;
+    private readonly string _name = state.Model.Name;
+    private ModelDatabase? _database;
+    private ReadModelTable? _table;
+    private ChangeSource? _source;
+    private ModelControl? _control;
+    private (int Times, long At, TimeSpan Pause) _failure;
+
+    public LaneState State { get; } = lane == Lane.Live ? state.Live : state.Next;
+
+    /// <summary>When to look again; null if only news can change anything.</summary>
+    public TimeSpan? Interval =>
+        _failure.Times > 0 ? Second
+        : _store.IsShared ? (lane == Lane.Live || _table is not null ? SharedInterval : null)
+        : lane == Lane.Live && State.Record?.Source.Kind != SourceKind.Topic ? Second
+        : null;
+
+    /// <param name="looks">Whether to read first what the database says of the read model.</param>
+    public async Task StepAsync(bool looks)
+    {
+        try
+        {
+            if (looks)
+            {
+                await LookAsync();
+            }
+
+            if (_table is not null)
+            {
+                Take(await _source!.NextAsync(_table, _table.MaxChanges));
+            }
+        }
+        catch (TablesMovedException)
+        {
+            Dispose();
+            State.Look();
+        }
+        catch (ReadUnavailableException cause) when (!cause.IsOfDisk)
+        {
+            log.Debug("Read model {0} waits for this node's state or for a leader: {1}", _name, cause.Message);
+            Dispose();
+            _failure.Times = Math.Max(1, _failure.Times);
+        }
+        catch (Exception cause)
+        {
+            // Drivers and applications throw all kinds. Each is shown as the read model's problem, and tried again.
+            Fail(cause);
+        }
+
+        parts.Progress.News.Raise(_name);
+    }
+
+    /// <summary>Gives up the claim. A later step may take it again.</summary>
+    public void Dispose()
+    {
+        (State.IsProjecting, State.Compared) = (false, null);
+        _source?.Dispose();
+        if (_database is not null)
+        {
+            _store.Release(_database);
+        }
+
+        (_database, _table, _source) = (null, null, null);
+    }
+
+    private async Task LookAsync()
+    {
+        var (control, live) = await ReadControlAsync();
+        var isNeeded = lane == Lane.Live || (live is not null && live.Identity != control.Identity);
+        var (declaration, build) =
+            lane == Lane.Live && live is not null ? (live.Declaration, live.Build) : (control.Declaration, control.Build);
+        if (State.Problem is { } problem && (!isNeeded || problem.Control != control || !problem.IsAt(State.Record)))
+        {
+            Recover();
+        }
+
+        if (!isNeeded || (control.IsPaused && live is not null) || declaration.Resolve(state.Model) is not { } model)
+        {
+            Dispose();
+            Recover();
+            if (!isNeeded)
+            {
+                State.Record = null;
+                _store.ClearNext(_name);
+            }
+
+            return;
+        }
+
+        if (_store.IsShared)
+        {
+            // A node that is cut off waits here, and so goes silent until another takes over.
+            await parts.CatchUpAsync(Consistency.Lease);
+            _database?.Execute("SELECT 1");
+        }
+
+        if (_table?.Record.Identity != (declaration.Hash, build) || live is null)
+        {
+            Dispose();
+            if (State.Problem is null || _time.GetElapsedTime(_failure.At) >= _failure.Pause)
+            {
+                await ClaimAsync(model, build);
+            }
+        }
+    }
+
+    private async Task<(ModelControl Control, ModelRecord? Live)> ReadControlAsync()
+    {
+        if (_store.IsShared && parts.Owner == 0)
+        {
+            await parts.CatchUpAsync(Consistency.Linearizable);
+        }
+
+        var (control, live) = _store.Use(
+            database => (ModelControl.Announce(database, _name, state.Declaration, parts.Owner), ModelRecord.Find(database, _name)));
+        var isFirst = _control is null;
+        _control = control;
+        if (lane == Lane.Live)
+        {
+            var wasRebuilding = state.IsRebuilding;
+            (state.Control, State.Record) = (control, live);
+            if (isFirst || wasRebuilding || state.IsRebuilding || state.Next.Problem is not null)
+            {
+                state.Next.Look();
+            }
+
+            if (live is { Source.Kind: not SourceKind.Topic })
+            {
+                state.Head = await ChangeSource.Of(live.Source, parts).HeadAsync(live.At);
+            }
+        }
+
+        return control.Cluster == parts.Owner ? (control, live) : throw new ProjectionException(Foreign, null);
+    }
+
+    private async Task ClaimAsync(IReadModel model, long build)
+    {
+        if ((_database = _store.TryClaim(_name, lane)) is null)
+        {
+            State.Record = lane == Lane.Live ? State.Record : null;
+            if (State.Problem?.ChangeId is null)
+            {
+                Recover();
+            }
+
+            return;
+        }
+
+        if (_store.IsShared)
+        {
+            // This node's state must have all that the last owner has projected.
+            await parts.CatchUpAsync(Consistency.Linearizable);
+        }
+
+        _source = ChangeSource.Of(model.Source, parts);
+        var record = _database.Read(() => ModelRecord.Find(_database, _name));
+        if (record is not null && record.Identity != (Declaration.Of(model).Hash, build))
+        {
+            record = lane == Lane.Next ? null : throw new TablesMovedException();
+        }
+
+        if (record is not null && await _source.IsForeignAsync(record))
+        {
+            record = _store.IsShared && lane == Lane.Live ? throw new ProjectionException(Foreign, null) : null;
+            log.Warning("The tables of read model {0} are not of this cluster's history, and are dropped", _name);
+        }
+
+        _table = record is null ? ReadModelTable.Create(_database, model, build, parts.Owner)
+            : new ReadModelTable(_database, model, record);
+        (State.Record, State.IsProjecting) = (_table.Record, true);
+        if (record is null)
+        {
+            log.Info("Read model {0} is built from {1}{2}", _name, model.Source, lane == Lane.Next ? ", beside its old tables" : "");
+        }
+    }
+
+    private void Take(ChangeBatch batch)
+    {
+        var isWhole = Commit(batch);
+        State.Record = _table!.Record;
+        var compared = (State.Compared?.Position ?? 0) + batch.Changes.Count;
+        State.Compared = batch.Left > 0 ? new(compared, compared + batch.Left) : null;
+        if (!isWhole)
+        {
+            // The source has handed out more than was taken.
+            _source!.Dispose();
+            _source = ChangeSource.Of(_table.Record.Source, parts);
+            State.Wake();
+            return;
+        }
+
+        if (batch.HasMore)
+        {
+            State.Wake();
+        }
+        else if (lane == Lane.Live)
+        {
+            _source!.WakeAfter(batch.After, State.Wake);
+        }
+        else
+        {
+            _store.Swap(_database!, _table.Record);
+            log.Info("Read model {0} is rebuilt: queries read its new tables", _name);
+            Dispose();
+            state.Live.Look();
+        }
+
+        Recover();
+    }
+
+    /// <returns>False if a change has failed, and only those before it were taken.</returns>
+    private bool Commit(ChangeBatch batch)
+    {
+        try
+        {
+            foreach (var (count, last, reason) in _table!.Apply(batch, _control!.Skips).Take(MaxLoggedSkips))
+            {
+                var which = count == 1 ? "the event at" : $"{count} events through";
+                log.Warning("Read model {0} skips {1} offset {2} of {3}: {4}", _name, which, last, _table.Record.Source, reason);
+            }
+
+            return true;
+        }
+        catch (ProjectionFailedException failure) when (Before(failure) is { } before)
+        {
+            Commit(before);
+            return false;
+        }
+
+        // The projector may have been handed fewer changes than the batch has, so its count can be too low.
+        ChangeBatch? Before(ProjectionFailedException failure) => batch.Before(
+            Math.Max(failure.Index, batch.Changes.TakeWhile(change => !ReferenceEquals(change.Event, failure.Change!.Event)).Count()));
+    }
+
+    private void Recover() => (State.Problem, _failure) = (null, default);
+
+    private void Fail(Exception cause)
+    {
+        var (change, source) = ((cause as ProjectionFailedException)?.Change, _table?.Record.Source);
+        var what = change is null ? ""
+            : source?.Kind == SourceKind.Topic ? $"it cannot take the event at offset {change.Event.Offset} of {source}: "
+            : $"it cannot take the change of '{ColumnType.Shorten(change.Event.Key)}': ";
+        var text = PlainText.OneLine($"{(lane == Lane.Next ? "in its rebuild " : "")}{what}{cause.Message}");
+        if (text != State.Problem?.Text)
+        {
+            log.Error(cause, "Read model {0} stands still: {1}", _name, text);
+        }
+
+        // A class that throws mostly needs another version; a database mostly comes back soon.
+        var seconds = cause is ProjectionFailedException || lane == Lane.Next ? Math.Min(60, Math.Pow(2, _failure.Times)) : 1;
+        _failure = (_failure.Times + 1, _time.GetTimestamp(), (Second * seconds) - SharedInterval);
+        Dispose();
+        State.Problem = new ProjectionProblem(text, change?.Id, State.Record, _control);
+        if (cause is ProjectionException { InnerException: Microsoft.Data.Sqlite.SqliteException })
+        {
+            // The file was damaged and is gone, with the tables of all read models.
+            parts.Progress.Models.ToList().ForEach(each => each.Live.Look());
+        }
+    }
+}

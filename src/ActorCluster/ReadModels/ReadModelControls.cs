@@ -1,0 +1,110 @@
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Core;
+using Akka.Actor;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>
+/// Shows and controls the read models of all members. Each call can throw <see cref="ActorClusterException"/>, with the code not_found,
+/// conflict or unavailable. Safe for use by many threads at once.
+/// </summary>
+public sealed class ReadModelControls
+{
+    private static readonly TimeSpan ReportWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MoveWithin = TimeSpan.FromSeconds(5);
+
+    private readonly ReadModelParts _parts;
+    private readonly ActorSystem _system;
+
+    internal ReadModelControls(ReadModelParts parts, ActorSystem system) => (_parts, _system) = (parts, system);
+
+    /// <inheritdoc cref="ReadModelsClient.ListAsync"/>
+    public Task<ReadModelReports> ListAsync(CancellationToken cancellationToken = default) =>
+        AskAsync(ModelMove.None, null, cancellationToken);
+
+    /// <inheritdoc cref="ReadModelsClient.GetAsync"/>
+    public Task<ReadModelReports> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        AskAsync(ModelMove.None, name, cancellationToken);
+
+    /// <inheritdoc cref="ReadModelsClient.RebuildAsync"/>
+    public Task<ReadModelReports> RebuildAsync(string name, bool force = false, CancellationToken cancellationToken = default) =>
+        AskAsync(force ? ModelMove.RebuildFromRest : ModelMove.Rebuild, name, cancellationToken);
+
+    /// <inheritdoc cref="ReadModelsClient.PauseAsync"/>
+    public Task<ReadModelReports> PauseAsync(string name, CancellationToken cancellationToken = default) =>
+        AskAsync(ModelMove.Pause, name, cancellationToken);
+
+    /// <inheritdoc cref="ReadModelsClient.ResumeAsync"/>
+    public Task<ReadModelReports> ResumeAsync(string name, CancellationToken cancellationToken = default) =>
+        AskAsync(ModelMove.Resume, name, cancellationToken);
+
+    /// <inheritdoc cref="ReadModelsClient.SkipAsync"/>
+    public Task<ReadModelReports> SkipAsync(string name, CancellationToken cancellationToken = default) =>
+        AskAsync(ModelMove.Skip, name, cancellationToken);
+
+    /// <summary>Answers another member.</summary>
+    internal async Task<byte[]> AnswerAsync(byte[] json)
+    {
+        // A node of another cluster may have taken a member's address.
+        var question = JsonSerializer.Deserialize<ModelQuestion>(json)!;
+        return JsonSerializer.SerializeToUtf8Bytes(
+            question.Cluster == _parts.ClusterId() ? await new LocalControls(_parts).AnswerAsync(question) : null);
+    }
+
+    /// <summary>A change was rolled back if no member has the wanted declaration any more: this node's is then wanted again.</summary>
+    internal async Task TakeBackAsync()
+    {
+        foreach (var state in _parts.Progress.Models.Where(state => state.IsSuperseded && state.Control!.Cluster == _parts.Owner))
+        {
+            var (name, before) = (state.Model.Name, state.Control);
+            if (await GetAsync(name) is { Unreachable: [] } all
+                && all.ReadModels.All(model => model.Declaration != before!.Declaration.Hash))
+            {
+                await new LocalControls(_parts).ChangeAsync(state, (database, control) =>
+                    control == before ? control.Wanting(state.Declaration, ModelRecord.Find(database, name)) : control);
+            }
+        }
+    }
+
+    internal async Task<ReadModelReports> AskAsync(ModelMove move, string? name, CancellationToken cancellation)
+    {
+        var question = new ModelQuestion(_parts.ClusterId(), move, name, IsSharedDone: false);
+        var own = await new LocalControls(_parts).AnswerAsync(question).WaitAsync(cancellation);
+        if (own is { Code: ErrorCodes.Conflict } && move != ModelMove.Skip)
+        {
+            throw new ActorClusterException(own.Code, own.Error!);
+        }
+
+        question = question with { IsSharedDone = _parts.Store.IsShared && own is { Code: null, Models.Count: > 0 } };
+        var peers = await Task.WhenAll(
+            _parts.Peers().Select(async peer => (peer.Name, await AskAsync(peer.Address, question, cancellation))));
+        List<(NodeId Node, ModelAnswer? Answer)> all = [(_parts.Replica.Name, own), .. peers];
+        var answers = all.Select(each => each.Answer).OfType<ModelAnswer>().ToList();
+        if (name is not null && !answers.Exists(answer => answer is { Code: null, Models.Count: > 0 }))
+        {
+            var refusal = answers.Find(answer => answer.Code is not null);
+            throw new ActorClusterException(refusal?.Code ?? ErrorCodes.NotFound, refusal?.Error ?? $"there is no read model '{name}'");
+        }
+
+        var models = answers.SelectMany(answer => answer.Models)
+            .OrderBy(model => model.Name, StringComparer.Ordinal).ThenBy(model => model.Node, StringComparer.Ordinal);
+        var silent = all.Where(each => each.Answer is null or { Code: ErrorCodes.Unavailable }).Select(each => each.Node.Name);
+        return new ReadModelReports([.. models], [.. silent]);
+    }
+
+    private async Task<ModelAnswer?> AskAsync(Address? member, ModelQuestion question, CancellationToken cancellation)
+    {
+        try
+        {
+            var within = question.Move == ModelMove.None || question.IsSharedDone ? ReportWithin : MoveWithin;
+            return member is null ? null : JsonSerializer.Deserialize<ModelAnswer>(await _system
+                .ActorSelection($"{member}/user/{ReadModelsActor.Name}")
+                .Ask<byte[]>(JsonSerializer.SerializeToUtf8Bytes(question), within, cancellation));
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,37 @@
+using System.Text.Json.Nodes;
+using ActorCluster.Core;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Sagas;
+using Akka.Actor;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>What the read models of a node work with.</summary>
+internal sealed record ReadModelParts(IReplica Replica, IModelStore Store, ProjectionProgress Progress)
+{
+    /// <summary>Calls back once when keys may have changed; its result calls that off.</summary>
+    public required Func<KeyRange, Revision, Action, Action> WatchKeys { get; init; }
+
+    public required Func<SagaState, JsonObject> JsonOfSaga { get; init; }
+
+    /// <summary>0 before the node has read its journal.</summary>
+    public required Func<ulong> ClusterId { get; init; }
+
+    /// <summary>The other members; without an address where none is known.</summary>
+    public required Func<IEnumerable<(NodeId Name, Address? Address)>> Peers { get; init; }
+
+    /// <summary>The cluster as records and controls name it.</summary>
+    public long Owner => Store.IsShared ? unchecked((long)ClusterId()) : 0;
+
+    /// <summary>Waits until this node's state has a level.</summary>
+    public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellation = default) =>
+        Replica.ReadAsync(new ChangesQuery(), level, cancellation);
+
+    /// <summary>Reads this node's own state.</summary>
+    public async Task<(T Result, ReadAnswer Answer)> ReadAsync<T>(Query query)
+        where T : QueryResult
+    {
+        var answer = await Replica.ReadAsync(query, Consistency.Local, CancellationToken.None);
+        return answer.Rejection is { } rejection ? throw new ReadUnavailableException(rejection.Message) : ((T)answer.Result!, answer);
+    }
+}

@@ -1,0 +1,46 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Settings;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>
+/// The sagas that differ from what a table has seen. Positions are entries of the log. Quick moves of a saga come as one.
+/// </summary>
+internal sealed class SagaSource(string definition, ReadModelParts parts) : ChangeSource(parts)
+{
+    /// <summary>The state machine reads ended sagas from its disk, and applies nothing meanwhile.</summary>
+    private const int MaxSagas = 1000;
+
+    private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    private SagaFollower? _follower;
+
+    public override async Task<long> HeadAsync(Checkpoint at) => (await Parts.ReadAsync<SagaHead>(new SagaHeadQuery())).Result.Index.Value;
+
+    public override async Task<ChangeBatch> NextAsync(ReadModelTable table, int maxChanges)
+    {
+        var at = table.Record.At;
+        _follower ??= new SagaFollower(definition == ModelSource.AllSagas ? null : definition, table.Seen!.Stamps());
+        var (found, answer) = await Parts.ReadAsync<SagaChanges>(new SagaChangesQuery(_follower, Math.Min(maxChanges, MaxSagas)));
+        _follower = found.IsLost ? null : _follower;
+        var changes = found.Sagas.Select(
+            each => new Change(EventOf(each.Id, each.Saga), each.Stamp, at) { IsDeletion = each.Saga is null });
+        var hasMore = found.IsLost || found.Left > 0;
+        return new ChangeBatch([.. changes], hasMore ? at : new Checkpoint(answer.Applied.Value), hasMore) { Left = found.Left };
+    }
+
+    public override void Dispose() => _follower?.Close();
+
+    protected override async Task<bool?> ContainsAsync(Checkpoint at) =>
+        (await Parts.CatchUpAsync(Consistency.Local)).Applied.Value < at.Position ? null : true;
+
+    private Event EventOf(string id, SagaState? saga) => saga is null ? new Event(Offset.Zero, 0, "delete", id, default) : new Event(
+        new Offset(saga.History.Count),
+        saga.ChangedUnixMs,
+        saga.Status.ToString().ToLowerInvariant(),
+        id,
+        JsonSerializer.SerializeToUtf8Bytes(Parts.JsonOfSaga(saga), Json));
+}

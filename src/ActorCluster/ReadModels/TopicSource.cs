@@ -1,0 +1,38 @@
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>The events of a topic. Positions are offsets, which go on when a topic is deleted and made again.</summary>
+internal sealed class TopicSource(string topic, ReadModelParts parts) : ChangeSource(parts)
+{
+    public override async Task<long> HeadAsync(Checkpoint at) => (await ReadAsync(long.MaxValue, 1)).Last.Value;
+
+    /// <summary>How many events the topic does not have any more.</summary>
+    public async Task<long> RemovedAsync() => (await ReadAsync(long.MaxValue, 1)).First.Value - 1;
+
+    public override async Task<ChangeBatch> NextAsync(ReadModelTable table, int maxChanges)
+    {
+        var at = table.Record.At;
+        var found = await ReadAsync(at.Position + 1, maxChanges);
+        var removed = found.First.Value - 1;
+        List<Change> changes = [.. found.Events.Select(Change.Of)];
+        var after = changes.LastOrDefault()?.After ?? (removed > at.Position ? new Checkpoint(removed) : at);
+        return new ChangeBatch(changes, after, HasMore: after.Position < found.Last.Value)
+        {
+            Missed = removed > at.Position
+                ? new SkippedEvents(removed - at.Position, new Offset(removed), "it was removed from the topic before it was projected")
+                : null,
+        };
+    }
+
+    protected override async Task<bool?> ContainsAsync(Checkpoint at)
+    {
+        var found = await ReadAsync(at.Position, 1);
+        return found.Last.Value < at.Position
+            ? null
+            : at.Mark == 0 || found.First.Value > at.Position || Change.Of(found.Events[0]).Stamp == at.Mark;
+    }
+
+    private async Task<EventsResult> ReadAsync(long from, int maxEvents) =>
+        (await Parts.ReadAsync<EventsResult>(new EventsQuery(topic, new(from), maxEvents, MaxBatchBytes) { SkipsRemoved = true })).Result;
+}

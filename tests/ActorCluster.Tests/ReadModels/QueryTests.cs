@@ -1,0 +1,115 @@
+using ActorCluster.Core.Events;
+using ActorCluster.ForeignPrograms;
+using ActorCluster.ReadModels;
+using ActorCluster.Tests.Replication;
+using Xunit;
+
+namespace ActorCluster.Tests.ReadModels;
+
+/// <summary>What a query can and cannot do.</summary>
+[Collection(PostgresCollection.Name)]
+public sealed class QueryTests(PostgresServer server)
+{
+    private const string Model = """
+        m { topic = t, table = m, key = id, columns { id { path = "$", type = INTEGER }, name { path = "@type", type = TEXT } } }
+        """;
+
+    [Theory, BothDatabases]
+    public async Task A_query_has_parameters_and_limits(string database)
+    {
+        using var bench = server.Bench(database);
+        bench.Publish("it's", "1", "2", "3");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        const string Sql = """
+            -- $no; comment
+            SELECT id, '$no; \', upper(m.name) "a;""b", cast(id as numeric(9, 1)) / 4.0, id > 2 FROM m /* it's */
+            WHERE id >= $min AND name = @name AND (:city IS NULL OR name = :city) ORDER BY id DESC LIMIT $rows; -- end
+            """;
+        var values = new Dictionary<string, object?> { ["min"] = "2", ["@name"] = "it's", ["city"] = null, ["rows"] = 9L };
+        var table = await node.QueryAsync(Sql.ReplaceLineEndings("\r\n"), maxRows: 1, values: values);
+        Assert.Equal((@"3 $no; \ IT'S 0.75 1", true, "a;\"b"), (SteppedNode.Text(table.Rows), table.IsTruncated, table.Columns[2]));
+        Assert.Contains("$absent", await RefusalAsync(node, "select $absent"));
+        var large = database == "sqlite" ? "zeroblob(500000)" : "repeat('x', 500000)";
+        Assert.Contains("more than 1 MiB", await RefusalAsync(node, $"select {large} from m"));
+        node.QueryTimeout = TimeSpan.FromMilliseconds(100);
+        Assert.Equal(
+            "the query was stopped: it took longer than 0.1 s",
+            await RefusalAsync(node, "with recursive n(i) as (select 1 union all select i + 1 from n) select max(i) from n"));
+    }
+
+    [Theory, BothDatabases]
+    public async Task A_query_waits_for_a_table_however_it_names_it(string database)
+    {
+        using var bench = server.Bench(database);
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        node.Execute("CREATE VIEW v AS SELECT * FROM m");
+        bench.Publish("x", "1");
+        foreach (var from in new[] { "M", "\"m\"", "v", "(select 1 as id) x join m using (id)", "(select 'x' as name) x natural join m" })
+        {
+            Assert.Contains("the answer needs 1", await node.WhyUnavailableAsync($"select count(*) from {from}"));
+        }
+
+        Assert.Equal("m", await node.RowsAsync("select 'm'"));
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_query_in_PostgreSQL_only_reads_the_read_models()
+    {
+        using var bench = server.Bench();
+        bench.Publish("x", "1");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        node.Execute("CREATE TABLE public.private AS SELECT 1 AS a");
+        (string Sql, string Why)[] refused =
+        [
+            ("delete from m", "only a SELECT"), ("set role akka", "only a SELECT"), ("select 1; commit", "one statement"),
+            ("with x as (delete from m returning 1) select 1", "data-modifying"), ("select * from m for update", "read-only"),
+            ("select 1 into made", "INTO"), ("select 1) a, (select 2", "syntax error"), ("select $$a$$", "syntax error"),
+            ("select * from private", "public.private is none"), ("select * from pg_stats", "is none"), ("table pg_authid", "is none"),
+            ("select set_config('search_path', 'x', false)", "set_config"), ("select PG_ADVISORY_LOCK /**/ (1)", "pg_advisory_lock"),
+            ("select (1::bigint).pg_advisory_lock", "pg_advisory_lock"), ("select \"current_setting\"('port')", "current_setting"),
+            ("select query_to_xml('table private', true, true, '')", "query_to_xml"), ("select U&\"versio\\006e\"()", "does not exist"),
+            (@"select E'\'', version() --'", "does not exist"),
+        ];
+        foreach (var (sql, why) in refused)
+        {
+            Assert.Contains(why, await RefusalAsync(node, sql));
+        }
+
+        Assert.Equal("[1] 1 x 1 2020", await node.RowsAsync("""
+            select json_agg(id), round(avg(id), 2), string_agg(left(name, 1), ','), row_number() over (),
+              to_char(date_trunc('year', '2020-05-05'::timestamptz), 'YYYY')
+            from m, generate_series(1, 1) where coalesce(id, 0) in (1) and extract(year from now()) > length(name::varchar(9))
+            """));
+    }
+
+    [Theory, BothDatabases]
+    public async Task Built_in_tables_show_the_cluster_and_join_read_models(string database)
+    {
+        using var bench = server.Bench(database);
+        bench.Apply(new ConfigureGroup("t", "mail", new GroupOptions()));
+        bench.Publish("t", "1", "2");
+        bench.Put("a/b/c", "123");
+        bench.Put("a/d", "1");
+        bench.StartSaga("s", "order", "1");
+        bench.CompleteSaga("s");
+        Assert.Equal(
+            "s order completed null 1", await bench.Start().RowsAsync("select id, definition, status, parent, duration_ms from _SAGAS"));
+        var node = bench.Start(Model);
+        Assert.Equal(" 0 2 12; a/ 1 2 12; a/b/ 2 1 8", await node.SettledAsync("select * from _keys"));
+        Assert.Equal("1 2 mail 2 0", await node.RowsAsync(
+            "select id, t.events, g.name, g.lag, g.position from m join _topics t using (name) "
+            + "join _groups g on topic = t.name where id = 1"));
+        Assert.Equal("s 1 null", await node.RowsAsync("select s.id, s.version, s.parent from _sagas s"));
+    }
+
+    [Fact]
+    public void A_text_stays_text_in_CSV() => Assert.Equal(
+        "'=1+1,' @a,'-1,-1,0.5,,\"\",\"a,\"\"b\n\",\"'\tx\",\"a;=1\"\r\n",
+        QueryCsv.Line(["=1+1", " @a", "-1", -1L, 0.5, null, "", "a,\"b\n", "\tx", "a;=1"]));
+
+    private static async Task<string> RefusalAsync(SteppedNode node, string sql) =>
+        (await Assert.ThrowsAsync<QueryRefusedException>(() => node.QueryAsync(sql))).Message;
+}

@@ -1,0 +1,149 @@
+using ActorCluster.Core.Kv;
+using ActorCluster.ReadModels;
+using ActorCluster.Settings;
+using ActorCluster.Tests.Replication;
+using Xunit;
+
+namespace ActorCluster.Tests.ReadModels;
+
+/// <summary>What declarations make of events, keys and sagas.</summary>
+[Collection(PostgresCollection.Name)]
+public sealed class RulesTests(PostgresServer server)
+{
+    private const string ById = """table = m, key = id, columns.id { path = "$.id", type = TEXT }""";
+
+    [Theory]
+    [InlineData("$.n >= 10", "b; c")]
+    [InlineData("$.n<10.5", "a; b")]
+    [InlineData("$.n != 10", "a; c; d")]
+    [InlineData("$.n = null", "d")]
+    [InlineData("$.größe == true", "a")]
+    [InlineData("$.id IN ('a', 'it''s', 'd')", "a; d")]
+    [InlineData("@offset > 3", "d")]
+    public async Task A_condition_chooses_events(string condition, string rows)
+    {
+        using var bench = server.Bench("sqlite");
+        bench.Publish("x", "{'id':'a','n':9,'größe':true}", "\uFEFF{'id':'b','n':1e1}", "{'id':'c','n':'11'}", "{'id':'d'}");
+        bench.Publish("other", "no JSON");
+        var node = bench.Start($$"""m { topic = t, {{ById}}, types = [x], where = "{{condition}}" }""");
+        Assert.Equal((rows, ""), (await node.SettledAsync("select * from m"), await node.RowsAsync("select * from _skipped")));
+    }
+
+    [Theory, BothDatabases]
+    public async Task Sums_are_exact_and_an_event_that_overflows_one_is_skipped_whole(string database)
+    {
+        using var bench = server.Bench(database);
+        var node = bench.Start("""
+            m {
+              topic = t, table = M, key = Id, each = "$", indexes = ["big, money"]
+              columns {
+                Id { path = "@item.id", type = TEXT }, big { sum = "@item.big", type = INTEGER }
+                money { sum = "@item.money", type = DECIMAL, scale = 2 }, dear { count = on, where = "@item.money > 0.2" }
+              }
+            }
+            """);
+        bench.Publish("x", Enumerable.Repeat("[{'id':'a','money':0.1}]", 1000));
+        await node.SettleAsync();
+        bench.Publish("x", "[{'id':'a','big':9223372036854775806,'money':0.30000000000000004}]", "[{'id':'b'},{'id':'a','big':2}]");
+        bench.Publish("x", "[{'id':'a','big':1,'money':'1234567890000.01'}]");
+        Assert.Equal("a 9223372036854775807 1234567890100.31 2", await node.SettledAsync("select Id, big, money, dear from M"));
+        Assert.Equal("offset 1002: the sum in column 'big' would be no INTEGER", node.State.Live.Record!.LastSkipped);
+    }
+
+    [Theory, BothDatabases]
+    public async Task No_text_stops_a_read_model(string database)
+    {
+        using var bench = server.Bench(database);
+        var node = bench.Start($"m {{ topic = t, {ById}, columns.n {{ sum = \"$.n\", type = INTEGER }} }}");
+        var huge = new Random(1).GetHexString(9000);
+        for (var i = 0; i < 2; i++)
+        {
+            bench.Publish("x", @"{'id':'a\u0000b','n':1}", "{'id':'','n':1}", $"{{'id':'{huge}'}}", @"{'id':'c','n':'\u0000'}");
+            await node.SettleAsync();
+            bench.Publish("x", $"{{'id':'c','n':'{new string('x', 98)}😀😀'}}");
+        }
+
+        Assert.Equal(database == "sqlite" ? " 2; a\0b 2" : @" 2; a\u0000b 2", await node.SettledAsync("select * from m where n > 0"));
+        Assert.Equal(database == "sqlite" ? 4 : 6, node.State.Live.Record!.Skipped.Count);
+        Assert.Single((await node.QueryAsync("select n from m where id = $id", values: new() { ["id"] = "a\0b" })).Rows);
+    }
+
+    [Theory, BothDatabases]
+    public async Task A_table_of_keys_shows_those_that_are_there_and_a_history_tells_what_it_has_missed(string database)
+    {
+        using var bench = server.Bench(database);
+        var node = bench.Start("""
+            m {
+              keys = "k/", table = m, key = name, where = "@data != 'off'"
+              columns { name { path = "@key", type = TEXT }, value { path = "@data", type = TEXT } }
+            }
+            log {
+              keys = "k/a", history = on, table = log, key = at
+              columns { at { path = "@offset", type = INTEGER }, what { path = "@type", type = TEXT } }
+            }
+            """);
+        bench.Put("k/a", "1");
+        bench.Delete("k/a");
+        bench.Put("k/b", "on");
+        bench.Apply(new Put((byte[])[.. "k/"u8, 0xFF, 0], default));
+        Assert.Equal(@"k/\xff\x00 ; k/b on", await node.SettledAsync("select * from m"));
+        bench.Put("elsewhere", "no query waits for this");
+        Assert.Equal("2 put; 3 delete", await node.RowsAsync("select * from log"));
+        bench.Put("k/b", "off");
+        Assert.Contains("at revision 5 of keys k/ at this node, and the answer needs 7", await node.WhyUnavailableAsync("select * from m"));
+        bench.Put("k/a", "2");
+        bench.Put("k/a", "3");
+        bench.CompactAndReload();
+        Assert.Equal(@"k/\xff\x00 ; k/a 3", await node.SettledAsync("select * from m"));
+        Assert.Equal("2 put; 3 delete; 9 put", await node.RowsAsync("select * from log"));
+        Assert.StartsWith(
+            "log a compaction has removed changes after revision 5", await node.RowsAsync("select name, last_reason from _skipped"));
+    }
+
+    [Fact]
+    public async Task A_comparison_of_keys_goes_on_after_a_crash_in_its_middle()
+    {
+        const string Model = """m { keys = "", table = m, key = v, columns { v { path = "@data", type = TEXT }, n.count = on } }""";
+        using var bench = server.Bench("sqlite");
+        Enumerable.Range(0, 6000).ToList().ForEach(i => bench.Put($"{i:d4}", "x"));
+        using (var first = bench.Start(Model))
+        {
+            await first.Lanes[0].StepAsync(looks: true);
+            Assert.Equal(83, first.State.Live.Compared!.Percent);
+            Assert.Contains("the answer needs 6001", await first.WhyUnavailableAsync("select * from m"));
+        }
+
+        bench.Delete("00");
+        Assert.Equal("x 5900", await bench.Start(Model).SettledAsync("select * from m"));
+    }
+
+    [Theory]
+    [InlineData("topic = t, sagas = s", "sagas")]
+    [InlineData("keys = k", "key")]
+    [InlineData("topic = t, where = \"total > 1\"", "where")]
+    [InlineData("topic = t, delete.type = gone", "delete.type")]
+    [InlineData("topic = t, indexes = [other]", "indexes")]
+    [InlineData("topic = t, history = on", "history")]
+    [InlineData("topic = t, columns.n { path = \"@item.n\", type = TEXT }", "columns.n.path")]
+    [InlineData("topic = t, columns.n { sum = \"$.n\", type = TEXT }", "columns.n.type")]
+    public void A_wrong_declaration_is_refused(string settings, string key) => Assert.Equal(
+        $"actorcluster.read-models.m.{key}",
+        Assert.Single(Assert.Throws<SettingsException>(() => ModelBench.Declare($"m {{ {ById}, {settings} }}")).Errors).Key);
+
+    [Theory]
+    [InlineData("connection-string = \"Host=db;Password=secret\"")]
+    [InlineData("database = postgresql, connection-string = \"postgres://me:secret@db/shop\"")]
+    [InlineData("database = postgresql, connection-string = \"Host=db;Port=secret\"")]
+    [InlineData("database = postgresql, connectionstring = \"Host=db;Password=secret\"")]
+    public void A_wrong_connection_string_is_not_shown(string settings) =>
+        Assert.DoesNotContain(
+            "secret", Assert.Throws<SettingsException>(() => ModelBench.Read($"read-model-store {{ {settings} }}")).Message);
+
+    [Fact]
+    public void A_declaration_in_JSON_is_the_same_as_in_HOCON() => Assert.Equal(
+        Declaration.Of(ModelBench.Declare($"m {{ topic = t, {ById}, types = x, columns.n.count = on }}")[0]),
+        Declaration.Of(ModelBench.Declare("""
+            "m": {"topic": "t", "table": "m", "key": ["id"], "types": ["x"], "where": [], "each": null,
+                  "columns": {"id": {"path": "$.id", "type": "text"}, "n": {"count": true}}}
+            """)[0]));
+}
