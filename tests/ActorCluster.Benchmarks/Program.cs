@@ -1,11 +1,13 @@
 using System.CommandLine;
 using ActorCluster.Benchmarks;
 using ActorCluster.Benchmarks.Events;
+using ActorCluster.Benchmarks.ReadModels;
 
 var commands = new RootCommand("Measures ActorCluster.")
 {
     LoadCommand.Create(),
     EventsCommand.Create(),
+    ReadModelsCommand.Create(),
     BesideEtcdCommand.Create(),
     SimulateCommand.Create(),
     FailoverCommand.Create(),
