@@ -260,6 +260,10 @@ public sealed class ClusterNode : IReplica
         ? Task.FromException<ReadAnswer>(new ArgumentException(error, nameof(level)))
         : _requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
 
+    /// <summary>As <see cref="ExecuteAsync"/>, but also while the keys are over their quota.</summary>
+    internal Task<Answer> ExecuteBeyondQuotaAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
+        _requests.ExecuteAsync(command, cancellationToken);
+
     /// <summary>Completes when <see cref="View"/> shows all that a read of this level would see.</summary>
     internal Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
         _requests.ReadAsync(new ReadRequest(null, level), cancellationToken);

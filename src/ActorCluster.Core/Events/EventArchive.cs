@@ -18,14 +18,20 @@ public sealed class EventArchive
 
     internal EventArchive(Func<IEnumerable<EventLog>> logs) => _logs = logs;
 
-    /// <summary>The bytes in files that topics still need.</summary>
+    internal IArchiveGuest? Guest { get; set; }
+
+    /// <summary>The bytes in files that the state still needs.</summary>
     public long UsedBytes { get; private set; }
 
-    /// <summary>The files that topics still need.</summary>
+    /// <summary>The files that the state still needs.</summary>
     public IReadOnlyList<IEventFile> Files => [.. _usedBytes.Keys];
 
     /// <summary>The chunks that are not on disk. Unlike <see cref="Plan"/>, it may be asked while the state is being loaded.</summary>
-    public IReadOnlyList<EventChunk> InMemory() => [.. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null)];
+    public IReadOnlyList<EventChunk> InMemory() =>
+    [
+        .. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null),
+        .. Guest?.Plan(new HashSet<IEventFile>(), isLoading: true) ?? [],
+    ];
 
     /// <summary>The chunks to write: those in memory, and those that alone keep a mostly unused file from being deleted.</summary>
     /// <param name="atLeastBytes">Fewer bytes are not worth a file.</param>
@@ -42,12 +48,12 @@ public sealed class EventArchive
             }
         }
 
-        if (sparse.Count == 0 && _logs().Sum(log => log.BytesInMemory) < atLeastBytes)
+        if (sparse.Count == 0 && _logs().Sum(log => log.BytesInMemory) + (Guest?.PendingBytes ?? 0) < atLeastBytes)
         {
             return [];
         }
 
-        List<EventChunk> chunks = [];
+        List<EventChunk> chunks = [.. Guest?.Plan(sparse, isLoading: false) ?? []];
         foreach (var log in _logs())
         {
             // A quiet topic would otherwise add a tiny chunk to the index each time.
@@ -61,6 +67,7 @@ public sealed class EventArchive
     /// <summary>These chunks are on disk now. Those that were removed meanwhile are passed over.</summary>
     public void Moved(IReadOnlyDictionary<EventChunk, ChunkPlace> places)
     {
+        Guest?.Moved(places);
         foreach (var log in _logs())
         {
             log.Move(places);
@@ -70,6 +77,17 @@ public sealed class EventArchive
     internal void Use(EventChunk chunk) => Count(chunk, 1);
 
     internal void Forget(EventChunk chunk) => Count(chunk, -1);
+
+    /// <summary>So many more bytes of a file are needed, or fewer.</summary>
+    internal void Count(IEventFile file, long bytes)
+    {
+        UsedBytes += bytes;
+        _usedBytes[file] = _usedBytes.GetValueOrDefault(file) + bytes;
+        if (_usedBytes[file] == 0)
+        {
+            _usedBytes.Remove(file);
+        }
+    }
 
     internal Event[] EventsOf(EventChunk chunk)
     {
@@ -95,16 +113,9 @@ public sealed class EventArchive
 
     private void Count(EventChunk chunk, int sign)
     {
-        if (chunk.Place is not { } place)
+        if (chunk.Place is { } place)
         {
-            return;
-        }
-
-        UsedBytes += sign * place.Length;
-        _usedBytes[place.File] = _usedBytes.GetValueOrDefault(place.File) + (sign * place.Length);
-        if (_usedBytes[place.File] == 0)
-        {
-            _usedBytes.Remove(place.File);
+            Count(place.File, sign * place.Length);
         }
     }
 }

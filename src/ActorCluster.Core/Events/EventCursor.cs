@@ -127,7 +127,7 @@ internal sealed class EventCursor : IRecordSource
         return topic;
     }
 
-    private static ChunkPlace ReadPlace(ref CompactReader reader, IReadOnlyList<IEventFile> files) => new(
+    internal static ChunkPlace ReadPlace(ref CompactReader reader, IReadOnlyList<IEventFile> files) => new(
         files.ElementAtOrDefault((int)reader.Number()) ?? throw new FormatException("it refers to a file of events that it does not name"),
         reader.Number(),
         (int)reader.Number());

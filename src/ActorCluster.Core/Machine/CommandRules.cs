@@ -1,3 +1,4 @@
+using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
@@ -18,6 +19,8 @@ public static class CommandRules
             return new(RejectionReason.Invalid, "a command needs at least one operation");
         if (operations.Count == 1)
             return null;
+        if (operations.Any(operation => operation is ChangeActors))
+            return new(RejectionReason.Invalid, "changes of persistent actors are refused one by one, so they need a command of their own");
         if (KvRules.CheckTogether([.. operations.OfType<KvOperation>()]) is { } duplicate)
             return duplicate;
         var subjects = new HashSet<string>();

@@ -1,3 +1,4 @@
+using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
@@ -21,19 +22,22 @@ public sealed class ReplicatedState
     private readonly KvStore kv;
     private readonly EventStore events;
     private readonly SagaStore sagas;
+    private readonly ActorState actors;
 
     /// <summary>The state that no entry was applied to.</summary>
     public ReplicatedState()
     {
         (kv, events, sagas) = (new KvStore(), new EventStore(), new SagaStore());
+        actors = new ActorState(events.Archive);
         Counts = new StateCounts(events, sagas);
     }
 
     /// <summary>A state as a <see cref="StateLoader"/> has read it.</summary>
-    internal ReplicatedState(StateHead head, KvStore kv, EventStore events, SagaStore sagas)
+    internal ReplicatedState(StateHead head, KvStore kv, EventStore events, SagaStore sagas, ActorState? actors = null)
     {
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         (this.kv, this.events, this.sagas) = (kv, events, sagas);
+        this.actors = actors ?? new ActorState(events.Archive);
         Counts = new StateCounts(events, sagas);
     }
 
@@ -106,7 +110,8 @@ public sealed class ReplicatedState
             (StateFormat.Block.Events, eventCursor),
             (StateFormat.Block.Sagas, sagas.BeginSnapshot(traces)),
             (StateFormat.Block.Leases, new LeaseCursor(kv.Leases, kv.Alarms)),
-            (StateFormat.Block.Auth, new AuthCursor(Auth)))
+            (StateFormat.Block.Auth, new AuthCursor(Auth)),
+            (StateFormat.Block.Actors, new ActorCursor(actors, events.Archive, eventFiles)))
         {
             ChangeOrder = kv.ChangeOrder,
         };
@@ -131,6 +136,8 @@ public sealed class ReplicatedState
             case RangeQuery range:
                 var (read, refused) = kv.Read(range.Read);
                 return (read is null ? null : new RangeQueryResult(read), refused);
+            case ActorQuery ofActors:
+                return (actors.Ask(ofActors), null);
             case StateCopy copy:
                 return (copy.Next(this), null);
             case KvQuery ofKeys:
@@ -193,6 +200,8 @@ public sealed class ReplicatedState
                 return wrong ?? events.Check(taken, NowUnixMs);
             case SagaOperation ofSagas:
                 return sagas.Check(ofSagas, Applied.Term);
+            case ChangeActors ofActors:
+                return Names.Check("store", ofActors.Store);
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "no part of the state knows it");
         }
@@ -222,6 +231,9 @@ public sealed class ReplicatedState
                     break;
                 case SagaOperation ofSagas:
                     results[i] = sagas.Apply(ofSagas, NowUnixMs, Applied.Index);
+                    break;
+                case ChangeActors ofActors:
+                    results[i] = actors.Apply(ofActors);
                     break;
             }
         }

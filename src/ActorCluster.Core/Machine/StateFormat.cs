@@ -11,6 +11,7 @@ namespace ActorCluster.Core.Machine;
 /// 4 Sagas   records as <see cref="Sagas.SagaCursor"/> has them
 /// 6 Leases  records as <see cref="Kv.LeaseCursor"/> has them
 /// 8 Auth    records as <see cref="Auth.AuthCursor"/> has them
+/// 14 Actors records as <see cref="ActorStores.ActorCursor"/> has them
 /// 5 End     the last: how many blocks stand before it addition…
 /// addition := kind-octet content
 /// 1 Traces  records as <see cref="TraceRecords"/> has them
@@ -45,6 +46,7 @@ internal static class StateFormat
         End = 5,
         Leases = 6,
         Auth = 8,
+        Actors = 14,
     }
 
     internal enum Addition : byte

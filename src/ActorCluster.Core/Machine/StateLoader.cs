@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
@@ -23,6 +24,7 @@ public sealed class StateLoader
     private readonly EventStore events = new();
     private readonly SagaStore sagas = new();
     private StateHead? head;
+    private ActorLoader? actors;
     private KeyHistory? lastKey;
     private Topic? lastTopic;
     private Block last = Block.None;
@@ -132,6 +134,9 @@ public sealed class StateLoader
             case Block.Auth:
                 auth = AuthCursor.Read(ref reader, auth);
                 break;
+            case Block.Actors:
+                (actors ??= new ActorLoader(events.Archive)).Read(ref reader, EventFiles);
+                break;
             case Block.Keys:
                 KvCursor.Read(ref reader, keys, ref lastKey);
                 break;
@@ -160,6 +165,6 @@ public sealed class StateLoader
             throw new FormatException($"the state has {blocks} blocks of {expected}");
         Needed = 0;
         var kv = new KvStore(head!.Revision, head.Compacted, keys.Build(), leases, alarms, new ChangeOrder(changeOrder));
-        State = new ReplicatedState(head, kv, events, sagas) { Auth = auth };
+        State = new ReplicatedState(head, kv, events, sagas, actors?.State) { Auth = auth };
     }
 }

@@ -37,8 +37,8 @@ internal sealed class CallOutcomes(ClusterNode node) : Interceptor
             };
             RequestSpans.EndGrpc(span, outcome, (int)status);
 
-            // These two take as long as another client holds the lock.
-            if (request is not (Wire.LockRequest or Wire.CampaignRequest))
+            // These take as long as another client holds the lock, or writes nothing.
+            if (request is not (Wire.LockRequest or Wire.CampaignRequest or ActorStores.Wire.PageRequest { Waits: true }))
             {
                 node.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
             }

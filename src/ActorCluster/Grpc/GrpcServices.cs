@@ -16,6 +16,7 @@ internal static class GrpcServices
     public static FrozenDictionary<string, MethodDescriptor> Methods { get; } =
         new[] { Watch.Descriptor, Lease.Descriptor, Wire.Lock.Descriptor, Election.Descriptor, Maintenance.Descriptor, Health.Descriptor }
             .Append(Auth.Wire.Auth.Descriptor)
+            .Append(ActorStores.Wire.Actors.Descriptor)
             .SelectMany(service => service.Methods)
             .ToFrozenDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
 
@@ -26,6 +27,7 @@ internal static class GrpcServices
         services.AddSingleton(node).AddSingleton<LongCalls>().AddSingleton<CallOutcomes>();
         services.AddSingleton<WatchService>().AddSingleton<LeaseService>().AddSingleton<LockService>().AddSingleton<ElectionService>();
         services.AddSingleton<MaintenanceService>().AddSingleton<HealthService>().AddSingleton<Contenders>().AddSingleton<AuthService>();
+        services.AddSingleton<ActorsService>();
         services.AddGrpc(options =>
         {
             options.MaxReceiveMessageSize = maxRequestBytes;
@@ -42,6 +44,7 @@ internal static class GrpcServices
         routes.MapGrpcService<ElectionService>();
         routes.MapGrpcService<MaintenanceService>();
         routes.MapGrpcService<AuthService>();
+        routes.MapGrpcService<ActorsService>();
         routes.MapGrpcService<HealthService>();
     }
 }

@@ -22,6 +22,8 @@ internal sealed class CommandsApi(ClusterNode node)
             var most = node.Settings.Events.MaxFetchEvents;
             operation.Fetch?.MaxEvents = Math.Min(operation.Fetch.MaxEvents, most);
             operation.TopicChange?.Receive?.MaxEvents = Math.Min(operation.TopicChange.Receive.MaxEvents, most);
+            operation.Actors?.QuotaBytes = node.Settings.Actors.QuotaBytes;
+            operation.Actors?.MaxBytesPerId = node.Settings.Actors.MaxBytesPerId;
         }
 
         var answer = await node.Sagas.ExecuteAsync(command.Operations, context.RequestAborted);

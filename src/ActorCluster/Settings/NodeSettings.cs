@@ -52,6 +52,9 @@ public sealed record NodeSettings(
     /// <summary>This node's own entry among the members.</summary>
     public MemberSettings Self => Members.Single(member => member.Name == Name);
 
+    /// <summary>How much applications' persistent actors may keep.</summary>
+    internal Core.ActorStores.ActorLimits Actors { get; init; }
+
     /// <summary>Logins. The defaults of reference.conf, for programs that make these settings themselves.</summary>
     internal AuthSettings Auth { get; init; } = new(TimeSpan.FromHours(1), 10, []);
 

@@ -41,6 +41,7 @@ public static class AnswerTranslation
         LeaseResult leases => new() { Leases = LeaseTranslation.ToWire(leases.Leases) },
         AlarmResult alarm => new() { AlarmWasRaised = alarm.WasRaised },
         Core.Auth.AuthChanged changed => new() { AuthRevision = changed.Revision },
+        Core.ActorStores.ActorsChanged changed => new() { Actors = ActorStores.ActorTranslation.ToWire(changed) },
         CompactResult => new() { Compact = new Kv.Wire.CompactionResponse() },
         Core.Events.Published published => new() { Published = EventsTranslation.ToWire(published) },
         TopicChanged changed => new() { TopicChanged = TopicChangeTranslation.ToWire(changed) },

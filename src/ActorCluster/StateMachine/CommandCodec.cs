@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.ActorStores;
 using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
@@ -97,6 +98,7 @@ public static class CommandCodec
         Wire.Operation.LeasesFieldNumber => LeaseTranslation.ToCore(Kv.Wire.ChangeLeases.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AlarmFieldNumber => KvTranslation.ToCore(Kv.Wire.AlarmRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AuthFieldNumber => AuthTranslation.ToCore(Auth.Wire.ChangeAuth.Parser.ParseFrom(bytes.Span)),
+        Wire.Operation.ActorsFieldNumber => ActorTranslation.ToCore(ActorStores.Wire.Changes.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.CompactFieldNumber => KvTranslation.ToCore(Kv.Wire.CompactionRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.PublishFieldNumber => EventsTranslation.ToCore(Events.Wire.Publish.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.TopicChangeFieldNumber => TopicChangeTranslation.ToCore(Events.Wire.TopicChange.Parser.ParseFrom(bytes.Span)),

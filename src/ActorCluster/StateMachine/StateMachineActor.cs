@@ -162,6 +162,7 @@ internal sealed class StateMachineActor(
                 view.Auth.Show(_state.Auth);
                 _news.Note(result.Changes, entry.Id.Term);
                 _leases.Applied(result);
+                view.ActorNews.Applied(command);
                 if (requests.Applied(command.Request) is { } pending)
                 {
                     pending.TryComplete(AnswerTranslation.ToWire(entry.Id, _state.Revision, result));

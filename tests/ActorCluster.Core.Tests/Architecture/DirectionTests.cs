@@ -15,7 +15,8 @@ public sealed partial class DirectionTests
         ["Events"] = ["Raft"],
         ["Sagas"] = ["Raft", "Events"],
         ["Auth"] = ["Kv"],
-        ["Machine"] = ["Auth", "Raft", "Kv", "Events", "Sagas"],
+        ["ActorStores"] = ["Events"],
+        ["Machine"] = ["ActorStores", "Auth", "Raft", "Kv", "Events", "Sagas"],
         ["Histories"] = ["Raft", "Kv"],
         ["Shared"] = [],
     };
@@ -44,11 +45,12 @@ public sealed partial class DirectionTests
         ["Shared"] = ["Settings", "Machine"],
         ["Registers"] = ["Replication", "Settings", "Machine"],
         ["Auth"] = ["Machine"],
-        ["StateMachine"] = ["Auth", "Replication", "Settings", "Snapshots", "Machine", "Kv", "Events", "Sagas"],
-        ["Grpc"] = ["Auth", "Backups", "Settings", "Machine", "Kv", "Telemetry"],
+        ["ActorStores"] = ["Machine", "Kv"],
+        ["StateMachine"] = ["ActorStores", "Auth", "Replication", "Settings", "Snapshots", "Machine", "Kv", "Events", "Sagas"],
+        ["Grpc"] = ["ActorStores", "Auth", "Backups", "Settings", "Machine", "Kv", "Telemetry"],
         ["Http"] = ["Machine", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Registers", "Shared", "Telemetry"],
         ["Page"] = ["Auth", "Sagas", "Breakers", "Telemetry", "Http"],
-        ["Access"] = ["Page", "Auth", "Machine", "Kv", "Grpc", "Http"],
+        ["Access"] = ["ActorStores", "Page", "Auth", "Machine", "Kv", "Grpc", "Http"],
         ["Hosting"] = ["Page", "Access", "Hocon", "Settings", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Shared", "Grpc", "Http"],
     };
 

@@ -1,0 +1,52 @@
+using ActorCluster.ActorStores.Wire;
+using ActorCluster.Core.ActorStores;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+
+namespace ActorCluster.ActorStores;
+
+/// <summary>The calls of actors.proto, for gRPC and for plugins in the node's own process.</summary>
+/// <exception cref="CommandFailedException">From every task: the command was refused, or its outcome is unknown.</exception>
+/// <exception cref="ReadUnavailableException">From every task: no leader has confirmed a read.</exception>
+internal sealed class ActorCalls(ClusterNode node)
+{
+    /// <summary>How long a live query waits for news before it is answered with an empty page.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+
+    private readonly SchedulerTime _time = new(node.System.Scheduler);
+
+    public ActorLeases Leases { get; } = new(node);
+
+    public async Task<Outcomes> ChangeAsync(Changes changes, CancellationToken cancellation)
+    {
+        if (changes.Items.Any(change => change.KindCase == Change.KindOneofCase.None))
+        {
+            throw new CommandFailedException(Failures.Invalid(ActorTranslation.NoKind).Failure);
+        }
+
+        (changes.QuotaBytes, changes.MaxBytesPerId) = node.Settings.Actors;
+        var answer = await node.ExecuteAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
+        return answer.EnsureSuccess().Results[0].Actors;
+    }
+
+    public async Task<PageReply> ReadAsync(PageRequest request, CancellationToken cancellation)
+    {
+        var query = ActorTranslation.ToCore(request);
+        var name = request.HasId ? request.Id : request.HasTag ? request.Tag : null;
+        var news = request.Waits ? node.View.ActorNews.Next(request.Store, name) : null;
+        var page = (ActorPage)(await node.ReadAsync(query, Consistency.Linearizable, cancellation)).Result!;
+        if (news is not null && page is { Events.Count: 0, Ids.Count: 0 } && page.Next >= page.End && page.Next < request.Through)
+        {
+            await news.WaitAsync(LongestWait, _time, cancellation);
+            page = (ActorPage)(await node.ReadAsync(query, Consistency.Local, cancellation)).Result!;
+        }
+
+        return ActorTranslation.ToWire(page);
+    }
+
+    public async Task<SnapshotReply> ReadSnapshotAsync(SnapshotRequest request, CancellationToken cancellation)
+    {
+        var answer = await node.ReadAsync(ActorTranslation.ToCore(request), Consistency.Linearizable, cancellation);
+        return ActorTranslation.ToWire((FoundSnapshot)answer.Result!);
+    }
+}

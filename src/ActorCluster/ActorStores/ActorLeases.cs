@@ -1,0 +1,132 @@
+using System.Text;
+using ActorCluster.ActorStores.Wire;
+using ActorCluster.Core.Kv;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using Google.Protobuf;
+using KeyValue = ActorCluster.Core.Kv.KeyValue;
+
+namespace ActorCluster.ActorStores;
+
+/// <summary>
+/// A lease of Akka.Coordination is a key on an etcd lease. Its value is "OWNER INSTANCE ROUND", and its revision is the fencing token.
+/// The quota of keys does not hold here: a full store must not keep a cluster from resolving a split.
+/// </summary>
+internal sealed class ActorLeases(ClusterNode node)
+{
+    private const int MaxNameLength = 1024;
+
+    public async Task<LeaseReply> CallAsync(LeaseRequest request, CancellationToken cancellation)
+    {
+        var problem = request is { Name.Length: > 0 and <= MaxNameLength, Owner.Length: > 0 and <= MaxNameLength }
+            ? Core.Names.Check("store", request.Store)?.Message
+            : $"the names of a lease and its owner have 1 to {MaxNameLength} characters";
+        if (problem is not null)
+        {
+            throw new CommandFailedException(Failures.Invalid(problem).Failure);
+        }
+
+        while (true)
+        {
+            if (await TryAsync(request, cancellation) is { } reply)
+            {
+                return reply;
+            }
+        }
+    }
+
+    private static ByteString KeyOf(LeaseRequest request) => ByteString.CopyFromUtf8($"akka/{request.Store}/leases/{request.Name}");
+
+    private static ByteString RecordOf(LeaseRequest request) => ByteString.CopyFromUtf8($"akka/{request.Store}/owners/{request.Name}");
+
+    private static ByteString ValueOf(LeaseRequest request) =>
+        ByteString.CopyFromUtf8($"{request.Owner} {request.Instance:x} {request.Round}");
+
+    private static Claim ClaimOf(KeyValue? held, LeaseRequest request) =>
+        held is null ? Claim.None
+        : Encoding.UTF8.GetString(held.Value.Span).Split(' ') is not [.. var owner, var instance, var number]
+            || string.Join(' ', owner) != request.Owner || !long.TryParse(number, out var round) ? Claim.Other
+        : instance != $"{request.Instance:x}" ? Claim.SameOwner
+        : round < request.Round ? Claim.EarlierRound
+        : round == request.Round ? Claim.Own
+        : Claim.Other;
+
+    private static Compare Unchanged(ByteString key, KeyValue? seen) =>
+        new() { Key = key, Target = Compare.Types.CompareTarget.Mod, ModRevision = seen?.ModRevision.Value ?? 0 };
+
+    /// <returns>Null if the key has changed since it was read.</returns>
+    private async Task<LeaseReply?> TryAsync(LeaseRequest request, CancellationToken cancellation)
+    {
+        var (held, revision) = await GetAsync(KeyOf(request), cancellation);
+        switch (request.Action, ClaimOf(held, request))
+        {
+            case (LeaseAction.Acquire or LeaseAction.Renew, Claim.Own) when held!.Lease != 0:
+                var isRenewed = await node.Leases.RenewAsync(held.Lease).WaitAsync(cancellation) > 0;
+                return isRenewed ? new LeaseReply { Token = held.ModRevision.Value } : null;
+            case (LeaseAction.Acquire, not Claim.Other):
+                return await TakeAsync(request, held, cancellation);
+            case (LeaseAction.Release, Claim.Own or Claim.EarlierRound) when held!.Lease != 0:
+                await RevokeAsync(held.Lease, cancellation);
+                return new LeaseReply();
+            case var (_, claim):
+                return new LeaseReply { IsTaken = claim is Claim.Other or Claim.SameOwner, Revision = revision };
+        }
+    }
+
+    private async Task<LeaseReply?> TakeAsync(LeaseRequest request, KeyValue? held, CancellationToken cancellation)
+    {
+        var lease = new LeaseRecord { Id = Random.Shared.NextInt64(1, long.MaxValue), TtlSeconds = request.TtlSeconds };
+        var put = new PutRequest { Key = KeyOf(request), Value = ValueOf(request), Lease = lease.Id };
+        var txn = new TxnRequest { Compare = { Unchanged(put.Key, held) }, Success = { new RequestOp { RequestPut = put } } };
+        if (request.IsRecorded)
+        {
+            var (last, _) = await GetAsync(RecordOf(request), cancellation);
+            if (request.HasUnlessTakenAfter && last?.ModRevision.Value > request.UnlessTakenAfter && ClaimOf(last, request) == Claim.Other)
+            {
+                return new LeaseReply { IsTaken = true };
+            }
+
+            txn.Compare.Add(Unchanged(RecordOf(request), last));
+            txn.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = RecordOf(request), Value = put.Value } });
+        }
+
+        await ExecuteAsync(new Operation { Leases = new ChangeLeases { Grant = lease } }, cancellation);
+        if (await ExecuteAsync(new Operation { Txn = txn }, cancellation) is { Results: [{ Txn.Succeeded: true }] } taken)
+        {
+            return new LeaseReply { Token = taken.Revision };
+        }
+
+        await RevokeAsync(lease.Id, cancellation);
+        return null;
+    }
+
+    private Task RevokeAsync(long lease, CancellationToken cancellation) =>
+        ExecuteAsync(new Operation { Leases = new ChangeLeases { Revoke = lease } }, cancellation);
+
+    /// <returns>Null if the etcd lease has run out meanwhile.</returns>
+    private async Task<Answer?> ExecuteAsync(Operation operation, CancellationToken cancellation)
+    {
+        var answer = await node.ExecuteBeyondQuotaAsync(CommandBytes.Of(node.System.Scheduler.Now, operation), cancellation);
+        return answer.Failure?.Code == Failure.Types.Code.NotFound ? null : answer.EnsureSuccess();
+    }
+
+    private async Task<(KeyValue? Found, long Revision)> GetAsync(ByteString key, CancellationToken cancellation)
+    {
+        var query = new RangeQuery(new ReadRange(KeyRange.Single(key.Memory)));
+        var answer = await node.ReadAsync(query, Consistency.Linearizable, cancellation);
+        return (((RangeQueryResult)answer.Result!).Range.KeyValues.FirstOrDefault(), answer.Revision);
+    }
+
+    /// <summary>Whose value a key has, as the sender of a request sees it.</summary>
+    private enum Claim
+    {
+        None,
+        Own,
+        EarlierRound,
+
+        /// <summary>Another lease object with the same owner's name: that of the process before a restart.</summary>
+        SameOwner,
+        Other,
+    }
+}

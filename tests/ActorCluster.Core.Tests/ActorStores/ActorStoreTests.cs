@@ -1,0 +1,122 @@
+using ActorCluster.Core.ActorStores;
+using ActorCluster.Core.Machine;
+using Xunit;
+using static ActorCluster.Core.ActorStores.ActorRefusalReason;
+
+namespace ActorCluster.Core.Tests.ActorStores;
+
+public sealed class ActorStoreTests
+{
+    private readonly ActorReplica _replica = new();
+    private long _writes;
+
+    [Fact]
+    public void A_retry_succeeds_without_a_second_event_even_at_the_limit()
+    {
+        _replica.Limits = new ActorLimits(0, 150);
+        var append = Append("a", 1);
+        Assert.Null(_replica.Apply(append));
+        Assert.Null(_replica.Apply(append));
+        Assert.Single(_replica.OfId("a"));
+    }
+
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(1, 3)]
+    [InlineData(3, 2)]
+    [InlineData(3, 4)]
+    public void A_stale_writer_is_refused(long writer, long sequenceNr)
+    {
+        _replica.Apply(Append("a", 1));
+        _replica.Apply(Append("a", 2) with { Writer = 2 });
+        _replica.Apply(new DeleteEvents("a", 2));
+        _replica.Load(ActorReplica.Drain(_replica.State.BeginSnapshot()), []);
+        Assert.Equal(Conflict, _replica.Apply(Append("a", sequenceNr) with { Writer = writer })?.Reason);
+        Assert.Null(_replica.Apply(Append("a", 3) with { Writer = 2 }));
+    }
+
+    [Fact]
+    public void Refused_changes_and_reads_leave_the_state_without_a_block_of_actors()
+    {
+        ActorChange[] wrong =
+        [
+            Append("", 1), Append(new string('a', 1025), 1), Append("a", 0), Append("a", 2) with { Last = 1 },
+            Append("a", 1) with { Write = 0 }, new SaveSnapshotPart("a", 1, 0, new SnapshotHead(1, 1, 1, 1), 2, default),
+        ];
+        Assert.All(wrong, change => Assert.Equal(Invalid, _replica.Apply(change)?.Reason));
+        Assert.Equal(Conflict, _replica.Apply(new SaveSnapshotPart("a", 1, 0, new SnapshotHead(1, 1, 1, 2), 2, default))?.Reason);
+        Assert.Null(_replica.Apply(new DeleteEvents("a", 5)));
+        Assert.Empty(_replica.OfTag("t"));
+        using var cursor = _replica.State.BeginSnapshot();
+        while (cursor.Next() is { } block)
+        {
+            Assert.NotEqual((byte)StateFormat.Block.Actors, block.Span[0]);
+        }
+    }
+
+    [Fact]
+    public void An_actor_at_its_limit_hinders_no_other_and_can_make_room()
+    {
+        _replica.Limits = new ActorLimits(QuotaBytes: 350, MaxBytesPerId: 150);
+        _replica.Apply(Append("a", 1));
+        Assert.Contains("max-bytes-per-id", _replica.Apply(Append("a", 2))?.Message);
+        Assert.Null(_replica.Apply(Append("b", 1)));
+        Assert.Null(_replica.Apply(new SaveSnapshotPart("a", 1, 0, new SnapshotHead(1, 1, 1, 1), 1, new byte[100])));
+        Assert.Contains("quota-bytes", _replica.Apply(Append("c", 1))?.Message);
+        _replica.Apply(new DeleteEvents("a", 1));
+        Assert.Null(_replica.Apply(Append("a", 2)));
+    }
+
+    [Fact]
+    public void A_recovery_reads_only_its_own_events_from_few_places()
+    {
+        Fill(ids: 50, rounds: 100);
+        (_replica.Reads, _replica.BytesRead) = (0, 0);
+        Assert.Equal(100, _replica.OfId("7").Count);
+        Assert.InRange(_replica.BytesRead, 100 * 100, 100 * 110);
+        Assert.InRange(_replica.Reads, 1, 8);
+    }
+
+    [Fact]
+    public void Deletion_frees_the_files_of_events_and_indexes()
+    {
+        Fill(ids: 50, rounds: 40);
+        var full = _replica.FileBytes;
+        DeleteThrough(39);
+        Assert.InRange(_replica.FileBytes, 1, full / 15);
+        DeleteThrough(40);
+        Assert.Equal(0, _replica.FileBytes);
+
+        void DeleteThrough(long last)
+        {
+            Enumerable.Range(0, 50).ToList().ForEach(id => _replica.Apply(new DeleteEvents($"{id}", last)));
+            _replica.File();
+        }
+    }
+
+    [Fact]
+    public void A_hundred_thousand_actors_have_their_events_in_files()
+    {
+        Fill(ids: 100_000, rounds: 1);
+        var files = _replica.State.EventArchive.Files;
+        var snapshot = ActorReplica.Drain(_replica.State.BeginSnapshotBeside(files));
+        Assert.InRange(snapshot.Length, 1, 100_000 * 40);
+        _replica.Load(snapshot, files);
+        Assert.Equal(["99999"], _replica.Page(new PersistenceIdsQuery(ActorReplica.Store, new PageRange(99_999, long.MaxValue, 9))).Ids);
+
+        // More dead pointers than one page passes.
+        Enumerable.Range(0, 99_000).ToList().ForEach(id => _replica.Apply(new DeleteEvents($"{id}", 1)));
+        Assert.Equal(Enumerable.Range(99_000, 1000).Select(id => $"{id}"), _replica.OfTag("t").Select(each => each.Id));
+    }
+
+    private AppendEvents Append(string id, long number) => new(id, ++_writes, 1, number, number, [new(number, ["t"], new byte[100])]);
+
+    private void Fill(int ids, int rounds)
+    {
+        for (var round = 1; round <= rounds; round++)
+        {
+            Enumerable.Range(0, ids).ToList().ForEach(id => Assert.Null(_replica.Apply(Append($"{id}", round))));
+            _replica.File();
+        }
+    }
+}
