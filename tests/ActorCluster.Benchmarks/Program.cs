@@ -20,6 +20,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     IdleCommand.Create(),
     BreakersCommand.Create(),
     SagasCommand.Create(),
+    ActorCluster.Benchmarks.AkkaPlugins.PluginsCommand.Create(),
 };
 AddSeeded(commands);
 return await commands.Parse(args).InvokeAsync();

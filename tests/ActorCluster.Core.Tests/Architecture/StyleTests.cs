@@ -12,6 +12,9 @@ public sealed partial class StyleTests
 
     public static TheoryData<string> Folders =>
     [
+        "src/ActorCluster.AkkaPlugins",
+        "src/ActorCluster/ActorStores",
+        "src/ActorCluster.Core/ActorStores",
         "src/ActorCluster.Core/Auth",
         "src/ActorCluster.Core/Paxos",
         "src/ActorCluster.Client",

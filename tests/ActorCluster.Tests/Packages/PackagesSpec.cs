@@ -16,15 +16,22 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
         var ports = LocalCluster.FreePorts(3);
         var app = WriteProject();
         await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), $$$"""
+            using ActorCluster.AkkaPlugins;
             using ActorCluster.Client;
             using ActorCluster.Hosting;
+            using Akka.Actor;
+            using Akka.Coordination;
+            using Akka.Hosting;
 
             var builder = Host.CreateApplicationBuilder(args);
             builder.Services.AddActorCluster(options => options.Hocon = "actorcluster.members.app { client = \"127.0.0.1:{{{ports[0]}}}\", http = \"127.0.0.1:{{{ports[1]}}}\", remoting = \"127.0.0.1:{{{ports[2]}}}\" }");
+            builder.Services.AddAkka("app", akka => akka.WithActorClusterLease());
             using var host = builder.Build();
             await host.StartAsync();
             await using var client = new ActorClusterClient("127.0.0.1:{{{ports[0]}}}");
-            await client.Keys.PutAsync("greeting", "hello");
+            await host.Services.GetRequiredService<ActorCluster.ClusterNode>().WhenServing;
+            var lease = LeaseProvider.Get(host.Services.GetRequiredService<ActorSystem>()).GetLease("l", ActorClusterPlugins.Lease, "app");
+            await client.Keys.PutAsync("greeting", await lease.Acquire() ? "hello" : "no lease");
             Console.WriteLine("written");
             await host.WaitForShutdownAsync();
             """);
@@ -55,7 +62,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
     {
         // The remote is a folder, which nobody else can read.
         var symbols = PackageSymbols.In(packed.Packages);
-        string[] libraries = ["ActorCluster.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any."];
+        string[] libraries = ["ActorCluster.", "ActorCluster.AkkaPlugins.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any."];
         Assert.All(libraries, library => Assert.Contains(symbols, each => each.File.StartsWith($"{library}{packed.Version}", StringComparison.Ordinal)));
         Assert.All(symbols, each =>
         {
@@ -85,7 +92,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
                 <RestoreAdditionalProjectSources>{packed.Packages}</RestoreAdditionalProjectSources>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="ActorCluster" Version="{packed.Version}" />
+                <PackageReference Include="ActorCluster.AkkaPlugins" Version="{packed.Version}" />
               </ItemGroup>
             </Project>
             """);
