@@ -36,6 +36,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private long _written;
     private ReplicatedState? _filing;
     private (long Last, long BeforeLast) _eventBytes;
+    private (long Used, long OfFiles) _lastArchive;
 
     /// <summary>Whether a snapshot is being written, or the files' actor has not yet said that it is done with one.</summary>
     public bool IsBusy { get; private set; }
@@ -136,6 +137,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         Close();
         (_entries, _bytes, _weight, _sizeOfLast) = (0, 0, 0, bytes - state.EventArchive.Files.Sum(file => file.Length));
         _eventBytes = (state.EventArchive.UsedBytes, _eventBytes.Last);
+        _lastArchive = (state.EventArchive.UsedBytes, state.EventArchive.UsedBytes);
     }
 
     /// <summary>Whether most events that the two kept snapshots refer to are removed: only newer snapshots free their files.</summary>
@@ -146,7 +148,11 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     {
         EventFile[] eventFiles = [.. state.EventArchive.Files.Cast<EventFile>()];
         _cursor = state.BeginSnapshotBeside(eventFiles);
-        _eventBytes = (state.EventArchive.UsedBytes, _eventBytes.Last);
+
+        // Removed events that are still in the files call for another snapshot, but only while something shrinks: the disk may be full.
+        var (used, ofFiles) = (state.EventArchive.UsedBytes, eventFiles.Sum(file => file.Length));
+        _eventBytes = (used < _lastArchive.Used || ofFiles < _lastArchive.OfFiles ? ofFiles : used, _eventBytes.Last);
+        _lastArchive = (used, ofFiles);
         (IsBusy, _unwritten, _written, _entries, _bytes, _weight) = (true, 0, 0, 0, 0, 0);
         files.Tell(new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration) { EventFiles = eventFiles }, self);
         ContinueSoon();
