@@ -37,6 +37,9 @@ internal sealed class NodeChild
     public static NodeChild Start(ClusterLayout layout, RunningNode node, Action<string, string> print)
     {
         var start = OwnProcess.Command("node", "--config", layout.SettingsFile, "--name", node.Name, "--data", layout.DataDirectory, "--stop-with-input");
+
+        // Profile-guided compilation gains a tenth in the end. But nodes that share a machine take 18 s instead of 5 to reach their speed.
+        start.Environment.TryAdd("DOTNET_TieredPGO", "0");
         start.StandardInputEncoding = Utf8;
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         var process = Process.Start(start) ?? throw new InvalidOperationException($"the process for {node.Name} did not start: {start.FileName}");
