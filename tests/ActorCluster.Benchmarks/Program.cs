@@ -18,6 +18,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     UpgradeCommand.Create(),
     CatchUpCommand.Create(),
     IdleCommand.Create(),
+    ManyLogsCommand.Create(),
     BreakersCommand.Create(),
     SagasCommand.Create(),
     ActorCluster.Benchmarks.AkkaPlugins.PluginsCommand.Create(),
