@@ -37,6 +37,7 @@ public sealed class ClusterNode : IReplica
     private readonly NodeView _view;
     private readonly NodeFault _fault;
     private readonly InFlightRequests _requests;
+    private readonly UpgradeGate _upgrades;
     private readonly NodeFeatures _features;
     private readonly IActorRef _member;
     private readonly ulong _namedClusterId;
@@ -64,6 +65,7 @@ public sealed class ClusterNode : IReplica
         _fault = new NodeFault(system);
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
         _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
+        _upgrades = new UpgradeGate(OtherMembersAsync, LogFormatOfAsync, _requests.ExecuteAsync);
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
         system.RegisterOnTermination(stopping.Cancel);
@@ -102,6 +104,9 @@ public sealed class ClusterNode : IReplica
 
     /// <summary>How many commands of this node's clients have gone to another leader, because theirs was lost.</summary>
     internal int CommandsTakenBack => _requests.TakenBack;
+
+    /// <summary>The latest format of commands that it can apply.</summary>
+    internal static int KnownLogFormat => LogFormat.Known;
 
     /// <summary>What its actors show of themselves.</summary>
     internal NodeView View => _view;
@@ -253,7 +258,7 @@ public sealed class ClusterNode : IReplica
         _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } full && CommandCodec.TryDecode(command, out var decoded, out _)
         && decoded.Operations.Any(KeySpace.IsNeededBy)
             ? Task.FromResult(Failures.Of(Machine.Wire.Failure.Types.Code.NoSpace, full))
-            : _requests.ExecuteAsync(command, cancellationToken);
+            : _upgrades.ExecuteAsync(command, cancellationToken);
 
     /// <inheritdoc />
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
@@ -262,7 +267,7 @@ public sealed class ClusterNode : IReplica
 
     /// <summary>As <see cref="ExecuteAsync"/>, but also while the keys are over their quota.</summary>
     internal Task<Answer> ExecuteBeyondQuotaAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-        _requests.ExecuteAsync(command, cancellationToken);
+        _upgrades.ExecuteAsync(command, cancellationToken);
 
     /// <summary>Completes when <see cref="View"/> shows all that a read of this level would see.</summary>
     internal Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
@@ -359,6 +364,15 @@ public sealed class ClusterNode : IReplica
         await System.Terminate();
         await WhenTerminated;
     }
+
+    private async Task<IEnumerable<NodeId>> OtherMembersAsync()
+    {
+        await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
+        return Members.Members.Select(member => member.Name).Where(name => name != Name);
+    }
+
+    private async Task<int?> LogFormatOfAsync(NodeId member) =>
+        (await ReportActor.AskAsync(this, member, BreakerMove.None, "", CancellationToken.None))?.LogFormat;
 
     /// <summary>Not on the system's termination: Akka.NET does not wait for what was registered there.</summary>
     private async Task ReleaseAsync(IDisposable claim)

@@ -5,6 +5,9 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
 {
     public long Revision { get; init; }
 
+    /// <summary>The latest format of commands that it can apply; 0 from releases that do not tell.</summary>
+    public int LogFormat { get; init; }
+
     /// <summary>Null until the member has been watched for a moment.</summary>
     public RecentActivity? Recent { get; init; }
 

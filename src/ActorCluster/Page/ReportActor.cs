@@ -86,6 +86,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
         {
             Revision = status.Revision,
+            LogFormat = ClusterNode.KnownLogFormat,
             Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 
             // The overview has lines of its own for breakers and stuck sagas, with links.

@@ -130,6 +130,10 @@ internal sealed class StateMachineActor(
         for (var i = 0; i < entries.Count; i++)
         {
             Apply(entries[i]);
+            if (!_hasState)
+            {
+                return;
+            }
         }
 
         view.Applies.Record(_clock.HighResMonotonicClock - began);
@@ -168,6 +172,11 @@ internal sealed class StateMachineActor(
                     pending.TryComplete(AnswerTranslation.ToWire(entry.Id, _state.Revision, result));
                 }
 
+                break;
+            case EntryKind.Command when LogFormat.NeededBy(entry.Payload) > LogFormat.Known:
+                // The others have applied it. Nothing more is applied or answered until the node has stopped.
+                _hasState = false;
+                fault.Report($"entry {entry.Id} needs a later release: upgrade this node", null, NodeFailureKind.NotAdmitted);
                 break;
             case EntryKind.Command:
                 // The same on every node: bytes that are no command change nothing.

@@ -49,6 +49,16 @@ public sealed class StateMachineActorSpec : TestKit
     }
 
     [Fact]
+    public async Task An_entry_of_a_later_release_stops_the_node_and_nothing_after_it_is_applied()
+    {
+        _machine.Tell(new MachineMessage.Apply([NoOp(1)]));
+        _machine.Tell(new MachineMessage.Apply([new Entry(Id(2, 2), EntryKind.Command, UpgradeGateTests.OfLaterRelease), Put(2, 3)]));
+
+        Assert.Equal(Id(2, 1), _view.Machine.Applied);
+        await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
     public void A_command_that_is_not_there_once_a_later_term_is_waits_for_the_next_leader()
     {
         var answer = Execute("a");

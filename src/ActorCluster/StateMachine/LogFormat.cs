@@ -1,0 +1,51 @@
+namespace ActorCluster.StateMachine;
+
+/// <summary>
+/// Which release can apply a command. A release that adds a kind of operation raises <see cref="Known"/>. A new meaning always needs a new
+/// kind, because earlier releases pass over fields that they do not know.
+/// </summary>
+internal static class LogFormat
+{
+    /// <summary>Of the releases that do not tell theirs.</summary>
+    public const int First = 1;
+
+    /// <summary>Adds the leases and journals of Akka.NET's actors.</summary>
+    public const int Known = 2;
+
+    /// <summary>The lowest format that has all operations of a command; null if the bytes are cut off or no protobuf.</summary>
+    public static int? NeededBy(ReadOnlyMemory<byte> command)
+    {
+        try
+        {
+            var needed = First;
+            for (var fields = new WireReader(command); fields.Next();)
+            {
+                if (fields.Field != Machine.Wire.Command.OperationsFieldNumber)
+                {
+                    fields.Skip();
+                    continue;
+                }
+
+                for (var kinds = new WireReader(fields.Bytes()); kinds.Next(); kinds.Skip())
+                {
+                    needed = Math.Max(needed, OfKind(kinds.Field));
+                }
+            }
+
+            return needed;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static int OfKind(int kind) => kind switch
+    {
+        Machine.Wire.Operation.ActorsFieldNumber => 2,
+
+        // Later releases number their kinds here, so that this one can tell them from a caller's mistake.
+        >= 1500 and < 2000 => Known + 1,
+        _ => First,
+    };
+}
