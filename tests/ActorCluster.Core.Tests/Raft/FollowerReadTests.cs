@@ -40,8 +40,13 @@ public sealed class FollowerReadTests
     public void An_asker_that_has_lost_acknowledged_entries_confirms_nothing()
     {
         Commit();
-        Hear(_leader, "n2", Reject(_leader, _leader.Committed.Value), Known);
-        Assert.Empty(IndexesFor("n2", Known, _leader.Term));
+        var restarted = IdentityOf("n2", 2, 0x22, 0x21);
+        Hear(_leader, "n2", new Hello(_leader.Term, [0x21, 0x22]), restarted);
+        _leader.Step(new Input.Persisted(_leader.Log.Last));
+        _leader.Step(new Input.Persisted(_leader.Log.Last));
+        var refusal = Hear(_leader, "n2", Reject(_leader, _leader.Committed.Value), restarted);
+        Assert.IsType<IdentityRefused>(Assert.Single(refusal.Send).Message);
+        Assert.Empty(IndexesFor("n2", restarted, _leader.Term));
     }
 
     private void Commit()
