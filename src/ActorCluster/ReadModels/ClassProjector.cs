@@ -18,9 +18,15 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
         Attempt(database, 0, changes[0], () => model.Use(projection =>
         {
             var projected = Read(projection, changes, database);
-
-            // What fails as late as that, such as a foreign key, names no event: half as many are tried then.
-            Attempt(database, changes.Count / 2, changes[0], () => commit(projected));
+            try
+            {
+                commit(projected);
+            }
+            catch (Exception cause) when (IsOfClass(cause, database))
+            {
+                // What fails as late as that, such as a foreign key, names no event.
+                throw ProjectionFailedException.Among(changes, Explain(cause), cause);
+            }
         }));
 
     private ProjectedChanges Read(Projection projection, IReadOnlyList<Change> changes, ModelDatabase database)
@@ -74,13 +80,15 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
         {
             work();
         }
-        catch (Exception cause) when (
-            cause is not (ProjectionFailedException or ProjectionException or TablesMovedException) && !database.IsOwnFailure(cause))
+        catch (Exception cause) when (IsOfClass(cause, database))
         {
             var what = change is null ? "it cannot make its tables: " : "";
             throw new ProjectionFailedException(index, change, $"{what}{Explain(cause)}", cause);
         }
     }
+
+    private static bool IsOfClass(Exception cause, ModelDatabase database) =>
+        cause is not (ProjectionFailedException or ProjectionException or TablesMovedException) && !database.IsOwnFailure(cause);
 
     private static string Explain(Exception cause) => PlainText.OneLine(cause is SqliteException { SqliteErrorCode: raw.SQLITE_AUTH }
         ? $"{cause.Message} A projection makes its tables in Create, and the node alone commits"

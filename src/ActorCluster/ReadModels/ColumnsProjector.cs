@@ -23,7 +23,7 @@ internal sealed class ColumnsProjector(ReadModelSettings model, bool isPostgres)
         catch (DbException refusal) when (refusal.SqlState?[..2] is "22" or "23" or "54")
         {
             // PostgreSQL refuses a value, perhaps for a constraint that a user has added. Halving finds its event.
-            throw new ProjectionFailedException(changes.Count / 2, changes[0], refusal.Message, refusal);
+            throw ProjectionFailedException.Among(changes, refusal.Message, refusal);
         }
 
         void Write()

@@ -28,10 +28,12 @@ internal sealed record Declaration(string Hash, string Json)
     /// <summary>The read model that this declares; null if it needs a class, or a rule of a later release, that this node lacks.</summary>
     public IReadModel? Resolve(IReadModel own)
     {
-        var stored = Json == "" ? null : JsonSerializer.Deserialize<ReadModelSettings>(Json, Options);
-        IReadModel?[] known = [own, .. (own as ProjectionClass)?.Earlier ?? [], stored];
+        IReadModel?[] known = [own, .. (own as ProjectionClass)?.Earlier ?? [], ToSettings()];
         return Array.Find(known, model => model is not null && Of(model).Hash == Hash);
     }
+
+    /// <summary>Null for a class.</summary>
+    public ReadModelSettings? ToSettings() => Json == "" ? null : JsonSerializer.Deserialize<ReadModelSettings>(Json, Options);
 
     /// <summary>Rules that are not used leave the hash as it was before they existed.</summary>
     private static string Beyond<T>(T rules) => JsonSerializer.Serialize(rules, Options) is var json and not "{}" ? json : "";

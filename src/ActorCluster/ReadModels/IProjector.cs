@@ -27,7 +27,14 @@ internal sealed class ProjectionFailedException(int index, Change? change, strin
 {
     public int Index => index;
 
-    public Change? Change => change;
+    public Change? Change { get; } = change;
+
+    /// <summary>The changes among which the cause is.</summary>
+    public IReadOnlyList<Change> Suspects { get; private init; } = change is null ? [] : [change];
+
+    /// <summary>A failure that names none of the changes: half as many are tried then.</summary>
+    public static ProjectionFailedException Among(IReadOnlyList<Change> changes, string reason, Exception cause) =>
+        new(changes.Count / 2, changes[0], reason, cause) { Suspects = changes };
 }
 
 /// <summary>A read model cannot go on for now.</summary>

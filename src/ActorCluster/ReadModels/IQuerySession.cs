@@ -38,6 +38,9 @@ internal sealed record SqlRequest(
         new($"the answer has more than {MaxBytes >> 20} MiB: narrow the query, or page with limit and offset");
 }
 
+/// <summary>A parameter that was a number in JSON. Unlike a decimal, SQLite never gets it as text.</summary>
+internal sealed record ExactNumber(decimal Value);
+
 /// <summary>
 /// One attempt at a query, in a transaction that cannot write. Its methods throw <see cref="QueryRefusedException"/> or <see
 /// cref="ReadUnavailableException"/>.

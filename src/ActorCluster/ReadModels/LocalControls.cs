@@ -108,6 +108,8 @@ internal sealed class LocalControls(ReadModelParts parts)
         SourceKind.Keys when model is not ReadModelSettings { Rules.IsMirror: true }
             && (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Compacted is { Value: > 1 } compacted =>
             $"the changes before revision {compacted} are compacted",
+        SourceKind.Sagas when model is ProjectionClass && await ChangeSource.Of(model.Source, parts).HeadAsync(default) > 0 =>
+            "deleted sagas and earlier states of sagas are not kept",
         _ => null,
     };
 

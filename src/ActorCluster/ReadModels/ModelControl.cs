@@ -32,7 +32,8 @@ internal sealed record ModelControl(Declaration Declaration, long Build, bool Is
         }
 
         database.Execute("INSERT INTO _controls VALUES ($0, '', '', 0, 0, '', '', $1) ON CONFLICT DO NOTHING", name, cluster);
-        return Change(database, name, control => IsNews(control) ? control.Wanting(own, ModelRecord.Find(database, name)) : control);
+        return Change(database, name, control =>
+            IsNews(control) ? control.Wanting(own, ModelRecord.Find(database, name)?.Reindex(database, own)) : control);
 
         bool IsNews(ModelControl control) => database.IsPostgres
             ? control.Cluster == cluster && !control.Knows(own)

@@ -51,9 +51,20 @@ internal abstract class ModelDatabase : IDisposable
         var columns = table.Columns.Select(
             (column, i) => $"{NameOf(column.Name)} {TypeOf(column.Type)}{(table.Key.Contains(i) ? " NOT NULL" : "")}");
         Execute($"CREATE TABLE {NameOf(table.Name)} ({string.Join(", ", columns)}, PRIMARY KEY ({List(table, table.Key)}))");
+        ReplaceIndexes(table, 0, indexes);
+    }
+
+    public void ReplaceIndexes(TableShape table, int present, int[][] indexes)
+    {
+        var prefix = $"_index_{Digest.Short(table.Name)}_";
+        for (var i = 0; i < present; i++)
+        {
+            Execute($"DROP INDEX IF EXISTS {prefix}{i}");
+        }
+
         foreach (var (i, index) in indexes.Index())
         {
-            Execute($"CREATE INDEX _index_{Digest.Short(table.Name)}_{i} ON {NameOf(table.Name)} ({List(table, index)})");
+            Execute($"CREATE INDEX {prefix}{i} ON {NameOf(table.Name)} ({List(table, index)})");
         }
     }
 
@@ -81,6 +92,25 @@ internal abstract class ModelDatabase : IDisposable
         Execute("DELETE FROM _tables WHERE model = $0", model);
         Execute("DELETE FROM _projections WHERE name = $0", model);
         Execute("DELETE FROM _skipped WHERE name = $0", model);
+    }
+
+    /// <summary>
+    /// Drops the old tables of a read model, and the outdated ones of others whose names it takes. Those are then built in place: two
+    /// read models that exchange names would wait for each other.
+    /// </summary>
+    public void DropReplacedBy(ModelRecord built)
+    {
+        Drop(built.Name);
+        foreach (var other in ModelRecord.Parse(Rows(ModelRecord.Select)).Where(other => other.Tables.Any(IsTaken)))
+        {
+            if (ModelControl.Find(this, other.Name, locks: true) is { IsPaused: false, Declaration: var wanted }
+                && other.Cluster == built.Cluster && wanted.Hash != other.Declaration.Hash && !IsTaken(wanted.ToSettings()?.Table))
+            {
+                Drop(other.Name);
+            }
+        }
+
+        bool IsTaken(string? table) => built.Tables.Contains(table, StringComparer.OrdinalIgnoreCase);
     }
 
     public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

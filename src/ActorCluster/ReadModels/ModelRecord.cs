@@ -89,6 +89,26 @@ internal sealed record ModelRecord(string Name, Declaration Declaration, long Bu
         }
     }
 
+    /// <summary>
+    /// Gives the table a declaration that differs only in its indexes. Not in PostgreSQL, where indexes decide which texts are too long.
+    /// </summary>
+    /// <returns>The record as it is then.</returns>
+    public ModelRecord Reindex(ModelDatabase database, Declaration wanted)
+    {
+        if (database.IsPostgres || wanted.Hash == Declaration.Hash
+            || (Declaration.ToSettings(), wanted.ToSettings()) is not ({ } old, { } next)
+            || Declaration.Of(next with { Rules = next.Rules with { Indexes = old.Rules.Indexes } }).Hash != Declaration.Hash
+            || database.TablesOf(Name).Count < Tables.Count)
+        {
+            return this;
+        }
+
+        var rules = new RowRules(next, isPostgres: false);
+        database.ReplaceIndexes(rules.Shape, old.Rules.Indexes?.Count ?? 0, rules.Indexes);
+        database.Execute("UPDATE _projections SET declaration = $0, definition = $1 WHERE name = $2", wanted.Hash, wanted.Json, Name);
+        return this with { Declaration = wanted };
+    }
+
     /// <summary>Moves the position. Of two writers that began at the same one, only the first commits.</summary>
     /// <exception cref="TablesMovedException">The database does not have this record any more, or the read model is paused.</exception>
     public void MoveTo(ModelDatabase database, Checkpoint next)

@@ -110,6 +110,7 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
     {
         null => new() { Value = DBNull.Value, NpgsqlDbType = NpgsqlDbType.Unknown },
         string text => new() { Value = ColumnType.WithoutZero(text), NpgsqlDbType = NpgsqlDbType.Unknown },
+        ExactNumber number => ParameterOf(number.Value),
         bool flag => ParameterOf(flag ? "1" : "0"),
         _ => new() { Value = value },
     };

@@ -199,7 +199,7 @@ internal sealed class PostgresStore : IModelStore
             """,
             Schema,
             built.Tables.ToArray());
-        database.Drop(built.Name);
+        database.DropReplacedBy(built);
         tables.ForEach(table => database.Execute($"ALTER {table.Kind} {from}.{ModelDatabase.Quote(table.Name)} SET SCHEMA {Schema}"));
         grants.ForEach(grant => database.Execute((string)grant[0]!));
         built.Insert(database);

@@ -9,6 +9,9 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 internal sealed class ProjectionGuard
 {
+    /// <summary>The name under which a rebuild reads the live file.</summary>
+    public const string LiveSchema = "live";
+
     private Stage _stage;
 
     private enum Stage
@@ -47,6 +50,13 @@ internal sealed class ProjectionGuard
 
     private int Authorize(object data, int action, utf8z a, utf8z b, utf8z database, utf8z trigger)
     {
+        // In a rebuild, DROP … IF EXISTS finds what the class has made in the live file. The swap drops that.
+        if (_stage == Stage.Creates && database.utf8_to_string() == LiveSchema && action
+            is raw.SQLITE_DROP_TABLE or raw.SQLITE_DROP_VIEW or raw.SQLITE_DROP_VTABLE or raw.SQLITE_DROP_INDEX or raw.SQLITE_DROP_TRIGGER)
+        {
+            return raw.SQLITE_IGNORE;
+        }
+
         var isAllowed = _stage == Stage.Open || action switch
         {
             raw.SQLITE_TRANSACTION or raw.SQLITE_ATTACH or raw.SQLITE_DETACH => false,

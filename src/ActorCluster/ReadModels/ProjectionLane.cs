@@ -218,7 +218,9 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             _store.Swap(_database!, _table.Record);
             log.Info("Read model {0} is rebuilt: queries read its new tables", _name);
             Dispose();
-            state.Live.Look();
+
+            // The swap may have taken a table's name from another read model.
+            LookAtAll();
         }
 
         Recover();
@@ -227,9 +229,10 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
     /// <returns>False if a change has failed, and only those before it were taken.</returns>
     private bool Commit(ChangeBatch batch)
     {
+        var record = _table!.Record;
         try
         {
-            foreach (var (count, last, reason) in _table!.Apply(batch, _control!.Skips).Take(MaxLoggedSkips))
+            foreach (var (count, last, reason) in _table.Apply(batch, _control!.Skips).Take(MaxLoggedSkips))
             {
                 var which = count == 1 ? "the event at" : $"{count} events through";
                 log.Warning("Read model {0} skips {1} offset {2} of {3}: {4}", _name, which, last, _table.Record.Source, reason);
@@ -237,9 +240,19 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
 
             return true;
         }
+        catch (ProjectionFailedException failure) when (!ReferenceEquals(record, _table.Record))
+        {
+            log.Error(failure, "Read model {0} has taken a batch, but its class cannot be disposed: {1}", _name, failure.Message);
+            return true;
+        }
         catch (ProjectionFailedException failure) when (Before(failure) is { } before)
         {
             Commit(before);
+            return false;
+        }
+        catch (ProjectionFailedException failure) when (failure.Suspects.Count > 1)
+        {
+            Commit(batch.FirstTransaction() ?? throw _table.Narrow(failure));
             return false;
         }
 
@@ -248,12 +261,16 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             Math.Max(failure.Index, batch.Changes.TakeWhile(change => !ReferenceEquals(change.Event, failure.Change!.Event)).Count()));
     }
 
+    private void LookAtAll() => parts.Progress.Models.ToList().ForEach(each => each.Live.Look());
+
     private void Recover() => (State.Problem, _failure) = (null, default);
 
     private void Fail(Exception cause)
     {
         var (change, source) = ((cause as ProjectionFailedException)?.Change, _table?.Record.Source);
+        var suspects = (cause as ProjectionFailedException)?.Suspects ?? [];
         var what = change is null ? ""
+            : suspects.Count > 1 ? $"it cannot take the transaction of {suspects.Count} keys at revision {change.Event.Offset}: "
             : source?.Kind == SourceKind.Topic ? $"it cannot take the event at offset {change.Event.Offset} of {source}: "
             : $"it cannot take the change of '{ColumnType.Shorten(change.Event.Key)}': ";
         var text = PlainText.OneLine($"{(lane == Lane.Next ? "in its rebuild " : "")}{what}{cause.Message}");
@@ -266,11 +283,12 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         var seconds = cause is ProjectionFailedException || lane == Lane.Next ? Math.Min(60, Math.Pow(2, _failure.Times)) : 1;
         _failure = (_failure.Times + 1, _time.GetTimestamp(), (Second * seconds) - SharedInterval);
         Dispose();
-        State.Problem = new ProjectionProblem(text, change?.Id, State.Record, _control);
+        var ids = change is null ? null : string.Join(' ', suspects.Select(each => each.Id));
+        State.Problem = new ProjectionProblem(text, ids, State.Record, _control);
         if (cause is ProjectionException { InnerException: Microsoft.Data.Sqlite.SqliteException })
         {
             // The file was damaged and is gone, with the tables of all read models.
-            parts.Progress.Models.ToList().ForEach(each => each.Live.Look());
+            LookAtAll();
         }
     }
 }

@@ -124,7 +124,7 @@ internal sealed class LaneState
 
 /// <summary>Why a lane stands still.</summary>
 /// <param name="Text">In words.</param>
-/// <param name="ChangeId">The change that it cannot take; null if no change is the cause.</param>
+/// <param name="ChangeId">The change that it cannot take, or all of a transaction; null if no change is the cause.</param>
 /// <param name="Record">Where its tables were.</param>
 /// <param name="Control">What was wanted then.</param>
 internal sealed record ProjectionProblem(string Text, string? ChangeId, ModelRecord? Record, ModelControl? Control)

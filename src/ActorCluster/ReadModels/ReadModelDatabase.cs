@@ -98,18 +98,26 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
 
     public override void Lend(bool mayCreate, Action<ProjectionTables> work)
     {
-        if (mayCreate)
+        if (!mayCreate)
         {
-            _guard.Create(() => work(Tables));
+            AttachLive();
+            _guard.Apply(() => work(Tables));
             return;
         }
 
-        if (LiveFile is not null && Ask("SELECT 1 FROM pragma_database_list WHERE name = 'live'") is null)
+        // First without the live file, where a class that looks for its own tables would find the old ones.
+        Execute("SAVEPOINT creation");
+        try
         {
-            Attach(LiveFile, "live");
+            _guard.Create(() => work(Tables));
         }
-
-        _guard.Apply(() => work(Tables));
+        catch (Exception cause) when (
+            LiveFile is not null && cause.GetBaseException() is SqliteException { SqliteErrorCode: raw.SQLITE_ERROR })
+        {
+            Execute("ROLLBACK TO creation");
+            AttachLive();
+            _guard.Create(() => work(Tables));
+        }
     }
 
     public override bool IsOwnFailure(Exception cause) => cause is SqliteException
@@ -256,6 +264,14 @@ internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IRead
             {
                 Drop(model.Name);
             }
+        }
+    }
+
+    private void AttachLive()
+    {
+        if (LiveFile is not null && Ask("SELECT 1 FROM pragma_database_list WHERE name = $0", ProjectionGuard.LiveSchema) is null)
+        {
+            Attach(LiveFile, ProjectionGuard.LiveSchema);
         }
     }
 

@@ -82,6 +82,43 @@ internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, M
         });
     }
 
+    /// <summary>Finds the change of a key transaction that the database refuses, unless only a commit shows it. Writes nothing.</summary>
+    public ProjectionFailedException Narrow(ProjectionFailedException failure)
+    {
+        var (changes, taken, refused) = (failure.Suspects, 0, failure.Suspects.Count);
+        if (Rehearse(changes) is not { } refusal)
+        {
+            return failure;
+        }
+
+        while (refused - taken > 1)
+        {
+            var half = (taken + refused) / 2;
+            (taken, refused, refusal) = Rehearse([.. changes.Take(half)]) is { } found ? (taken, half, found) : (half, refused, refusal);
+        }
+
+        return new ProjectionFailedException(taken, changes[taken], refusal.Message, refusal.InnerException);
+    }
+
+    /// <summary>Writes changes and rolls them back.</summary>
+    private ProjectionFailedException? Rehearse(IReadOnlyList<Change> changes)
+    {
+        try
+        {
+            _projector.Project(changes, database, projected => database.Write(() =>
+            {
+                database.Execute("SAVEPOINT rehearsal");
+                projected.Write();
+                database.Execute("ROLLBACK TO rehearsal");
+            }));
+            return null;
+        }
+        catch (ProjectionFailedException failure)
+        {
+            return failure;
+        }
+    }
+
     private SkippedEvents Skip(Change change, string reason) =>
         new(1, change.Event.Offset, Seen is null ? reason : $"'{PlainText.OneLine(ColumnType.Shorten(change.Event.Key))}': {reason}");
 }

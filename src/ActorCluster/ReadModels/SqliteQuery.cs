@@ -22,13 +22,15 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
     private readonly HashSet<string> _named = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, object?> _values = [];
     private SqliteConnection? _connection;
+    private IReadOnlySet<string>? _tables;
+    private List<ModelRecord>? _records;
 
     private SqliteConnection Connection => _connection ?? Open();
 
-    public Task<IReadOnlySet<string>> TablesAsync() => Task.FromResult(Translate(Tables));
+    public Task<IReadOnlySet<string>> TablesAsync() => Task.FromResult(_tables = Translate(Tables));
 
     public Task<List<ModelRecord>> RecordsAsync() =>
-        Task.FromResult(file is null ? [] : Translate(() => ModelRecord.Parse(Rows(ModelRecord.Select))));
+        Task.FromResult(_records = file is null ? [] : Translate(() => ModelRecord.Parse(Rows(ModelRecord.Select))));
 
     public async Task<QueryTable> RunAsync()
     {
@@ -151,7 +153,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         using var command = new SqliteCommand(request.Sql, Connection);
         foreach (var (name, value) in _values)
         {
-            command.Parameters.AddWithValue(name, value is decimal exact ? ReadModelDatabase.Nearest(exact) : value ?? DBNull.Value);
+            command.Parameters.AddWithValue(name, Bound(value));
         }
 
         try
@@ -165,6 +167,15 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
             return end.IsCancellationRequested ? throw request.TooSlow() : null;
         }
     }
+
+    /// <summary>A decimal is bound as it was stored: a class's as the driver's text, that of a declared table as a number.</summary>
+    private object Bound(object? value) => value switch
+    {
+        ExactNumber number => ReadModelDatabase.Nearest(number.Value),
+        decimal exact when _records?.Exists(record => record.Declaration.Json == "" && record.Tables.Any(_tables!.Contains)) == false =>
+            ReadModelDatabase.Nearest(exact),
+        _ => value ?? DBNull.Value,
+    };
 
     private QueryTable Read(SqliteDataReader reader)
     {

@@ -29,7 +29,7 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
         _live.WriteBeside(ReadModelDatabase.NextFile(file, built.Name), () =>
         {
             ModelControl.RequireWanted(_live, built);
-            _live.Drop(built.Name);
+            _live.DropReplacedBy(built);
             var objects = _live.Rows(
                 "SELECT type, name, sql FROM next.sqlite_master WHERE sql NOT NULL AND tbl_name COLLATE NOCASE IN "
                 + "(SELECT name FROM next._tables) ORDER BY rowid").ToLookup(row => row[0] is "trigger");

@@ -176,6 +176,11 @@ internal static partial class NodeSettingsReader
     private static FilterSettings? ReadFilter(SettingsReader reader, bool hasItems)
     {
         var filter = new FilterSettings(reader.OneOrMore("types"), reader.OneOrMore("where"));
+        foreach (var type in filter.Types.Where(type => type.Contains(',')))
+        {
+            reader.Refuse("types", type, "must be one type, or a list like [\"a\", \"b\"]; a type with a comma needs a 'where' on @type");
+        }
+
         foreach (var text in filter.Where)
         {
             if (ConditionText.Parse(text) is not { } condition)

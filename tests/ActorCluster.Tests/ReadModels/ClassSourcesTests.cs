@@ -1,3 +1,4 @@
+using ActorCluster.Core.Sagas;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
 using ActorCluster.Tests.Replication;
@@ -82,6 +83,90 @@ public sealed class ClassSourcesTests(PostgresServer server)
         var node = bench.Start(Model(new("m", "t"), apply: sql));
         await node.StepUntilAsync(() => node.State.Word == "failed");
         Assert.Equal([0L, 0L], (await node.QueryAsync("select total, position from sums, _projections", Consistency.Local)).Rows[0]);
+    }
+
+    [Theory, BothDatabases]
+    public async Task Events_count_once_if_the_class_throws_when_it_is_disposed(string database)
+    {
+        using var bench = server.Bench(database);
+        var failures = new Queue<Exception>();
+        var node = bench.Start(new ProjectionClass(new("m", "t"), work =>
+        {
+            work(new Sums(1, "", "SELECT 1"));
+            if (failures.TryDequeue(out var failure))
+            {
+                throw failure;
+            }
+        }));
+        bench.Publish("x", "-1", "1", "2");
+        await node.StepUntilAsync(() => node.State.Word == "failed");
+        failures.Enqueue(new IOException("cannot close"));
+        await node.MoveAsync(ModelMove.Skip);
+        Assert.Equal(("3", 0), (await node.SettledAsync(Total), failures.Count));
+    }
+
+    [Fact]
+    public async Task A_rebuild_of_a_class_needs_force_once_there_were_sagas()
+    {
+        using var bench = server.Bench("sqlite");
+        var node = bench.Start(Model(new("m", ProjectionSource.Sagas, "order")));
+        await node.SettleAsync();
+        Assert.Null(await node.MoveAsync(ModelMove.Rebuild));
+        bench.StartSaga("a", "order", "{}");
+        bench.CompleteSaga("a");
+        await node.SettleAsync();
+        bench.Apply(new DeleteSaga("a"));
+        bench.State = bench.Snapshot();
+        Assert.Contains("deleted sagas", await node.MoveAsync(ModelMove.Rebuild));
+        Assert.Null(await node.MoveAsync(ModelMove.RebuildFromRest));
+    }
+
+    [Fact]
+    public async Task Another_version_reads_other_tables_while_it_makes_its_own()
+    {
+        const string Copy = """
+            DROP TABLE IF EXISTS copied; CREATE TABLE copied AS SELECT * FROM by_hand; CREATE VIEW beside AS SELECT * FROM by_hand
+            """;
+        using var bench = server.Bench("sqlite");
+        using (var first = bench.Start(Model(new("m", "t"), Copy)))
+        {
+            first.Execute("CREATE TABLE by_hand AS SELECT 'tea' AS item");
+            await first.SettleAsync();
+        }
+
+        bench.Publish("x", "1");
+        var node = bench.Start(Model(new("m", "t") { Version = 2 }, Copy));
+        Assert.Equal("2 tea tea", await node.SettledAsync("select * from shown, copied, beside"));
+    }
+
+    [Theory, BothDatabases]
+    public async Task A_deferred_constraint_blames_the_transaction_of_keys_that_breaks_it(string database)
+    {
+        const string Allowed = """
+            CREATE TABLE allowed (total BIGINT PRIMARY KEY); INSERT INTO allowed VALUES (4);
+            CREATE TABLE checked (total BIGINT REFERENCES allowed DEFERRABLE INITIALLY DEFERRED); INSERT INTO checked VALUES (4)
+            """;
+        using var bench = server.Bench(database);
+        bench.PutTogether("1", "a", "b", "c", "d");
+        bench.PutTogether("1", "e", "f");
+        var node = bench.Start(Model(new("m", ProjectionSource.Keys, ""), Allowed, "UPDATE checked SET total = (SELECT total FROM sums)"));
+        await node.StepUntilAsync(() => node.State.Word == "failed");
+        Assert.Contains("the transaction of 2 keys at revision 3", await node.WhyUnavailableAsync(Total));
+        await node.MoveAsync(ModelMove.Skip);
+        Assert.Equal(("4", 2), (await node.SettledAsync(Total), node.State.Live.Record!.Skipped.Count));
+    }
+
+    [Fact]
+    public async Task A_decimal_parameter_finds_the_decimal_that_a_class_has_stored()
+    {
+        const decimal Price = 1234567890.123456789012m;
+        using var bench = server.Bench("sqlite");
+        var node = bench.Start(Model(new("m", "t"), "CREATE TABLE prices (price TEXT)"));
+        await node.SettleAsync();
+        node.Parts.Store.Use(database => database.Execute("INSERT INTO prices VALUES ($0)", Price));
+        Dictionary<string, object?> values = new() { ["price"] = Price, ["json"] = new ExactNumber(1.5m) };
+        Assert.Single((await node.QueryAsync("select * from prices where price = $price and $json < 2", values: values)).Rows);
+        Assert.Single((await node.QueryAsync("select 1 where $price < 1e10", values: values)).Rows);
     }
 
     private static ProjectionClass Model(ProjectionAttribute declared, string create = "", string apply = "SELECT 1") =>

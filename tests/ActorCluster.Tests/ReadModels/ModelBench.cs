@@ -63,6 +63,9 @@ internal sealed class ModelBench(string? postgres) : IReplica, IDisposable
 
     public void Put(string key, string value) => Apply(new Put(Bytes(key), Bytes(value)));
 
+    public void PutTogether(string value, params string[] keys) =>
+        Apply(new Txn([], [.. keys.Select(key => new Put(Bytes(key), Bytes(value)))], []));
+
     public void Delete(string prefix) => Apply(new DeleteRange(KeyRange.Prefix(Bytes(prefix))));
 
     public void StartSaga(string id, string definition, string input) => Apply(new StartSaga(id, definition, default, Bytes(input), ["a"]));

@@ -39,6 +39,21 @@ public sealed class QueryTests(PostgresServer server)
     }
 
     [Theory, BothDatabases]
+    public async Task A_list_and_a_number_of_JSON_are_parameters(string database)
+    {
+        using var bench = server.Bench(database);
+        bench.Publish("a", "1", "2");
+        bench.Publish("b", "3");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        var each = database == "sqlite" ? "json_each" : "json_array_elements_text";
+        var table = await node.QueryAsync(
+            $"select id from m where name in (select value from {each}($names)) and id + 0 > $min",
+            values: new() { ["names"] = """["a", "c"]""", ["min"] = new ExactNumber(1.5m) });
+        Assert.Equal("2", SteppedNode.Text(table.Rows));
+    }
+
+    [Theory, BothDatabases]
     public async Task A_query_waits_for_a_table_however_it_names_it(string database)
     {
         using var bench = server.Bench(database);

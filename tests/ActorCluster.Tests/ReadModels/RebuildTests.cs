@@ -201,4 +201,51 @@ public sealed class RebuildTests(PostgresServer server)
         await node.StepUntilAsync(() => node.State.Word == "failed");
         Assert.Equal("1", await node.RowsAsync("select * from v"));
     }
+
+    [FactNeeding("postgres")]
+    public async Task A_key_that_PostgreSQL_refuses_is_found_within_its_transaction()
+    {
+        using var bench = server.Bench();
+        var node = bench.Start("""m { keys = "", table = m, key = id, columns.id { path = "@key", type = TEXT } }""");
+        await node.SettleAsync();
+        node.Execute("ALTER TABLE m ADD CHECK (id <> 'g')");
+        bench.PutTogether("1", "a", "b", "c", "d", "e");
+        bench.PutTogether("1", "f", "g", "h");
+        await node.StepUntilAsync(() => node.State.Word == "failed");
+        Assert.Contains("the change of 'g'", await node.WhyUnavailableAsync(All));
+        Assert.Equal(5, (await node.QueryAsync(All, Consistency.Local)).Rows.Count);
+        await node.MoveAsync(ModelMove.Skip);
+        Assert.Equal("a; b; c; d; e; f; h", await node.SettledAsync(All));
+    }
+
+    [Theory, BothDatabases]
+    public async Task Two_read_models_exchange_the_names_of_their_tables(string database)
+    {
+        const string Both = $$"""{{Counting}}, o { topic = t, table = o, key = id, columns.id { path = "@type", type = TEXT } }""";
+        using var bench = server.Bench(database);
+        bench.Publish("x", "7");
+        using (var first = bench.Start(Both))
+        {
+            await first.SettleAsync();
+        }
+
+        Assert.Equal("x 7 1", await bench.Start($"{Both}, m.table = o, o.table = m").SettledAsync("select * from m, o"));
+    }
+
+    [Fact]
+    public async Task Other_indexes_keep_the_rows_of_removed_events_in_SQLite()
+    {
+        using var bench = server.Bench("sqlite");
+        bench.Publish("x", "1", "2");
+        using (var first = bench.Start(Counting))
+        {
+            await first.SettleAsync();
+        }
+
+        bench.Apply(new ConfigureTopic("t", new TopicOptions { MaxEvents = 1 }));
+        bench.Publish("x", "2");
+        var node = bench.Start($"{Counting}, m.indexes = \"n, id\"");
+        Assert.Equal("1 1; 2 2", await node.SettledAsync(All));
+        Assert.Equal("""("n", "id")""", await node.RowsAsync("select substr(sql, -11) from sqlite_master where name glob '_index_*'"));
+    }
 }

@@ -119,6 +119,7 @@ public sealed class RulesTests(PostgresServer server)
 
     [Theory]
     [InlineData("topic = t, sagas = s", "sagas")]
+    [InlineData("topic = t, types = \"placed, paid\"", "types")]
     [InlineData("keys = k", "key")]
     [InlineData("topic = t, where = \"total > 1\"", "where")]
     [InlineData("topic = t, delete.type = gone", "delete.type")]
