@@ -51,6 +51,10 @@ internal static class ActorRules
             SaveSnapshotPart save => ("snapshots", actor?.SnapshotBytes ?? 0, save.Data.Length),
             _ => (null, 0, 0),
         };
+
+        // A first part drops the unfinished snapshot.
+        var freed = change is SaveSnapshotPart { Part: 1 } ? actor?.Unfinished?.Parts.Bytes ?? 0 : 0;
+        (used, totalBytes) = (used - freed, totalBytes - freed);
         return what is null ? null
             : limits.MaxBytesPerId > 0 && used + more > limits.MaxBytesPerId
                 ? Full($"the {what} of '{change.Id}'", used, "max-bytes-per-id", limits.MaxBytesPerId)

@@ -67,6 +67,19 @@ public sealed class ActorStoreTests
         Assert.Null(_replica.Apply(Append("a", 2)));
     }
 
+    [Theory]
+    [InlineData(150, 0)]
+    [InlineData(0, 150)]
+    public void An_unfinished_snapshot_takes_no_room_from_the_save_that_drops_it(long quotaBytes, long maxBytesPerId)
+    {
+        _replica.Limits = new ActorLimits(quotaBytes, maxBytesPerId);
+        var first = new SaveSnapshotPart("a", 1, 0, new SnapshotHead(1, 1, 1, 2), 1, new byte[100]);
+        Assert.Null(_replica.Apply(first));
+        Assert.Equal(NoSpace, _replica.Apply(first with { Write = 2, Previous = 1, Part = 2 })?.Reason);
+        Assert.Null(_replica.Apply(first with { Write = 3, Previous = 1, Head = new SnapshotHead(2, 1, 1, 1) }));
+        Assert.Equal(NoSpace, _replica.Apply(first with { Write = 4, Previous = 3, Head = new SnapshotHead(3, 2, 1, 1) })?.Reason);
+    }
+
     [Fact]
     public void A_recovery_reads_only_its_own_events_from_few_places()
     {
