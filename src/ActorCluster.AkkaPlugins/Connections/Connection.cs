@@ -3,6 +3,7 @@ using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using Akka.Actor;
 using Akka.Persistence;
 using Google.Protobuf;
 
@@ -32,13 +33,15 @@ internal sealed class Connection : IDisposable
     private readonly ITransport _transport;
     private readonly CancellationTokenSource _closed = new();
 
-    public Connection(ConnectionSettings settings, ITransport transport)
+    public Connection(ConnectionSettings settings, ITransport transport, ITimeProvider clock)
     {
-        (Settings, _transport) = (settings, transport);
+        (Settings, _transport, Clock) = (settings, transport, clock);
         Writes = new WriteQueue(settings, changes => CallAsync(Change, () => changes, settings.Timeout));
     }
 
     public ConnectionSettings Settings { get; }
+
+    public ITimeProvider Clock { get; }
 
     public WriteQueue Writes { get; }
 
@@ -50,24 +53,30 @@ internal sealed class Connection : IDisposable
 
     public Task<PageReply> ReadAsync(PageRequest request)
     {
+        WholeText.Checked(request.HasId ? request.Id : request.Tag);
         request.Store = Settings.Store;
         return CallAsync(Read, () => request, Settings.Timeout, request.Waits ? ActorCalls.LongestWait : default);
     }
 
-    public Task<SnapshotReply> ReadSnapshotAsync(string id, SnapshotBounds bounds, int part) =>
-        CallAsync(ReadSnapshot, () => new() { Store = Settings.Store, Id = id, Bounds = bounds, Part = part }, Settings.Timeout);
-
-    /// <returns>The reply, and the <see cref="Stopwatch"/>'s timestamp from before the attempt that got it.</returns>
-    public async Task<(LeaseReply Reply, long AskedAt)> LeaseAsync(LeaseRequest request, TimeSpan limit)
+    public Task<SnapshotReply> ReadSnapshotAsync(string id, SnapshotBounds bounds, int part)
     {
-        var askedAt = 0L;
+        var request = new SnapshotRequest { Store = Settings.Store, Id = WholeText.Checked(id), Bounds = bounds, Part = part };
+        return CallAsync(ReadSnapshot, () => request, Settings.Timeout);
+    }
+
+    /// <returns>The reply, and the moment before the attempt that got it.</returns>
+    public async Task<(LeaseReply Reply, Moment AskedAt)> LeaseAsync(LeaseRequest request, TimeSpan limit)
+    {
+        WholeText.Checked(request.Name);
+        WholeText.Checked(request.Owner);
+        var askedAt = new Moment(Clock);
         request.Store = Settings.Store;
         var reply = await CallAsync(Lease, Stamped, limit);
         return (reply, askedAt);
 
         LeaseRequest Stamped()
         {
-            askedAt = Stopwatch.GetTimestamp();
+            askedAt = new Moment(Clock);
             return request;
         }
     }

@@ -2,6 +2,7 @@ using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
+using Akka.Event;
 
 namespace ActorCluster.AkkaPlugins;
 
@@ -15,6 +16,25 @@ internal sealed class Connections(ActorSystem system) : IExtension
     public static Connection Of(ActorSystem system, Config plugin) =>
         system.WithExtension<Connections, Provider>().Open(ConnectionSettings.Read(system.Settings.Config, plugin));
 
+    /// <summary>
+    /// With wrong settings, this connection refuses every call. If a plugin's constructor threw instead, Akka would log its section with
+    /// the password, and persistent actors would wait for their recovery's timeout.
+    /// </summary>
+    public static Connection OfActor(ActorSystem system, Config plugin)
+    {
+        try
+        {
+            return Of(system, plugin);
+        }
+        catch (Exception wrong) when (wrong is SettingsException or FormatException)
+        {
+            var reason = $"the settings of an ActorCluster plugin are wrong: {wrong.Message}";
+            system.Log.Error("{0}", reason);
+            var defaults = ConnectionSettings.Read(ActorClusterPlugins.DefaultConfig, Config.Empty);
+            return new Connection(defaults, new RefusingTransport(reason), system.Scheduler);
+        }
+    }
+
     private Connection Open(ConnectionSettings settings)
     {
         lock (_open)
@@ -22,7 +42,7 @@ internal sealed class Connections(ActorSystem system) : IExtension
             if (!_open.TryGetValue(settings, out var connection))
             {
                 ITransport transport = settings.Endpoints.Length > 0 ? new RemoteTransport(settings) : new LocalTransport(OwnNode());
-                _open[settings] = connection = new Connection(settings, transport);
+                _open[settings] = connection = new Connection(settings, transport, system.Scheduler);
                 system.WhenTerminated.ContinueWith(_ => connection.Dispose(), TaskScheduler.Default);
             }
 

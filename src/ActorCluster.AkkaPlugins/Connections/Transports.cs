@@ -23,6 +23,13 @@ internal interface ITransport
         where TReply : IMessage<TReply>;
 }
 
+internal sealed class RefusingTransport(string reason) : ITransport
+{
+    public Task<TReply> CallAsync<TRequest, TReply>(Method<TRequest, TReply> method, TRequest request, CancellationToken cancellation)
+        where TRequest : IMessage
+        where TReply : IMessage<TReply> => Task.FromException<TReply>(CallFailedException.Of(ErrorCodes.Invalid, reason));
+}
+
 internal sealed class LocalTransport(ClusterNode node) : ITransport
 {
     private readonly ActorCalls _calls = new(node);

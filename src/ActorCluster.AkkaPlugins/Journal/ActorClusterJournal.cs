@@ -23,7 +23,7 @@ internal sealed class ActorClusterJournal : WriteJournalBase
 
     public ActorClusterJournal(Config config)
     {
-        _connection = Connections.Of(Context.System, config);
+        _connection = Connections.OfActor(Context.System, config);
         _writer = new EventWriter(_connection, each => _bodies.WriteEvent(AdaptToJournal(each)));
         _commands = Persistence.Instance.Apply(Context.System).Settings.Internal.PublishPluginCommands ? Context.System.EventStream : null;
     }
@@ -109,6 +109,13 @@ internal sealed class ActorClusterJournal : WriteJournalBase
         // What another incarnation writes from now on is not replayed, and makes this one stale.
         var highest = page.End;
         through = Math.Min(through, highest);
+        if (await HasMissedSnapshotAsync(replay, page))
+        {
+            throw new ActorClusterException(
+                ErrorCodes.Conflict,
+                $"events of '{replay.PersistenceId}' are deleted through {page.DeletedThrough}: it must recover from its newer snapshot");
+        }
+
         while (true)
         {
             left -= page.Events.Count;
@@ -133,6 +140,22 @@ internal sealed class ActorClusterJournal : WriteJournalBase
 
         Task<PageReply> ReadAsync(long after) => _connection.ReadAsync(
             new PageRequest { Id = replay.PersistenceId, After = after, Through = through, Max = int.CreateSaturating(left) });
+    }
+
+    /// <summary>
+    /// Whether another incarnation has saved a snapshot and deleted its events since this one loaded an older snapshot. A replay from
+    /// the start is not checked: it may ignore snapshots on purpose.
+    /// </summary>
+    private async Task<bool> HasMissedSnapshotAsync(ReplayMessages replay, PageReply first)
+    {
+        if (replay.FromSequenceNr <= 1 || replay.Max <= 0 || first.DeletedThrough < replay.FromSequenceNr)
+        {
+            return false;
+        }
+
+        var (from, to) = (replay.FromSequenceNr, replay.ToSequenceNr);
+        var newer = new SnapshotBounds { MinSequenceNr = from, MaxSequenceNr = to, MaxTicks = long.MaxValue };
+        return (await _connection.ReadSnapshotAsync(replay.PersistenceId, newer, 0)).Piece is not null;
     }
 
     /// <summary>It names no number above the highest: a copy of the request that arrives late must not delete later events.</summary>

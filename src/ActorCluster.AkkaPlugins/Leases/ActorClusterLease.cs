@@ -101,7 +101,7 @@ public sealed class ActorClusterLease : Lease
         return !(await _connection.LeaseAsync(request, limit)).Reply.IsTaken || wasHeld;
     });
 
-    private bool IsGoodFrom(long askedAt) => Stopwatch.GetElapsedTime(askedAt) < Lasts;
+    private bool IsGoodFrom(Moment askedAt) => askedAt.Age < Lasts;
 
     private void NextRound() => (_holding, _round) = (null, _round + 1);
 

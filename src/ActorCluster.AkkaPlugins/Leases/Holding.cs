@@ -1,18 +1,17 @@
-using System.Diagnostics;
-
 namespace ActorCluster.AkkaPlugins;
 
 /// <summary>
 /// One unbroken time of holding a lease. It counts from before the request, and the nodes count from after it, so it ends here first.
-/// Once it has run out, a late renewal does not bring it back.
+/// Once it has run out, neither a late renewal nor a change of the clock brings it back.
 /// </summary>
-internal sealed class Holding(long token, long askedAt, TimeSpan lasts, Action<Exception>? lost)
+internal sealed class Holding(long token, Moment askedAt, TimeSpan lasts, Action<Exception>? lost)
 {
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _ended = new();
-    private long _askedAt = askedAt;
+    private Moment _askedAt = askedAt;
     private Action<Exception>? _lost = lost;
     private bool _isEnded;
+    private bool _hasRunOut;
 
     public long Token => token;
 
@@ -26,13 +25,14 @@ internal sealed class Holding(long token, long askedAt, TimeSpan lasts, Action<E
         {
             lock (_gate)
             {
-                var age = Stopwatch.GetElapsedTime(_askedAt);
-                return _isEnded || age >= lasts ? TimeSpan.Zero : lasts - age;
+                var age = _askedAt.Age;
+                _hasRunOut |= age >= lasts;
+                return _isEnded || _hasRunOut ? TimeSpan.Zero : lasts - age;
             }
         }
     }
 
-    public void Renewed(long askedAt)
+    public void Renewed(Moment askedAt)
     {
         lock (_gate)
         {

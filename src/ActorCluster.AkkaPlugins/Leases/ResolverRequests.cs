@@ -11,7 +11,7 @@ namespace ActorCluster.AkkaPlugins;
 /// <summary>
 /// Asks for the lease of the split-brain resolver. The resolver takes an error for a refusal and downs its own side, so this asks until
 /// it has an answer. By then the other side may have won and released the lease: a late request is refused if another owner has had
-/// the lease since this process last saw it free.
+/// the lease since this process last saw it free, or else since this process began to look.
 /// </summary>
 internal sealed class ResolverRequests(Connection connection, LeaseSettings settings, ILoggingAdapter log)
 {
@@ -22,6 +22,7 @@ internal sealed class ResolverRequests(Connection connection, LeaseSettings sett
     private static readonly TimeSpan OnTime = TimeSpan.FromSeconds(5);
 
     private readonly TimeSpan _timeout = ReadTimeout(settings);
+    private readonly DateTimeOffset _startedAt = connection.Clock.Now;
     private long _seenFreeAt;
 
     public static bool AreNeededFor(LeaseSettings lease, ActorSystem system)
@@ -52,8 +53,8 @@ internal sealed class ResolverRequests(Connection connection, LeaseSettings sett
         }
     }
 
-    /// <param name="isGoodFrom">Whether a lease that was asked for at this timestamp has not run out yet.</param>
-    public async Task<(LeaseReply Reply, long AskedAt)> AcquireAsync(LeaseRequest request, Func<long, bool> isGoodFrom)
+    /// <param name="isGoodFrom">Whether a lease that was asked for at this moment has not run out yet.</param>
+    public async Task<(LeaseReply Reply, Moment AskedAt)> AcquireAsync(LeaseRequest request, Func<Moment, bool> isGoodFrom)
     {
         var (began, seenFreeAt) = (Stopwatch.GetTimestamp(), Volatile.Read(ref _seenFreeAt));
         request.IsRecorded = true;
@@ -75,7 +76,7 @@ internal sealed class ResolverRequests(Connection connection, LeaseSettings sett
                 await Task.Delay(failure.Code == ErrorCodes.Unavailable ? Pause : settings.TimeoutSettings.OperationTimeout);
             }
 
-            request.UnlessTakenAfter = seenFreeAt;
+            request.UnlessTakenAfter = seenFreeAt > 0 ? seenFreeAt : -_startedAt.ToUnixTimeMilliseconds();
         }
     }
 

@@ -40,6 +40,8 @@ internal sealed class ActorLeases(ClusterNode node)
 
     private static ByteString RecordOf(LeaseRequest request) => ByteString.CopyFromUtf8($"akka/{request.Store}/owners/{request.Name}");
 
+    private static ByteString TimeKeyOf(LeaseRequest request) => ByteString.CopyFromUtf8($"akka/{request.Store}/taken-at/{request.Name}");
+
     private static ByteString ValueOf(LeaseRequest request) =>
         ByteString.CopyFromUtf8($"{request.Owner} {request.Instance:x} {request.Round}");
 
@@ -82,13 +84,15 @@ internal sealed class ActorLeases(ClusterNode node)
         if (request.IsRecorded)
         {
             var (last, _) = await GetAsync(RecordOf(request), cancellation);
-            if (request.HasUnlessTakenAfter && last?.ModRevision.Value > request.UnlessTakenAfter && ClaimOf(last, request) == Claim.Other)
+            if (request.HasUnlessTakenAfter && ClaimOf(last, request) == Claim.Other && await IsRecentAsync(last!, request, cancellation))
             {
                 return new LeaseReply { IsTaken = true };
             }
 
             txn.Compare.Add(Unchanged(RecordOf(request), last));
             txn.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = RecordOf(request), Value = put.Value } });
+            var now = ByteString.CopyFromUtf8($"{node.System.Scheduler.Now.ToUnixTimeMilliseconds()}");
+            txn.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = TimeKeyOf(request), Value = now } });
         }
 
         await ExecuteAsync(new Operation { Leases = new ChangeLeases { Grant = lease } }, cancellation);
@@ -99,6 +103,21 @@ internal sealed class ActorLeases(ClusterNode node)
 
         await RevokeAsync(lease.Id, cancellation);
         return null;
+    }
+
+    /// <summary>
+    /// Whether the last owner took the lease after the request's revision or time. A time compares two machines' clocks. They may differ
+    /// by the resolver's stable-after, which passes between the caller's start and the decision of any split that it is part of.
+    /// </summary>
+    private async Task<bool> IsRecentAsync(KeyValue last, LeaseRequest request, CancellationToken cancellation)
+    {
+        if (request.UnlessTakenAfter >= 0)
+        {
+            return last.ModRevision.Value > request.UnlessTakenAfter;
+        }
+
+        var (time, _) = await GetAsync(TimeKeyOf(request), cancellation);
+        return time is null || !long.TryParse(time.Value.Span, out var takenAt) || takenAt > -request.UnlessTakenAfter;
     }
 
     private Task RevokeAsync(long lease, CancellationToken cancellation) =>

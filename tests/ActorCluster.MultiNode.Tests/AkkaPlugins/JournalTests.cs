@@ -4,6 +4,7 @@ using ActorCluster.MultiNode.Tests.Processes;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
+using Akka.Persistence.Fsm;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
@@ -45,12 +46,47 @@ public sealed class JournalTests(PluginNode node) : IClassFixture<PluginNode>, I
     }
 
     [Fact]
+    public async Task A_recovery_fails_if_a_newer_snapshot_has_replaced_the_events_after_its_own()
+    {
+        await _app.StoreAsync("a", 1, "a", "b", "c");
+        await _app.SaveAsync("a", 1, "a");
+        await _app.DeleteAsync("a", 2);
+        Assert.Equal("3:c /3", await _app.ShowAsync("a", from: 2));
+        await _app.SaveAsync("a", 2, "a b");
+        Assert.Equal(ErrorCodes.Conflict, (await Assert.ThrowsAsync<ActorClusterException>(() => _app.ShowAsync("a", from: 2))).Code);
+        Assert.Equal("3:c /3", await _app.ShowAsync("a", from: 3));
+        Assert.Equal("3:c /3", await _app.ShowAsync("a", from: 1));
+        Assert.Equal("/3", await _app.ShowAsync("a", from: 2, to: 1));
+        Assert.Equal("/3", await _app.ShowAsync("a", from: 2, max: 0));
+    }
+
+    [Fact]
     public async Task Serializers_and_adapters_get_their_manifests_back()
     {
         await _app.StoreAsync("a", 1, new Letter(_app.TestActor), new Words("x y"), 7, 8L);
         var (events, _) = await _app.ReplayAsync("a");
         Assert.Equal([new Letter(_app.TestActor), "x.v1", "y.v1", 7, 8L], events.Select(each => each.Payload));
         Assert.All(events, each => Assert.True(each is { PersistenceId: "a", WriterGuid: "w", Sender: null, Timestamp: > 0 }));
+    }
+
+    [Fact]
+    public async Task The_events_and_snapshots_of_Akkas_own_actors_come_back()
+    {
+        var written = new Persistent(new PersistentFSM.StateChangeEvent("open", TimeSpan.FromMinutes(1)), 1, "a", manifest: null);
+        await _app.WriteAsync(new AtomicWrite(written));
+        var read = Assert.Single((await _app.ReplayAsync("a")).Events);
+        Assert.Equal((written.Manifest, "open"), (read.Manifest, ((PersistentFSM.StateChangeEvent)read.Payload).StateIdentifier));
+        object[] states =
+        [
+            new AtLeastOnceDeliverySnapshot(0, []),
+            new AtLeastOnceDeliverySnapshot(2, [new(1, _app.TestActor.Path, "bill"), new(2, _app.TestActor.Path, 9)]),
+            new PersistentFSM.PersistentFSMSnapshot<string>("open", "cart", TimeSpan.FromMinutes(1)),
+        ];
+        foreach (var state in states)
+        {
+            await _app.SaveAsync("a", 1, state);
+            Assert.Equal(state, (await _app.LoadAsync("a"))?.Snapshot);
+        }
     }
 
     [Fact]

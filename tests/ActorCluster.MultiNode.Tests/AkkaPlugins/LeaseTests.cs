@@ -3,6 +3,7 @@ using ActorCluster.ActorStores.Wire;
 using ActorCluster.AkkaPlugins;
 using ActorCluster.MultiNode.Tests.Processes;
 using Akka.Coordination;
+using Akka.TestKit;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
@@ -57,6 +58,21 @@ public sealed class LeaseTests(PluginNode node) : IClassFixture<PluginNode>, IDi
     }
 
     [Fact]
+    public async Task A_holder_loses_it_when_only_the_wall_clock_has_run_as_in_a_suspended_machine()
+    {
+        using var app = node.NewApp($"akka.scheduler.implementation = \"{typeof(TestScheduler).AssemblyQualifiedName}\"");
+        var (lease, wallClock) = (app.Lease("a"), (TestScheduler)app.Sys.Scheduler);
+        Assert.True(await lease.Acquire(reason => _lost.TrySetResult(reason)));
+        var token = lease.FencingToken;
+        wallClock.Advance(TimeSpan.FromHours(1));
+        Assert.False(lease.CheckLease());
+        wallClock.Advance(TimeSpan.FromHours(-1));
+        Assert.False(lease.CheckLease());
+        Assert.True(await lease.Acquire() && lease.FencingToken > token);
+        Assert.IsType<LeaseTimeoutException>(await _lost.Task.WaitAsync(App.Patience));
+    }
+
+    [Fact]
     public async Task A_holder_hears_that_its_key_was_deleted_and_acquires_it_anew()
     {
         var lease = _app.Lease("a");
@@ -96,19 +112,25 @@ public sealed class LeaseTests(PluginNode node) : IClassFixture<PluginNode>, IDi
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_resolver_waits_out_an_outage_and_loses_if_the_other_side_has_won_meanwhile(bool otherWins)
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    public async Task A_resolver_waits_out_an_outage_and_loses_if_the_other_side_has_won_meanwhile(bool otherWins, bool hasLooked)
     {
         // An earlier split, which is over, must not count.
         var other = _app.Lease("b", OfResolver);
         Assert.True(await other.Acquire() && await other.Release());
         using var behind = BehindRelay("lease-operation-timeout = 600ms, heartbeat-interval = 20ms");
-        var lease = behind.Lease("a", OfResolver);
-        await Eventually.HoldsAsync("it has looked at the lease several times", () => Task.FromResult(_relay.Packets > 30));
+        if (hasLooked)
+        {
+            behind.Lease("a", OfResolver);
+            await Eventually.HoldsAsync("it has looked at the lease several times", () => Task.FromResult(_relay.Packets > 30));
+        }
+
         _relay.LoseAll();
         behind.Sys.EventStream.Subscribe(behind.TestActor, typeof(Akka.Event.Warning));
-        var answer = lease.Acquire();
+        var answer = behind.Lease("a", OfResolver).Acquire();
         await behind.FishForMessageAsync(warning => $"{warning}".Contains("The split stays unresolved"));
         Assert.True(!otherWins || (await other.Acquire() && await other.Release()));
         _relay.Mend();

@@ -4,6 +4,7 @@ using ActorCluster.MultiNode.Tests.Access;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Hosting;
+using Akka.Persistence;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -21,6 +22,40 @@ public sealed class PluginSetupTests(PluginNode node) : IClassFixture<PluginNode
     {
         using var app = new App($"akka.loglevel = OFF\nakka.actorcluster {{ {setting} }}");
         Assert.Contains(message, Assert.ThrowsAny<Exception>(() => app.Lease("a")).GetBaseException().Message);
+    }
+
+    [Theory]
+    [InlineData("store = \"a b\"", "akka.actorcluster.store = a b")]
+    [InlineData("endpoints = [a]", "'a' is not an endpoint")]
+    public async Task A_wrong_setting_fails_each_request_with_its_cause_and_logs_no_password(string setting, string message)
+    {
+        using var app = new App($"akka.actorcluster.{setting}\n{ActorClusterPlugins.Journal} {{ user = ann, password = sesame }}");
+        app.Sys.EventStream.Subscribe(app.TestActor, typeof(Akka.Event.Error));
+        var recovery = app.ShowAsync("a");
+        Assert.DoesNotContain("sesame", $"{await app.ExpectMsgAsync<Akka.Event.Error>()}");
+        Assert.Contains(message, (await Assert.ThrowsAsync<ActorClusterException>(() => recovery)).Message);
+        Assert.Contains(message, Assert.IsType<SaveSnapshotFailure>(await app.SaveAsync("a", 1, "x")).Cause.Message);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_name_with_half_a_surrogate_pair_is_refused(bool hasOwnNode)
+    {
+        using var app = hasOwnNode ? new App("", node: node.Served.Node) : node.NewApp();
+        var half = "a🙂"[..2];
+        Exception[] refusals =
+        [
+            Assert.IsType<WriteMessageFailure>((await app.WriteAsync(App.Atomic(half, 1, "x")))[0]).Cause,
+            Assert.IsType<WriteMessageRejected>((await app.WriteAsync(App.Atomic("a", 1, new Words(half))))[0]).Cause,
+            Assert.IsType<SaveSnapshotFailure>(await app.SaveAsync(half, 1, "x")).Cause,
+            await Assert.ThrowsAsync<ActorClusterException>(() => app.ShowAsync(half)),
+            await Assert.ThrowsAnyAsync<Exception>(() => app.AllAsync(app.Queries.CurrentEventsByTag(half))),
+            await Assert.ThrowsAsync<LeaseException>(app.Lease(half).Acquire),
+            await Assert.ThrowsAsync<LeaseException>(app.Lease("a", half).Acquire),
+        ];
+        Assert.All(refusals, refusal => Assert.Contains("half a surrogate pair", refusal.Message));
+        Assert.Empty(await app.AllAsync(app.Queries.CurrentAllEvents()));
     }
 
     [Fact]

@@ -1,0 +1,25 @@
+using System.Text;
+using ActorCluster.Client;
+
+namespace ActorCluster.AkkaPlugins;
+
+/// <summary>Names are stored as UTF-8, which turns every lone surrogate into U+FFFD: two names would become one.</summary>
+internal static class WholeText
+{
+    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <exception cref="ActorClusterException">UTF-8 cannot hold the name.</exception>
+    public static string Checked(string name)
+    {
+        try
+        {
+            _ = Strict.GetByteCount(name);
+            return name;
+        }
+        catch (EncoderFallbackException half)
+        {
+            throw new ActorClusterException(
+                ErrorCodes.Invalid, $"the name '{string.Concat(name.EnumerateRunes())}' has half a surrogate pair at index {half.Index}");
+        }
+    }
+}
