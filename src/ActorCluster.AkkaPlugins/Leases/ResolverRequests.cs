@@ -58,12 +58,12 @@ internal sealed class ResolverRequests(Connection connection, LeaseSettings sett
     {
         var (began, seenFreeAt) = (Stopwatch.GetTimestamp(), Volatile.Read(ref _seenFreeAt));
         request.IsRecorded = true;
-        while (true)
+        for (var isLate = false; ; isLate = true)
         {
             try
             {
                 var limit = settings.TimeoutSettings.OperationTimeout;
-                var answer = await connection.LeaseAsync(request, request.HasUnlessTakenAfter || limit < OnTime ? limit : OnTime);
+                var answer = await connection.LeaseAsync(request, isLate || limit < OnTime ? limit : OnTime);
                 if (answer.Reply.Token == 0 || isGoodFrom(answer.AskedAt))
                 {
                     return answer;
@@ -76,7 +76,14 @@ internal sealed class ResolverRequests(Connection connection, LeaseSettings sett
                 await Task.Delay(failure.Code == ErrorCodes.Unavailable ? Pause : settings.TimeoutSettings.OperationTimeout);
             }
 
-            request.UnlessTakenAfter = seenFreeAt > 0 ? seenFreeAt : -_startedAt.ToUnixTimeMilliseconds();
+            if (seenFreeAt > 0)
+            {
+                request.UnlessTakenAfter = seenFreeAt;
+            }
+            else
+            {
+                request.UnlessTakenAfterUnixMs = _startedAt.ToUnixTimeMilliseconds();
+            }
         }
     }
 

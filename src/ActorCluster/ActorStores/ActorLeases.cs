@@ -84,7 +84,8 @@ internal sealed class ActorLeases(ClusterNode node)
         if (request.IsRecorded)
         {
             var (last, _) = await GetAsync(RecordOf(request), cancellation);
-            if (request.HasUnlessTakenAfter && ClaimOf(last, request) == Claim.Other && await IsRecentAsync(last!, request, cancellation))
+            var isLate = request.SinceCase != LeaseRequest.SinceOneofCase.None;
+            if (isLate && ClaimOf(last, request) == Claim.Other && await IsRecentAsync(last!, request, cancellation))
             {
                 return new LeaseReply { IsTaken = true };
             }
@@ -111,13 +112,13 @@ internal sealed class ActorLeases(ClusterNode node)
     /// </summary>
     private async Task<bool> IsRecentAsync(KeyValue last, LeaseRequest request, CancellationToken cancellation)
     {
-        if (request.UnlessTakenAfter >= 0)
+        if (request.HasUnlessTakenAfter)
         {
             return last.ModRevision.Value > request.UnlessTakenAfter;
         }
 
         var (time, _) = await GetAsync(TimeKeyOf(request), cancellation);
-        return time is null || !long.TryParse(time.Value.Span, out var takenAt) || takenAt > -request.UnlessTakenAfter;
+        return time is null || !long.TryParse(time.Value.Span, out var takenAt) || takenAt > request.UnlessTakenAfterUnixMs;
     }
 
     private Task RevokeAsync(long lease, CancellationToken cancellation) =>
