@@ -29,7 +29,7 @@ namespace ActorCluster;
 /// <summary>
 /// One node of the cluster: its actor system, and the way in for whoever runs in the same process. Safe for use by many threads at once.
 /// </summary>
-public sealed class ClusterNode : IReplica
+public sealed partial class ClusterNode : IReplica
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(5);
@@ -247,12 +247,6 @@ public sealed class ClusterNode : IReplica
         }
     }
 
-    /// <summary>The members, as the last configuration in this node's log has them; nobody, before its log is read.</summary>
-    public Configuration Members => _view.Member.Configuration;
-
-    /// <summary>A member's number on etcd's wire, as the configuration has it; a founder's where that does not name it.</summary>
-    public ulong MemberId(NodeId member) => Members.Find(member)?.Id ?? MemberInfo.FounderId(member);
-
     /// <inheritdoc />
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } full && CommandCodec.TryDecode(command, out var decoded, out _)
@@ -294,62 +288,6 @@ public sealed class ClusterNode : IReplica
     }
 
     /// <summary>
-    /// Has this node, which must lead, hand its part to another member. That member is brought up to date first; meanwhile commands wait, and then go there.
-    /// </summary>
-    /// <param name="to">To whom; null: to the voter whose log is nearest to this one's.</param>
-    /// <returns>How it ended; at the latest after twice the longest election time-out.</returns>
-    public async Task<TransferAnswer> TransferLeadershipAsync(NodeId? to)
-    {
-        var request = new TransferRequest(to);
-        _member.Tell(request, ActorRefs.NoSender);
-        return await Task.WhenAny(request.Task, System.WhenTerminated) == request.Task
-            ? await request.Task
-            : new TransferAnswer(TransferOutcome.NotTaken, null, _view.Member.Term);
-    }
-
-    /// <summary>
-    /// Changes the members. The leader does it, wherever that is; while none is known, or it cannot begin yet, the request waits. Ends at the latest after
-    /// <see cref="RequestSettings.Timeout"/>.
-    /// </summary>
-    /// <param name="change">What is to change; a new member's id must be fresh.</param>
-    /// <param name="cancellationToken">Ends the wait, not the change.</param>
-    /// <exception cref="ArgumentException">An address is not "host:port", or a name is none.</exception>
-    public Task<MembershipAnswer> ChangeMembersAsync(ConfigurationChange change, CancellationToken cancellationToken)
-    {
-        MemberAddress.Check(change);
-        return change is ConfigurationChange.Remove ? RemoveAsync(change, cancellationToken) : ChangeAsync(change, cancellationToken);
-    }
-
-    /// <summary>Before a voter may go every register must be accepted by a majority of the present ones.</summary>
-    private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange change, CancellationToken cancellationToken)
-    {
-        if (!await Registers.MoveAsync())
-        {
-            const string Text = "no majority of the members has said that it has all registers: nothing was changed; repeat it once a majority runs, with this version";
-            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, Text, Members);
-        }
-
-        return await ChangeAsync(change, cancellationToken);
-    }
-
-    private Task<MembershipAnswer> ChangeAsync(ConfigurationChange change, CancellationToken cancellationToken)
-    {
-        var request = new ChangeRequest(change);
-        _requests.Watch(request);
-        _member.Tell(request, ActorRefs.NoSender);
-        return cancellationToken.CanBeCanceled ? request.Task.WaitAsync(cancellationToken) : request.Task;
-    }
-
-    /// <summary>Hands leadership over where this node has it: the first step of a stop that no client notices.</summary>
-    public async Task StepAsideAsync()
-    {
-        if (_view.Member.Leader == Name && _view.Member.Configuration.Voters.Count > 1)
-        {
-            await TransferLeadershipAsync(null);
-        }
-    }
-
-    /// <summary>
     /// Hands leadership over where this node has it, leaves the cluster's gossip and stops all actors; what waits is told that its outcome is unknown. Takes a few seconds at most.
     /// </summary>
     public async Task StopAsync()
@@ -364,15 +302,6 @@ public sealed class ClusterNode : IReplica
         await System.Terminate();
         await WhenTerminated;
     }
-
-    private async Task<IEnumerable<NodeId>> OtherMembersAsync()
-    {
-        await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
-        return Members.Members.Select(member => member.Name).Where(name => name != Name);
-    }
-
-    private async Task<int?> LogFormatOfAsync(NodeId member) =>
-        (await ReportActor.AskAsync(this, member, BreakerMove.None, "", CancellationToken.None))?.LogFormat;
 
     /// <summary>Not on the system's termination: Akka.NET does not wait for what was registered there.</summary>
     private async Task ReleaseAsync(IDisposable claim)

@@ -24,7 +24,10 @@ internal static class SubscribeCommand
         var from = EventOptions.Text("--from", $"Where to begin, also for a new shared group: {EventOptions.Starts}; default: first");
         var exclusive = new Option<bool>("--exclusive") { Description = "With --group: one member at a time gets all events, in order" };
         var shared = new Option<bool>("--shared") { Description = "With --group: members work at the same time, each key in order" };
-        var group = new Option<string?>("--group") { Description = "Read in this consumer group: what was read from the output is acknowledged" };
+        var group = new Option<string?>("--group")
+        {
+            Description = "Read in this consumer group: what was read from the output is acknowledged",
+        };
         var member = new Option<string?>("--member") { Description = "This member's name in the group; default: machine and process" };
         var count = new Option<long>("--count") { Description = "End after so many events; 0: never", DefaultValueFactory = _ => 0 }.AtLeast(0);
         var command = new Command("subscribe", "Prints a topic's events as they come, until Ctrl-C")

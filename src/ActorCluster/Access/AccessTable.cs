@@ -47,10 +47,10 @@ internal static class AccessTable
         ["/etcdserverpb.Auth/UserGet"] =
             Call<AuthUserGetRequest>((caller, user) => caller.RequireRoot(unless: user.Name == caller.Login.User)),
         ["/etcdserverpb.Auth/RoleGet"] = Call<AuthRoleGetRequest>((caller, role) => caller.RequireRoot(unless: caller.HasRole(role.Role))),
-        ["/actorcluster.actors.Actors/Change"] = ActorChecks.OfStore<ActorStores.Wire.Changes>(Write, call => call.Store),
-        ["/actorcluster.actors.Actors/Read"] = ActorChecks.OfStore<ActorStores.Wire.PageRequest>(Read, call => call.Store),
-        ["/actorcluster.actors.Actors/ReadSnapshot"] = ActorChecks.OfStore<ActorStores.Wire.SnapshotRequest>(Read, call => call.Store),
-        ["/actorcluster.actors.Actors/Lease"] = ActorChecks.OfStore<ActorStores.Wire.LeaseRequest>(Write, call => call.Store),
+        ["/actorcluster.actors.Actors/Change"] = RouteChecks.OfStore<ActorStores.Wire.Changes>(Write, call => call.Store),
+        ["/actorcluster.actors.Actors/Read"] = RouteChecks.OfStore<ActorStores.Wire.PageRequest>(Read, call => call.Store),
+        ["/actorcluster.actors.Actors/ReadSnapshot"] = RouteChecks.OfStore<ActorStores.Wire.SnapshotRequest>(Read, call => call.Store),
+        ["/actorcluster.actors.Actors/Lease"] = RouteChecks.OfStore<ActorStores.Wire.LeaseRequest>(Write, call => call.Store),
         ["/grpc.health.v1.Health/Check"] = Anyone,
         ["/grpc.health.v1.Health/Watch"] = Anyone,
 

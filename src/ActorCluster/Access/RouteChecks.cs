@@ -40,6 +40,11 @@ internal static class RouteChecks
         caller.Require(access, SagasOf(found?.Saga.Definition));
     });
 
+    /// <summary>For a gRPC call: one permission covers the events, snapshots and leases of a store of persistent actors.</summary>
+    public static AccessRule OfStore<T>(KeyAccess access, Func<T, string> store)
+        where T : Google.Protobuf.IMessage<T>, new() =>
+        AccessRule.Call<T>((caller, call) => caller.Require(access, Named($"+actors/{store(call)}")));
+
     public static void CheckTopicPrefix(Caller caller, HttpContext context) =>
         caller.Require(Read, AllUnder($"+topics/{context.Request.Query["prefix"]}"));
 

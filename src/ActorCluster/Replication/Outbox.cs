@@ -55,7 +55,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     {
         if (envelope.Message is AppendReply { Accepted: true, Stamps.SentAt.Value: not 0 })
         {
-            // News of a commit is answered with what the leader has just heard. The stamps let a repetition pass from the next tick on.
+            // The reply to a commit notice often equals the reply before. Stamps change with each tick, so heartbeats are still answered.
             if (envelope == _lastReply)
             {
                 return;

@@ -6,7 +6,7 @@ namespace ActorCluster.StateMachine;
 /// </summary>
 internal static class LogFormat
 {
-    /// <summary>Of the releases that do not tell theirs.</summary>
+    /// <summary>The operations of keys, leases, users, events and sagas.</summary>
     public const int First = 1;
 
     /// <summary>Adds the leases and journals of Akka.NET's actors.</summary>

@@ -5,8 +5,8 @@ using ActorCluster.Machine.Wire;
 namespace ActorCluster.StateMachine;
 
 /// <summary>
-/// Keeps commands of a new <see cref="LogFormat"/> out of the log while a member runs a release that cannot apply them. It asks the members
-/// until it has found no such member once. A silent member counts with its last answer; without one it holds nothing back.
+/// Keeps commands of a new <see cref="LogFormat"/> out of the log while a member runs a release that cannot apply them. The gate opens for
+/// good once no member is known to be older. A silent member counts with its last answer, and not at all if it has never answered.
 /// </summary>
 /// <param name="others">The other members, once this node is in touch with a majority.</param>
 /// <param name="formatOf">Asks a member; null if it does not answer.</param>

@@ -62,7 +62,8 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
     {
         // The remote is a folder, which nobody else can read.
         var symbols = PackageSymbols.In(packed.Packages);
-        string[] libraries = ["ActorCluster.", "ActorCluster.AkkaPlugins.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any."];
+        string[] libraries =
+            ["ActorCluster.", "ActorCluster.AkkaPlugins.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any."];
         Assert.All(libraries, library => Assert.Contains(symbols, each => each.File.StartsWith($"{library}{packed.Version}", StringComparison.Ordinal)));
         Assert.All(symbols, each =>
         {
