@@ -30,7 +30,8 @@ public sealed class SqliteJournal : AsyncWriteJournal
     /// <param name="config">The plugin's section.</param>
     public SqliteJournal(Config config)
     {
-        _file = new SqliteJournalFile(config.GetString("connection-string", string.Empty));
+        var flushesData = OperatingSystem.IsLinux() && config.GetBoolean("flush-data-only", false);
+        _file = new SqliteJournalFile(config.GetString("connection-string", string.Empty), flushesData ? DataFlush.Run : null);
         _serializer = new EventSerializer((ExtendedActorSystem)Context.System, config.GetString("serializer", null));
         _commit = new FileWork(CommitWaiting);
     }

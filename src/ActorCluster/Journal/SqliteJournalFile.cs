@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Microsoft.Data.Sqlite;
+using Microsoft.Win32.SafeHandles;
 using SQLitePCL;
 
 namespace ActorCluster.Journal;
@@ -9,7 +10,9 @@ namespace ActorCluster.Journal;
 /// error, which undoes a transaction that has broken off; but a database in memory, which would be gone, stays open. For one thread at a
 /// time.
 /// </summary>
-internal sealed class SqliteJournalFile(string connectionString) : IDisposable
+/// <param name="connectionString">Names the file.</param>
+/// <param name="flush">Flushes the write-ahead log after each commit; null: SQLite does, within the commit.</param>
+internal sealed class SqliteJournalFile(string connectionString, Action<SafeFileHandle>? flush) : IDisposable
 {
     /// <summary>Earlier ones can damage a write-ahead log that one connection moves into the database while another one commits.</summary>
     private const int OldestSqlite = 3_051_003;
@@ -17,15 +20,16 @@ internal sealed class SqliteJournalFile(string connectionString) : IDisposable
     private const int CheckpointPages = 1000;
     private const int MaxBytesAtOnce = 4 << 20;
 
-    /// <summary>As Akka.Persistence.Sql creates it.</summary>
+    /// <summary>
+    /// The tables of Akka.Persistence.Sql, without two indexes and AUTOINCREMENT: each would cost every commit a page. No ordering is given
+    /// twice all the same, because the newest row is never removed.
+    /// </summary>
     private const string Schema = """
         CREATE TABLE IF NOT EXISTS journal (
-            ordering INTEGER NOT NULL PRIMARY KEY AUTOINCREMENT, created INTEGER NOT NULL, deleted Bit NOT NULL,
+            ordering INTEGER NOT NULL PRIMARY KEY, created INTEGER NOT NULL, deleted Bit NOT NULL,
             persistence_id NVarChar(255) NOT NULL, sequence_number INTEGER NOT NULL, message VarBinary NOT NULL, manifest NVarChar(500),
             identifier INTEGER, writer_uuid NVarChar(128));
         CREATE UNIQUE INDEX IF NOT EXISTS journal_uq ON journal (persistence_id, sequence_number);
-        CREATE INDEX IF NOT EXISTS journal_created_idx ON journal (created);
-        CREATE INDEX IF NOT EXISTS journal_sequence_number_idx ON journal (sequence_number);
         CREATE TABLE IF NOT EXISTS tags (
             ordering_id INTEGER NOT NULL, tag NVarChar(64) NOT NULL, sequence_nr INTEGER NOT NULL, persistence_id NVarChar(255) NOT NULL,
             PRIMARY KEY (ordering_id, tag));
@@ -35,7 +39,9 @@ internal sealed class SqliteJournalFile(string connectionString) : IDisposable
 
     private readonly Dictionary<string, SqliteStatement> _statements = [];
     private SqliteConnection? _connection;
+    private SafeFileHandle? _writeAheadLog;
     private int _pages;
+    private bool _hasFlushFailed;
     private bool _isInMemory;
     private bool _isDisposed;
 
@@ -69,7 +75,7 @@ internal sealed class SqliteJournalFile(string connectionString) : IDisposable
         return (count, last);
     });
 
-    /// <summary>Stores all of the rows, or throws and has stored none.</summary>
+    /// <summary>Stores all of the rows or none. Only after a failed flush is it unknown which.</summary>
     public void Write(IEnumerable<EventRow> rows) => Use(() =>
     {
         Statement("BEGIN IMMEDIATE").Run();
@@ -88,7 +94,7 @@ internal sealed class SqliteJournalFile(string connectionString) : IDisposable
             }
         }
 
-        return Statement("COMMIT").Run();
+        return Commit();
     });
 
     /// <summary>
@@ -105,7 +111,7 @@ internal sealed class SqliteJournalFile(string connectionString) : IDisposable
             .With(persistenceId, to).Run();
         Statement($"DELETE FROM tags WHERE ordering_id IN {Lowest}").With(persistenceId, to, max).Run();
         var count = Statement($"DELETE FROM journal WHERE ordering IN {Lowest}").With(persistenceId, to, max).Run();
-        Statement("COMMIT").Run();
+        Commit();
         return count;
     });
 
@@ -190,6 +196,42 @@ internal sealed class SqliteJournalFile(string connectionString) : IDisposable
         command.CommandText = $"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; {Schema}";
         command.ExecuteNonQuery();
         _isInMemory = raw.sqlite3_db_filename(_connection.Handle!, "main").utf8_to_string() is null or "";
+        command.CommandText = "PRAGMA journal_mode";
+        if (flush is not null && command.ExecuteScalar() is "wal")
+        {
+            TakeOverFlushes(command);
+        }
+    }
+
+    private void TakeOverFlushes(SqliteCommand command)
+    {
+        var database = _connection!.Handle!;
+        if (_hasFlushFailed)
+        {
+            // The disk may lack a commit that the cache still shows. After a power cut, the log would end at that hole.
+            var result = raw.sqlite3_wal_checkpoint_v2(database, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _);
+            SqliteException.ThrowExceptionForRC(result, database);
+            _hasFlushFailed = false;
+        }
+
+        // SQLite holds no lock on this file, so closing it releases none. It still flushes for checkpoints, and when a log begins.
+        var path = raw.sqlite3_db_filename(database, "main").utf8_to_string() + "-wal";
+        _writeAheadLog = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+        command.CommandText = "PRAGMA synchronous = NORMAL";
+        command.ExecuteNonQuery();
+    }
+
+    private int Commit()
+    {
+        var changed = Statement("COMMIT").Run();
+        if (_writeAheadLog is not null)
+        {
+            _hasFlushFailed = true;
+            flush!(_writeAheadLog);
+            _hasFlushFailed = false;
+        }
+
+        return changed;
     }
 
     /// <summary>Ends what was under way when an error came.</summary>
@@ -215,7 +257,8 @@ internal sealed class SqliteJournalFile(string connectionString) : IDisposable
 
         _statements.Clear();
         _connection?.Dispose();
-        _connection = null;
+        _writeAheadLog?.Dispose();
+        (_connection, _writeAheadLog) = (null, null);
     }
 
     private SqliteStatement Statement(string sql)

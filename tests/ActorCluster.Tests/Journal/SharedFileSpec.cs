@@ -49,7 +49,7 @@ public sealed class SharedFileSpec : IDisposable
     {
         var (ours, theirs) = (await ContentsAsync(JournalPlugin.BuiltIn), await ContentsAsync(JournalPlugin.Sql));
 
-        Assert.Equal(theirs, ours);
+        Assert.Equal(theirs.Where(row => row is not ("journal|0|created" or "journal|0|sequence_number")), ours);
     }
 
     private async Task<List<string>> ContentsAsync(JournalPlugin plugin)
@@ -61,6 +61,7 @@ public sealed class SharedFileSpec : IDisposable
             journal.Write(Apart("b", 1, "e1", new Tagged("e2", ["red"])));
             journal.Delete(3);
             journal.Delete(long.MaxValue, "b");
+            journal.Write(Apart("c", 1, "after the newest was deleted"));
         });
         using var connection = new SqliteConnection($"Data Source={File};Pooling=False");
         connection.Open();

@@ -1,0 +1,28 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorCluster.Journal;
+
+/// <summary>
+/// Linux's <c>fdatasync</c>: puts a file's contents and length on the disk. SQLite, as it is built for .NET, calls <c>fsync</c>, which
+/// takes a further write for the file's modification time.
+/// </summary>
+internal static class DataFlush
+{
+    private const int Interrupted = 4;
+
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public static void Run(SafeFileHandle file)
+    {
+        while (FlushData(file) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() != Interrupted)
+            {
+                throw new IOException($"the journal cannot be flushed to the disk: {Marshal.GetLastPInvokeErrorMessage()}");
+            }
+        }
+    }
+
+    [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
+    private static extern int FlushData(SafeFileHandle file);
+}
