@@ -56,13 +56,14 @@ internal static class ChaosCommand
             using var orders = await OrderLoad.StartAsync(cluster, rounds);
             var load = Workload.Start(cluster, clients);
             var side = SideLoad.Start(cluster, rounds);
+            var actor = new ActorLoad(cluster, rounds);
             var broken = await StrikeAsync(cluster, load, fault, random);
-            broken ??= await side.StopAndJudgeAsync() ?? await orders.StopAndJudgeAsync();
+            broken ??= await side.StopAndJudgeAsync() ?? await actor.StopAndJudgeAsync() ?? await orders.StopAndJudgeAsync();
             rounds++;
             operations += load.Count + side.Count + orders.Count;
             unanswered += load.Errors.Count;
             foreach (var level in Levels) answered[level] += load.CountAnswered(level);
-            Console.WriteLine($"{clock.Elapsed:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered, {(broken is null ? "ok" : "BROKEN")}");
+            Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered, {(broken is null ? "ok" : "BROKEN")}");
             foreach (var error in load.Errors.Take(ErrorsShown)) Console.WriteLine($"      {error}");
             if (broken is null) continue;
             var report = Path.Combine(Path.GetTempPath(), $"actorcluster-chaos-{Environment.ProcessId}.txt");

@@ -82,11 +82,7 @@ internal sealed class OrderLoad : IDisposable
         try
         {
             await _publishers;
-            await Eventually.HoldsAsync("all orders are shipped and acknowledged", async () =>
-            {
-                await Task.WhenAll(_readers.Where(reader => reader.IsCompleted));
-                return _shipped.Count >= _count && _packed.Count >= _count && (await _topics.ListGroupsAsync(Topic))[0].Lag == 0;
-            });
+            await DrainAsync();
             await _ended.CancelAsync();
             await Task.WhenAll(_readers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await JudgeAsync();
@@ -103,6 +99,21 @@ internal sealed class OrderLoad : IDisposable
         _isStopping = true;
         _ended.Cancel();
         _calls.Dispose();
+    }
+
+    /// <summary>A backlog may take long on a busy machine, but it must not stand still.</summary>
+    private async Task DrainAsync()
+    {
+        for (var left = long.MaxValue; left > 0;)
+        {
+            var before = left;
+            await Eventually.HoldsAsync("a further order is shipped or acknowledged", async () =>
+            {
+                await Task.WhenAll(_readers.Where(reader => reader.IsCompleted));
+                left = (await _topics.ListGroupsAsync(Topic))[0].Lag + Math.Max(0, _count - Math.Min(_shipped.Count, _packed.Count));
+                return left < before;
+            });
+        }
     }
 
     private async Task JudgeAsync()
