@@ -1,91 +1,99 @@
-using System.Collections.Concurrent;
-
 namespace ActorCluster;
 
 /// <summary>
-/// Wakes whoever waits for news of a name, a topic or a saga. A signal says only that something happened: the one who is woken reads the
-/// state. It takes the same small memory however much happens meanwhile. Safe for use by many threads at once.
+/// Wakes the callers that wait for news of a topic or a saga. A signal says only that something happened: the caller then reads the state.
+/// A name takes memory only while it has callers. Safe for use by many threads at once.
 /// </summary>
 internal sealed class Signals
 {
-    private readonly ConcurrentDictionary<string, Signal> waiting = new();
-    private volatile bool isClosed;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, LinkedList<Signal>> _waiting = [];
+    private volatile bool _isClosed;
 
     /// <summary>The node has stopped.</summary>
-    public bool IsClosed => isClosed;
+    public bool IsClosed => _isClosed;
 
-    /// <summary>
-    /// Comes with the next <see cref="Raise"/> of the name. Take it before reading the state: what happens after the reading is
-    /// then not missed.
-    /// </summary>
+    /// <summary>Comes with the next <see cref="Raise"/> of the name. Take it before reading the state, so that no news is missed.</summary>
     public Signal Next(string name)
     {
-        var next = waiting.GetOrAdd(name, _ => new Signal());
-        if (isClosed)
-            next.Raise();
-        return next;
+        var signal = new Signal(this, name);
+        lock (_gate)
+        {
+            if (_isClosed)
+            {
+                signal.Raise();
+            }
+            else
+            {
+                signal.Place = (_waiting[name] = _waiting.GetValueOrDefault(name) ?? []).AddLast(signal);
+            }
+        }
+
+        return signal;
     }
 
     public void Raise(string name)
     {
-        if (waiting.TryRemove(name, out var signal))
-            signal.Raise();
+        lock (_gate)
+        {
+            if (_waiting.Remove(name, out var signals))
+            {
+                foreach (var signal in signals)
+                {
+                    signal.Raise();
+                }
+
+                signals.Clear();
+            }
+        }
     }
 
-    /// <summary>The node has stopped: there will be no news, and nobody is to wait for any.</summary>
+    /// <summary>The node has stopped: all waits end, later ones too.</summary>
     public void Close()
     {
-        isClosed = true;
-        foreach (var name in waiting.Keys)
-            Raise(name);
-    }
-}
-
-/// <summary>
-/// Something that comes once. Everybody waits on a task of their own, so that where they go on is for them to say: on the context that they wait in, or on the pool; never on the
-/// thread of who raises it.
-/// </summary>
-internal sealed class Signal
-{
-    private readonly Lock gate = new();
-    private readonly List<TaskCompletionSource> waiting = [];
-    private bool isRaised;
-
-    public void Raise()
-    {
-        lock (gate)
+        lock (_gate)
         {
-            isRaised = true;
-            foreach (var waiter in waiting)
-                waiter.TrySetResult();
-            waiting.Clear();
+            _isClosed = true;
+            _waiting.Keys.ToList().ForEach(Raise);
         }
     }
 
-    /// <summary>Waits for it, but not longer than a while.</summary>
-    /// <param name="atMost">How long; <see cref="Timeout.InfiniteTimeSpan"/>: until it comes.</param>
-    /// <param name="time">By which clock.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task WaitAsync(TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
+    private void Forget(string name, Signal signal)
     {
-        var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (gate)
+        lock (_gate)
         {
-            if (isRaised)
-                return;
-            waiting.Add(waiter);
+            if (signal.Place is { List: { } signals } place)
+            {
+                signals.Remove(place);
+                if (signals.Count == 0)
+                {
+                    _waiting.Remove(name);
+                }
+            }
+        }
+    }
+
+    /// <summary>One wait of one caller; dispose it if it is not awaited. The thread that raises it never runs the caller.</summary>
+    internal sealed class Signal(Signals signals, string name) : IDisposable
+    {
+        private readonly TaskCompletionSource _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public LinkedListNode<Signal>? Place { get; set; }
+
+        public void Raise() => _raised.TrySetResult();
+
+        /// <summary>Ends with the signal, or after a time that may be <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
+        public async Task WaitAsync(TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
+        {
+            using var used = this;
+            if (!_raised.Task.IsCompleted)
+            {
+                using var limit = time.CreateTimer(static state => ((Signal)state!).Raise(), this, atMost, Timeout.InfiniteTimeSpan);
+                using var cancelled = cancellationToken.Register(() => _raised.TrySetCanceled(cancellationToken));
+                await _raised.Task;
+            }
         }
 
-        using var limit = time.CreateTimer(static state => ((TaskCompletionSource)state!).TrySetResult(), waiter, atMost, Timeout.InfiniteTimeSpan);
-        using var cancelled = cancellationToken.Register(() => waiter.TrySetCanceled(cancellationToken));
-        try
-        {
-            await waiter.Task;
-        }
-        finally
-        {
-            lock (gate)
-                waiting.Remove(waiter);
-        }
+        public void Dispose() => signals.Forget(name, this);
     }
 }

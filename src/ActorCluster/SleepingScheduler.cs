@@ -12,12 +12,15 @@ namespace ActorCluster;
 /// </summary>
 internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
+    private const int FewTimers = 1024;
+
     // Not a Lock: the thread waits on it.
     private readonly object _gate = new();
     private readonly PriorityQueue<Work, (TimeSpan Due, long Order)> _waiting = new();
     private readonly Thread _thread;
     private TimeSpan _wakesAt = TimeSpan.MaxValue;
     private long _order;
+    private int _sweepAt = FewTimers;
     private bool _isDisposed;
 
     /// <summary>Actor systems call this.</summary>
@@ -35,7 +38,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
     /// <inheritdoc/>
-    protected override DateTimeOffset TimeNow => DateTimeOffset.Now;
+    protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
     /// <summary>Ends the thread. Timers that still wait fire now, as with Akka.NET's scheduler, so that no await lasts for ever.</summary>
     public void Dispose()
@@ -88,8 +91,22 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
                 throw new SchedulerException("the actor system has ended, and its timers with it");
             }
 
+            if (_waiting.Count >= _sweepAt)
+            {
+                DropCancelled();
+            }
+
             Enqueue(HighResMonotonicClock + delay, new Work(action, interval, cancelable));
         }
+    }
+
+    /// <summary>Most timers are time limits, and are cancelled long before they are due.</summary>
+    private void DropCancelled()
+    {
+        var kept = _waiting.UnorderedItems.Where(timer => !timer.Element.IsCancelled).ToList();
+        _waiting.Clear();
+        _waiting.EnqueueRange(kept);
+        _sweepAt = Math.Max(FewTimers, 2 * kept.Count);
     }
 
     private void Enqueue(TimeSpan due, Work work)

@@ -30,6 +30,21 @@ public sealed class SleepingSchedulerSpec() : TestKit(ConfigurationFactory.Parse
     }
 
     [Fact]
+    public void Cancelled_timers_do_not_stay_in_memory_until_they_are_due()
+    {
+        Sys.Scheduler.ScheduleTellOnce(Never / 2, TestActor, "first in line", TestActor);
+        var messages = Enumerable.Range(0, 10_000).Select(_ =>
+        {
+            var message = new object();
+            Sys.Scheduler.ScheduleTellOnceCancelable(Never, TestActor, message, TestActor).Cancel();
+            return new WeakReference(message);
+        }).ToList();
+        GC.Collect();
+
+        Assert.InRange(messages.Count(message => message.IsAlive), 0, 2000);
+    }
+
+    [Fact]
     public void Repeated_timers_fire_until_they_are_cancelled()
     {
         var cancelable = Sys.Scheduler.ScheduleTellRepeatedlyCancelable(TimeSpan.Zero, Soon, TestActor, "again", TestActor);

@@ -55,7 +55,7 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
         };
         for (var mustAsk = receive.Rejoin || wait <= TimeSpan.Zero; ; mustAsk = false)
         {
-            var news = signals.Next(receive.Topic);
+            using var news = signals.Next(receive.Topic);
             var due = await AskAsync<ReceiveDue>(query, Consistency.Local, cancellationToken);
             var dueInMs = due.AtUnixMs - time.GetUtcNow().ToUnixTimeMilliseconds();
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;

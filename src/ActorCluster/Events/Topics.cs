@@ -78,7 +78,7 @@ public sealed partial class Topics : ITopics
     {
         for (var next = from; ;)
         {
-            var news = signals.Next(topic);
+            using var news = signals.Next(topic);
             var query = new EventsQuery(topic, next, settings.MaxFetchEvents, settings.MaxFetchBytes) { SkipsRemoved = true };
             if (await ReadAsync(query, cancellationToken) is not { } answer)
             {
@@ -143,7 +143,7 @@ public sealed partial class Topics : ITopics
             return Failures.Invalid(rejection.Message);
         while (true)
         {
-            var news = signals.Next(topic);
+            using var news = signals.Next(topic);
             if (await ReadAsync(new GroupQuery(topic, group), cancellationToken) is not { } read)
             {
                 if (time.GetElapsedTime(began) >= wait)

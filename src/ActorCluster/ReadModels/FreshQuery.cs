@@ -183,7 +183,7 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
     {
         for (var pause = TimeSpan.FromMilliseconds(1); ; pause = pause < LongestPause ? pause * 1.5 : pause)
         {
-            var news = _progress.News.Next(obstacle.Model);
+            using var news = _progress.News.Next(obstacle.Model);
             if (await obstacle.WhyAsync() is not { } why)
             {
                 return;

@@ -97,6 +97,8 @@ internal sealed class LocalControls(ReadModelParts parts)
         }
         while (state.Control != wanted && !news.IsClosed && time.GetElapsedTime(began) < NoticedWithin);
 
+        stepped.Dispose();
+
         // The lane is in the middle of a long batch.
         state.Control = state.Control!.Build < wanted.Build ? wanted : state.Control;
     }

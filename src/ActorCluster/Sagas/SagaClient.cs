@@ -172,12 +172,10 @@ public sealed class SagaClient : ISagas
     {
         while (true)
         {
-            var news = signals.Next(id);
+            using var news = signals.Next(id);
             var saga = await FindAsync(id, Consistency.Local, cancellationToken);
             if (saga is null or { IsEnded: true })
             {
-                // No further move would take the signal out of memory.
-                signals.Raise(id);
                 return saga;
             }
 
