@@ -17,12 +17,10 @@ internal static class Comparison
     private static bool Holds(KeyTree keys, KeyCompare compare)
     {
         var any = false;
-        foreach (var history in keys.Walk(compare.Keys))
+        foreach (var history in keys.WalkLive(compare.Keys))
         {
-            if (history.Live is not { } live)
-                continue;
             any = true;
-            if (!Holds(live, compare))
+            if (!Holds(history.Live!, compare))
                 return false;
         }
 

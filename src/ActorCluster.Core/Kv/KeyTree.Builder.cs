@@ -33,6 +33,9 @@ internal sealed partial class KeyTree
                 EndLeaf();
             if (count == 0)
                 return new KeyTree();
+
+            // Only now: a history gets its versions after it was added.
+            leaves.ForEach(leaf => leaf.Node.Live = LiveIn(leaf.Node, leaf.Node.Count));
             var level = leaves;
             while (level.Count > 1)
             {

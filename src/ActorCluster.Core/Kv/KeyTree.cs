@@ -55,8 +55,8 @@ internal sealed partial class KeyTree
     {
         if (root.Count == Width)
         {
-            var (right, separator) = root.Split(key.Span);
-            root = new Branch(root, separator, right);
+            var (right, separator) = Split(root, key.Span);
+            root = new Branch(root, separator, right) { Live = root.Live + right.Live };
         }
 
         // Full nodes are split on the way down, so that there is always room for the split of a child.
@@ -66,7 +66,7 @@ internal sealed partial class KeyTree
             var at = branch.ChildFor(key.Span);
             if (branch.Children[at].Count == Width)
             {
-                var (right, separator) = branch.Children[at].Split(key.Span);
+                var (right, separator) = Split(branch.Children[at], key.Span);
                 branch.Insert(at, separator, right);
                 at = branch.ChildFor(key.Span);
             }
@@ -88,6 +88,9 @@ internal sealed partial class KeyTree
     {
         /// <summary>Items of a leaf, children of a branch.</summary>
         public int Count { get; protected set; }
+
+        /// <summary>How many of its keys exist now.</summary>
+        public int Live { get; set; }
 
         /// <summary>
         /// Moves the upper half into a new node to the right. Where the coming key is the greatest of all, only the last item moves: keys
@@ -179,6 +182,7 @@ internal sealed partial class KeyTree
             for (var i = 0; i < children.Length; i++)
             {
                 Children[i] = children[i].Node;
+                Live += Children[i].Live;
                 if (i > 0)
                     separators[i - 1] = children[i].Smallest;
             }

@@ -84,7 +84,7 @@ public sealed class KvStore
     {
         var rejection = KvRules.Check(read) ?? CheckRevision(read.Revision);
         var pinned = read.Limit > 0 && read.Revision <= Revision.Newest ? read with { Revision = Revision } : read;
-        return rejection is null ? (RangeReader.Read(keys, pinned, pages), null) : (null, rejection);
+        return rejection is null ? (RangeReader.Read(keys, pinned, pages, Revision), null) : (null, rejection);
     }
 
     /// <summary>Answers a question about leases or versions.</summary>
@@ -133,6 +133,11 @@ public sealed class KvStore
     {
         var previous = history.Live;
         history.Add(version);
+        if ((previous is null) != version.IsDeletion)
+        {
+            keys.ChangeLive(history.Key.Span, version.IsDeletion ? -1 : 1);
+        }
+
         changes.Add(new KeyChange(version, previous));
         Leases.Move(history, previous?.Lease ?? 0, version.Lease);
         Bytes += version.Bytes;

@@ -37,12 +37,10 @@ internal sealed class KvWriter(KvStore store)
     {
         List<KeyValue> previous = [];
         var deleted = 0L;
-        foreach (var history in store.Keys.Walk(delete.Keys))
+        foreach (var history in store.Keys.WalkLive(delete.Keys).ToList())
         {
-            if (history.Live is not { } live)
-                continue;
             if (delete.WithPrevious)
-                previous.Add(live);
+                previous.Add(history.Live!);
             Delete(history);
             deleted++;
         }

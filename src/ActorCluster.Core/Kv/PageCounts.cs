@@ -1,7 +1,7 @@
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
-/// Every page of a listing says how many keys are left, and counting them for each page would make a listing quadratic. This remembers
+/// Every page of a listing says how many keys are left. At an old revision, counting them anew would make it quadratic. This remembers
 /// the counts of the last few listings: the next page begins with the key at which the page before was cut.
 /// </summary>
 internal sealed class PageCounts

@@ -6,18 +6,26 @@ internal static class RangeReader
     /// <param name="keys">All keys.</param>
     /// <param name="read">What to read.</param>
     /// <param name="pages">Counts of earlier pages, for a read that names its revision; null to count anew.</param>
-    public static RangeResult Read(KeyTree keys, ReadRange read, PageCounts? pages = null)
+    /// <param name="present">The revision that the tree shows, unless a command is changing it.</param>
+    public static RangeResult Read(KeyTree keys, ReadRange read, PageCounts? pages = null, Revision? present = null)
     {
+        var isLive = !read.Keys.IsSingle && (read.Revision <= Revision.Newest || read.Revision == present);
+        var backwards = isLive && read is { SortTarget: SortTarget.Key, SortOrder: SortOrder.Descending };
+        long? known = isLive && !read.SkipsCount ? keys.CountLive(read.Keys) : null;
+        if (read.CountOnly && known is { } all)
+        {
+            return new RangeResult([], false, all);
+        }
+
         // Without an order of its own or bounds, what comes after the limit need only be counted.
-        var inKeyOrder = read.SortTarget == SortTarget.Key && read.SortOrder != SortOrder.Descending;
+        var inKeyOrder = backwards || (read.SortTarget == SortTarget.Key && read.SortOrder != SortOrder.Descending);
 
         // As etcd has it: with a sort target and no order the limit cuts first, one key after it, and what is left is sorted.
         var takeAll = read.Limit <= 0 || (!inKeyOrder && read.SortOrder != SortOrder.None) || HasBounds(read);
         var found = new List<KeyValue>();
         var count = 0L;
-        long? known = null;
         KeyHistory? cutAt = null;
-        foreach (var history in keys.Walk(read.Keys))
+        foreach (var history in isLive ? keys.WalkLive(read.Keys, backwards) : keys.Walk(read.Keys))
         {
             if (history.At(read.Revision) is not { } version)
                 continue;
@@ -25,7 +33,7 @@ internal static class RangeReader
             if (!read.CountOnly && (takeAll || found.Count <= read.Limit) && IsWithinBounds(read, version))
                 found.Add(version);
             if (count == 1 && !takeAll)
-                known = pages?.Find(history, read);
+                known ??= pages?.Find(history, read);
             if (count - 1 == read.Limit && !takeAll)
                 cutAt = history;
             if (cutAt is not null && (known is not null || read.SkipsCount))
@@ -33,7 +41,7 @@ internal static class RangeReader
         }
 
         count = known ?? count;
-        if (cutAt is not null && !read.SkipsCount)
+        if (cutAt is not null && !read.SkipsCount && !backwards)
             pages?.Remember(cutAt, read, count - read.Limit);
         if (read.CountOnly)
             return new RangeResult([], false, count);
@@ -55,7 +63,7 @@ internal static class RangeReader
         && version.CreateRevision >= read.MinCreateRevision
         && (read.MaxCreateRevision.Value == 0 || version.CreateRevision <= read.MaxCreateRevision);
 
-    /// <summary>Sorts; what is equal stays in key order.</summary>
+    /// <summary>Sorts as far as the limit needs; what is equal stays in key order.</summary>
     private static List<KeyValue> Sort(ReadRange read, List<KeyValue> found)
     {
         var sign = read.SortOrder == SortOrder.Descending ? -1 : 1;
@@ -67,6 +75,6 @@ internal static class RangeReader
             SortTarget.Value => a.Value.Span.SequenceCompareTo(b.Value.Span),
             _ => a.Key.Span.SequenceCompareTo(b.Key.Span),
         }));
-        return [.. found.Order(order)];
+        return [.. found.Order(order).Take(read.Limit is > 0 and < int.MaxValue ? (int)read.Limit + 1 : int.MaxValue)];
     }
 }

@@ -8,6 +8,7 @@ internal sealed class Writes
 {
     private readonly HashSet<ReadOnlyMemory<byte>> puts = new(KeyBytes.Comparer);
     private readonly List<KeyRange> deletes = [];
+    private HashSet<ReadOnlyMemory<byte>>? singleDeletes;
 
     private Writes()
     {
@@ -20,7 +21,7 @@ internal sealed class Writes
         foreach (var operation in operations)
         {
             if (operation is DeleteRange delete)
-                writes.deletes.Add(delete.Keys);
+                writes.AddDelete(delete.Keys);
         }
 
         foreach (var operation in operations)
@@ -56,30 +57,26 @@ internal sealed class Writes
 
         deletes.AddRange(success.deletes);
         deletes.AddRange(failure.deletes);
+        foreach (var key in (success.singleDeletes ?? []).Concat(failure.singleDeletes ?? []))
+        {
+            AddDelete(KeyRange.Single(key));
+        }
+
         return true;
     }
 
-    private bool AddPut(ReadOnlyMemory<byte> key) =>
-        puts.Add(key) && !deletes.Exists(range => range.Contains(key.Span));
-}
-
-/// <summary>Compares keys by their bytes.</summary>
-internal static class KeyBytes
-{
-    public static readonly IEqualityComparer<ReadOnlyMemory<byte>> Comparer = new Equality();
-
-    public static readonly IComparer<ReadOnlyMemory<byte>> Order =
-        Comparer<ReadOnlyMemory<byte>>.Create((x, y) => x.Span.SequenceCompareTo(y.Span));
-
-    private sealed class Equality : IEqualityComparer<ReadOnlyMemory<byte>>
+    private void AddDelete(KeyRange keys)
     {
-        public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
-
-        public int GetHashCode(ReadOnlyMemory<byte> key)
+        if (keys.IsSingle)
         {
-            var hash = default(HashCode);
-            hash.AddBytes(key.Span);
-            return hash.ToHashCode();
+            (singleDeletes ??= new(KeyBytes.Comparer)).Add(keys.Key);
+        }
+        else
+        {
+            deletes.Add(keys);
         }
     }
+
+    private bool AddPut(ReadOnlyMemory<byte> key) =>
+        puts.Add(key) && singleDeletes?.Contains(key) != true && !deletes.Exists(range => range.Contains(key.Span));
 }
