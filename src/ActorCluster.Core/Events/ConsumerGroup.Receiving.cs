@@ -56,16 +56,20 @@ internal sealed partial class ConsumerGroup
         }
 
         var heartbeat = Options.Webhook is null ? member.HeardUnixMs + (Options.SessionTimeoutMs / HeartbeatsOfSession) : long.MaxValue;
-        var events = Exclusive?.UntilUnixMs ?? (MayHaveEventsFor(member) ? 0 : long.MaxValue);
+        var withoutKey = 0;
+        var mayHaveOwn = Exclusive is null && MayHaveOwnEvents(member, out withoutKey);
+        var events = Exclusive?.UntilUnixMs ?? (mayHaveOwn || withoutKey > 0 ? 0 : long.MaxValue);
         return new ReceiveDue(Math.Min(events, Math.Min(heartbeat, DueUnixMs)), member.Generation)
         {
             HasOneAttempt = Options.MaxAttempts == 1,
+            ForAnyMember = mayHaveOwn ? 0 : withoutKey,
         };
     }
 
-    private bool MayHaveEventsFor(GroupMember member)
+    private bool MayHaveOwnEvents(GroupMember member, out int withoutKey)
     {
-        if (Backlog.ReadyFor(member) is not null || (CanScan && topic.Log.Last - Backlog.Scanned > MaxPeeked))
+        withoutKey = Backlog.ReadyWithoutKey;
+        if (member.Ready.Count > 0 || (CanScan && topic.Log.Last - Backlog.Scanned > MaxPeeked))
         {
             return true;
         }
@@ -73,7 +77,11 @@ internal sealed partial class ConsumerGroup
         for (var offset = Backlog.Scanned + 1; CanScan && offset <= topic.Log.Last; offset++)
         {
             var key = GroupMembers.HashOf(topic.Log[offset].Key);
-            if (key == GroupMembers.NoKey || (!Backlog.HasOpen(key) && Members.OwnerOf(key) == member))
+            if (key == GroupMembers.NoKey)
+            {
+                withoutKey++;
+            }
+            else if (!Backlog.HasOpen(key) && Members.Owns(member, key))
             {
                 return true;
             }
@@ -91,7 +99,7 @@ internal sealed partial class ConsumerGroup
         {
             member = Members.Add(receive.Member, ++topic.Generation);
             member.HeardUnixMs = nowUnixMs;
-            Backlog.Reassign();
+            Backlog.ShareWith(member);
             topic.Store.Touch(topic);
         }
         else if (receive.Rejoin)
@@ -123,7 +131,7 @@ internal sealed partial class ConsumerGroup
             Members.Remove(member);
         }
 
-        Backlog.Reassign();
+        members.ForEach(Backlog.ShareOut);
         topic.Store.Touch(topic);
     }
 

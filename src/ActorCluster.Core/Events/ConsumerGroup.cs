@@ -116,7 +116,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
     /// <summary>Members that wait look again, unless every event is held or done.</summary>
     private void WakeMembers()
     {
-        if (Members.All.Count > 0 && Lag > Members.All.Sum(member => member.Held.Count))
+        if (Members.All.Count > 0 && Lag > Backlog.HeldCount)
         {
             topic.Store.Touch(topic);
         }

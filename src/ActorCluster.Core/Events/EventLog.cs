@@ -12,7 +12,7 @@ internal sealed class EventLog(EventArchive archive)
     private readonly List<EventChunk> _chunks = [];
     private List<Event> _tail = [];
     private long _tailBytes;
-    private (long Offset, long AtUnixMs) _oldest;
+    private (long First, (long AtUnixMs, long Bytes)[] Events) _outline = (0, []);
 
     public long First { get; private set; } = 1;
 
@@ -27,8 +27,8 @@ internal sealed class EventLog(EventArchive archive)
 
     public long BytesInMemory => _tailBytes + _chunks.Where(chunk => chunk.Place is null).Sum(chunk => (long)chunk.Content().Length);
 
-    /// <summary>When the first event was published; there must be one. Remembered, since every publish asks.</summary>
-    public long OldestUnixMs => (_oldest.Offset == First ? _oldest : _oldest = (First, this[First].AtUnixMs)).AtUnixMs;
+    /// <summary>When the first event was published; there must be one.</summary>
+    public long OldestUnixMs => OutlineOf(First).AtUnixMs;
 
     private long TailFirst => Last - _tail.Count + 1;
 
@@ -91,7 +91,7 @@ internal sealed class EventLog(EventArchive archive)
         {
             var chunk = passed < _chunks.Count ? _chunks[passed] : null;
             var isWhole = chunk?.First == First && (chunk.Last <= through || Bytes - chunk.Bytes > maxBytes);
-            Bytes -= isWhole ? chunk!.Bytes : EventChunk.SizeOf(this[First]);
+            Bytes -= isWhole ? chunk!.Bytes : OutlineOf(First).Bytes;
             First += isWhole ? chunk!.Count : 1;
             if (First > chunk?.Last)
             {
@@ -102,7 +102,8 @@ internal sealed class EventLog(EventArchive archive)
         _chunks.RemoveRange(0, passed);
         if (First > Last)
         {
-            (_tail, _tailBytes) = ([], 0);
+            (_tail, _tailBytes, _outline) = ([], 0, (0, []));
+            _chunks.TrimExcess();
         }
     }
 
@@ -182,12 +183,34 @@ internal sealed class EventLog(EventArchive archive)
     {
         var index = FirstChunkWith(unixMs, static chunk => chunk.LastAtUnixMs);
         var offset = Math.Max(First, index < _chunks.Count ? _chunks[index].First : TailFirst);
-        while (offset <= Last && this[offset].AtUnixMs < unixMs)
+        while (offset <= Last && OutlineOf(offset).AtUnixMs < unixMs)
         {
             offset++;
         }
 
         return offset;
+    }
+
+    /// <summary>
+    /// The time and size of an event. Retention asks at every publish, and the archive's cache cannot hold the oldest chunks of hundreds
+    /// of topics, so those of one chunk are remembered here.
+    /// </summary>
+    private (long AtUnixMs, long Bytes) OutlineOf(long offset)
+    {
+        if (offset >= TailFirst)
+        {
+            return Of(this[offset]);
+        }
+
+        if (offset < _outline.First || offset >= _outline.First + _outline.Events.Length)
+        {
+            var chunk = _chunks[FirstChunkWith(offset, static chunk => chunk.Last)];
+            _outline = (chunk.First, Array.ConvertAll(archive.EventsOf(chunk), Of));
+        }
+
+        return _outline.Events[offset - _outline.First];
+
+        static (long, long) Of(Event each) => (each.AtUnixMs, EventChunk.SizeOf(each));
     }
 
     private int FirstChunkWith(long atLeast, Func<EventChunk, long> valueOf)

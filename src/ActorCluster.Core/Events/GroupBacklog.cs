@@ -30,6 +30,10 @@ internal sealed class GroupBacklog(long position, long scanned)
 
     public int Count => _open.Count;
 
+    public int HeldCount { get; private set; }
+
+    public int ReadyWithoutKey => _readyForAll.Count;
+
     /// <summary>The event whose time ends first.</summary>
     public OpenEvent? NextDue => _timers.Count > 0 ? _open[_timers.Min.Offset] : null;
 
@@ -135,22 +139,26 @@ internal sealed class GroupBacklog(long position, long scanned)
         return passed;
     }
 
-    /// <summary>The members have changed. A key whose events are held moves once they are settled.</summary>
-    public void Reassign()
+    /// <summary>Gives a new member its share of the ready keys. A key whose events are held moves once they are settled.</summary>
+    public void ShareWith(GroupMember added)
     {
-        foreach (var open in _open.Values)
-        {
-            IndexReady(open);
-        }
+        IEnumerable<OpenEvent> moving = Members.All.Count == 1 ? _open.Values : Members.All.SelectMany(owner =>
+            ReadyOf(owner).Where(open => GroupMembers.Score(added, open.Key) >= GroupMembers.Score(owner, open.Key)));
+        moving.ToList().ForEach(IndexReady);
     }
 
+    /// <summary>Gives the ready keys of a member that was removed to the others.</summary>
+    public void ShareOut(GroupMember removed) => ReadyOf(removed).ToList().ForEach(IndexReady);
+
     private static long LowestOf(SortedSet<long> offsets) => offsets.Count > 0 ? offsets.Min : long.MaxValue;
+
+    private IEnumerable<OpenEvent> ReadyOf(GroupMember member) => member.Ready.Select(offset => _open[offset]);
 
     private void Advance() => Position = Math.Min(Scanned, LowestOf(_afterPosition) - 1);
 
     private void Index(OpenEvent open)
     {
-        open.Holder?.Held.Add(open.Offset);
+        HeldCount += open.Holder?.Held.Add(open.Offset) == true ? 1 : 0;
         if (open.DueUnixMs != 0)
         {
             _timers.Add((open.DueUnixMs, open.Offset));
@@ -174,7 +182,7 @@ internal sealed class GroupBacklog(long position, long scanned)
 
     private void Unindex(OpenEvent open)
     {
-        open.Holder?.Held.Remove(open.Offset);
+        HeldCount -= open.Holder?.Held.Remove(open.Offset) == true ? 1 : 0;
         if (open.DueUnixMs != 0)
         {
             _timers.Remove((open.DueUnixMs, open.Offset));

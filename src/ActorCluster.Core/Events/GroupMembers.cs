@@ -30,7 +30,7 @@ internal sealed class GroupMembers
         (GroupMember? Member, ulong Score) best = default;
         for (var i = 0; i < All.Count; i++)
         {
-            var score = Mix(key ^ Mix(All[i].Hash));
+            var score = Score(All[i], key);
             if (score >= best.Score)
             {
                 best = (All[i], score);
@@ -39,6 +39,23 @@ internal sealed class GroupMembers
 
         return best.Member;
     }
+
+    /// <summary>Faster than <see cref="OwnerOf"/>: most members are outscored by one of the first few.</summary>
+    public bool Owns(GroupMember member, ulong key)
+    {
+        var score = Score(member, key);
+        for (var i = 0; i < All.Count; i++)
+        {
+            if (Score(All[i], key) > score)
+            {
+                return false;
+            }
+        }
+
+        return OwnerOf(key) == member;
+    }
+
+    public static ulong Score(GroupMember member, ulong key) => Mix(key ^ Mix(member.Hash));
 
     /// <summary>SplitMix64's last step: names that differ in one letter get unrelated scores.</summary>
     private static ulong Mix(ulong value)

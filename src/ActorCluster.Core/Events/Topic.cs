@@ -8,6 +8,9 @@ internal sealed class Topic(string name, EventStore store)
     private volatile ImmutableSortedDictionary<string, ConsumerGroup> _groups =
         ImmutableSortedDictionary.Create<string, ConsumerGroup>(StringComparer.Ordinal);
 
+    /// <summary>Groups that had not passed the first event when all were last compared.</summary>
+    private Stack<ConsumerGroup>? _slowest;
+
     public string Name => name;
 
     public EventStore Store => store;
@@ -28,8 +31,9 @@ internal sealed class Topic(string name, EventStore store)
     public ImmutableSortedDictionary<string, ConsumerGroup> Groups => _groups;
 
     /// <summary>When <see cref="Maintain"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
-    public long DueUnixMs => _groups.Values.Select(group => group.DueUnixMs)
-        .Append(ExpiresUnixMs).Append((Ids.NewestUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue).Min();
+    public long DueUnixMs => Math.Min(
+        _groups.IsEmpty ? long.MaxValue : _groups.Values.Min(group => group.DueUnixMs),
+        Math.Min(ExpiresUnixMs, (Ids.NewestUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue));
 
     private long ExpiresUnixMs => Options.MaxAgeMs > 0 && Log.First <= Log.Last ? Log.OldestUnixMs + Options.MaxAgeMs : long.MaxValue;
 
@@ -39,7 +43,7 @@ internal sealed class Topic(string name, EventStore store)
         return _groups[group];
     }
 
-    public void RemoveGroup(string group) => _groups = _groups.Remove(group);
+    public void RemoveGroup(string group) => (_groups, _slowest) = (_groups.Remove(group), null);
 
     /// <summary>A repeated publish is no conflict: its own events have moved the last offset.</summary>
     public Rejection? Check(Publish publish, long nowUnixMs) =>
@@ -106,7 +110,7 @@ internal sealed class Topic(string name, EventStore store)
 
         if (Options.RemoveConsumed && !_groups.IsEmpty)
         {
-            through = Math.Max(through, _groups.Values.Min(group => group.Position.Value));
+            through = Math.Max(through, ConsumedThrough());
         }
 
         Log.Trim(through, Options.MaxBytes > 0 ? Options.MaxBytes : long.MaxValue);
@@ -134,8 +138,24 @@ internal sealed class Topic(string name, EventStore store)
     {
         Log.Trim(Log.Last);
         Ids.Forget(long.MaxValue);
-        (Exists, Options, _groups) = (false, TopicOptions.Default, _groups.Clear());
+        (Exists, Options, _groups, _slowest) = (false, TopicOptions.Default, _groups.Clear(), null);
     }
 
     public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. _groups.Keys], Options);
+
+    /// <summary>The lowest position of all groups; 0 while it is known to be before the first event.</summary>
+    private long ConsumedThrough()
+    {
+        for (; _slowest is { Count: > 0 }; _slowest.Pop())
+        {
+            if (_slowest.Peek().Position.Value < Log.First)
+            {
+                return 0;
+            }
+        }
+
+        var lowest = _groups.Values.Min(group => group.Position.Value);
+        _slowest = new(_groups.Values.Where(group => group.Position.Value == lowest));
+        return lowest;
+    }
 }

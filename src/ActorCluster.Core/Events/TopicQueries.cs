@@ -60,6 +60,9 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
 {
     /// <summary>A delivery whose answer is lost would make its events dead letters.</summary>
     public bool HasOneAttempt { get; init; }
+
+    /// <summary>If there are only events without a key for the member: how many. Any other member may take them first.</summary>
+    public int ForAnyMember { get; init; }
 }
 
 /// <summary>Asks what the leader has to do for topics.</summary>

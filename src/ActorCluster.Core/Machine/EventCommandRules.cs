@@ -4,18 +4,34 @@ using ActorCluster.Core.Kv;
 namespace ActorCluster.Core.Machine;
 
 /// <summary>How an operation on events depends on the operations before it in its command.</summary>
-internal static class EventCommandRules
+internal struct EventCommandRules
 {
+    // Operations of one kind differ only by their topics, so one of each kind stands for all: of each topic, and of the whole command.
+    private List<EventOperation>? _ofAnyTopic;
+    private Dictionary<string, List<EventOperation>>? _byTopic;
+    private DecidedTxn? _lastTxn;
+
+    /// <summary>Takes a prepared operation that another one follows.</summary>
+    public void Note(Operation prepared)
+    {
+        _lastTxn = prepared as DecidedTxn ?? _lastTxn;
+        if (prepared is EventOperation operation && TopicOf(operation) is { } topic)
+        {
+            _byTopic ??= [];
+            AddIfNewKind(_ofAnyTopic ??= [], operation);
+            AddIfNewKind(_byTopic[topic] = _byTopic.GetValueOrDefault(topic) ?? [], operation);
+        }
+    }
+
     /// <summary>Decides whether a publish belongs to the branch that its transaction takes, and checks the operation.</summary>
     /// <param name="operation">The operation.</param>
-    /// <param name="before">The prepared operations before it.</param>
     /// <param name="decided">What is to be applied.</param>
-    public static Rejection? Decide(EventOperation operation, ReadOnlySpan<Operation> before, out EventOperation decided)
+    public readonly Rejection? Decide(EventOperation operation, out EventOperation decided)
     {
         decided = operation;
         if (operation is Publish { When: not PublishWhen.Always } publish)
         {
-            if (before.ToArray().OfType<DecidedTxn>().LastOrDefault() is not { } txn)
+            if (_lastTxn is not { } txn)
             {
                 return new(RejectionReason.Invalid, $"the publish to topic '{publish.Topic}' needs a txn before it in the same command");
             }
@@ -23,9 +39,14 @@ internal static class EventCommandRules
             decided = txn.Succeeded == (publish.When == PublishWhen.TxnSucceeded) ? publish : new SkippedPublish(publish);
         }
 
-        foreach (var earlier in decided is Publish { ExpectedLast: null } ? [] : before)
+        if (_ofAnyTopic is null || decided is Publish { ExpectedLast: null })
         {
-            if (earlier is EventOperation other && MayOutdate(other, decided))
+            return null;
+        }
+
+        foreach (var earlier in _ofAnyTopic.Concat(_byTopic!.GetValueOrDefault(TopicOf(decided) ?? "") ?? []))
+        {
+            if (MayOutdate(earlier, decided))
             {
                 return new(RejectionReason.Invalid,
                     $"an operation on topic '{TopicOf(decided)}' depends on one before it in the same command: send two commands");
@@ -33,6 +54,16 @@ internal static class EventCommandRules
         }
 
         return null;
+    }
+
+    private static void AddIfNewKind(List<EventOperation> known, EventOperation operation)
+    {
+        if (!known.Exists(each => KindOf(each) == KindOf(operation)))
+        {
+            known.Add(operation);
+        }
+
+        static (Type, Settlement?) KindOf(EventOperation each) => (each.GetType(), (each as SettleEvents)?.Outcome);
     }
 
     /// <summary>Each operation is checked against the state before the command, so an earlier one must not change that verdict.</summary>

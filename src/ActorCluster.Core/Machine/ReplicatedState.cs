@@ -172,9 +172,12 @@ public sealed class ReplicatedState
         var prepared = new Operation[operations.Count];
         if (CommandRules.Check(operations) is { } rejection)
             return (prepared, rejection);
+        EventCommandRules before = default;
         for (var i = 0; i < prepared.Length; i++)
         {
-            if (Prepare(operations[i], prepared.AsSpan(0, i), out prepared[i]) is { } refused)
+            if (i > 0)
+                before.Note(prepared[i - 1]);
+            if (Prepare(operations[i], before, out prepared[i]) is { } refused)
                 return (prepared, refused);
             if (i > 0 && prepared[i - 1] is AdvanceSaga { NeedsTxn: true } && prepared[i] is DecidedTxn { Succeeded: false })
                 return (prepared, SagaRules.TxnFailed);
@@ -183,7 +186,7 @@ public sealed class ReplicatedState
         return (prepared, null);
     }
 
-    private Rejection? Prepare(Operation operation, ReadOnlySpan<Operation> before, out Operation prepared)
+    private Rejection? Prepare(Operation operation, in EventCommandRules before, out Operation prepared)
     {
         prepared = operation;
         switch (operation)
@@ -195,7 +198,7 @@ public sealed class ReplicatedState
                 prepared = decided;
                 return rejection;
             case EventOperation ofEvents:
-                var wrong = EventCommandRules.Decide(ofEvents, before, out var taken);
+                var wrong = before.Decide(ofEvents, out var taken);
                 prepared = taken;
                 return wrong ?? events.Check(taken, NowUnixMs);
             case SagaOperation ofSagas:
@@ -225,7 +228,7 @@ public sealed class ReplicatedState
                 case EventOperation ofEvents:
                     results[i] = events.Apply(ofEvents, NowUnixMs);
                     foreach (var topic in events.Touched)
-                        Advanced(topics ??= [], topic.Name);
+                        (topics ??= []).Add(new TopicInfo(topic.Name, new(topic.Log.Last)));
                     if (ofEvents is Publish heard)
                         sagas.Hear(events.WithoutDuplicates(heard, (Published)results[i]));
                     break;
@@ -240,13 +243,10 @@ public sealed class ReplicatedState
 
         kv.Seal();
         var touched = sagas.Seal(NowUnixMs, Applied.Index);
-        var changes = topics is null && touched is null ? Changes.None : new Changes(topics ?? [], touched ?? []);
+        var changes = topics is null && touched is null ? Changes.None : new Changes(LastOfEach(topics ?? []), touched ?? []);
         return new ApplyResult(results, null, changes);
     }
 
-    private void Advanced(List<TopicInfo> topics, string topic)
-    {
-        topics.RemoveAll(earlier => earlier.Topic == topic);
-        topics.Add(new TopicInfo(topic, events.LastOf(topic)));
-    }
+    private static List<TopicInfo> LastOfEach(List<TopicInfo> topics) =>
+        topics.Count <= 1 ? topics : [.. Enumerable.Reverse(topics).DistinctBy(topic => topic.Topic).Reverse()];
 }

@@ -11,6 +11,8 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
+    private readonly KeylessReceives _keyless = new();
+
     public TimeProvider Time => time;
 
     public WaitingMembers Waiting { get; } = new(replica, time);
@@ -53,6 +55,7 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),
             FallbackRedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds,
         };
+        var hasYielded = false;
         for (var mustAsk = receive.Rejoin || wait <= TimeSpan.Zero; ; mustAsk = false)
         {
             using var news = signals.Next(receive.Topic);
@@ -61,8 +64,12 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;
             if (mustAsk || dueInMs <= 0)
             {
-                var received = TopicChangeTranslation.ToCore((await ExecuteAsync([receive], cancellationToken)).Received);
-                if (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0))
+                // Never twice in a row: asking also keeps a member in its group.
+                var received = due.ForAnyMember > 0 && !mustAsk && !hasYielded
+                    ? await _keyless.AskAsync((receive.Topic, receive.Group), due.ForAnyMember, TakeAsync)
+                    : await TakeAsync();
+                hasYielded = received is null;
+                if (received is not null && (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0)))
                 {
                     return received;
                 }
@@ -73,6 +80,7 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             }
             else
             {
+                hasYielded = false;
                 var woken = news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(dueInMs, Math.Ceiling(leftMs))), time, cancellationToken);
                 var ask = new Machine.Wire.Operation { TopicChange = TopicChangeTranslation.ToWire(receive with { CreateAt = null }) };
                 if (due.HasOneAttempt)
@@ -88,6 +96,8 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             // A group that is deleted meanwhile stays deleted.
             receive = receive with { Rejoin = false, CreateAt = null };
         }
+
+        async Task<Received> TakeAsync() => TopicChangeTranslation.ToCore((await ExecuteAsync([receive], cancellationToken)).Received);
     }
 
     /// <summary>Makes a call until it ends otherwise than by a passing failure. The call is told whether it is a repetition.</summary>
