@@ -24,7 +24,8 @@ public sealed class Acceptor
     /// <summary>So many names are listed in one message.</summary>
     public const int MaxListed = 256;
 
-    private readonly SortedDictionary<string, Register> _registers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Register> _registers = [];
+    private readonly SortedSet<string> _names = new(StringComparer.Ordinal);
     private readonly List<PaxosEvent> _persist = [];
     private readonly List<ProposerMessage> _send = [];
 
@@ -41,8 +42,7 @@ public sealed class Acceptor
     public int Count => _registers.Count;
 
     /// <summary>The registers whose deletion is not forgotten yet.</summary>
-    public IReadOnlyList<string> Deleted =>
-        [.. _registers.Where(register => register.Value.Last is { State.Exists: false }).Select(register => register.Key)];
+    public IReadOnlyList<string> Deleted => [.. _names.Where(name => _registers[name].Last is { State.Exists: false })];
 
     /// <summary>Takes an event of the journal, on recovery.</summary>
     public void Recover(PaxosEvent journalEvent)
@@ -58,7 +58,7 @@ public sealed class Acceptor
                 Hear(stored.Lowest);
                 break;
             case PaxosEvent.Forgotten forgotten:
-                _registers.Remove(forgotten.Key);
+                Remove(forgotten.Key);
                 Floor = Floor.Raise(forgotten.Floor.Ballot, forgotten.Floor.Version);
                 Hear(Floor.Ballot);
                 break;
@@ -114,7 +114,7 @@ public sealed class Acceptor
                 continue;
             }
 
-            _registers.Remove(key);
+            Remove(key);
             Floor = Floor.Raise(register.Promised, 0);
         }
 
@@ -156,8 +156,7 @@ public sealed class Acceptor
                 Forget(forget);
                 break;
             case ListKeys list:
-                var keys = _registers.Where(known => known.Value.Last is not null && string.CompareOrdinal(known.Key, list.After) > 0)
-                    .Select(known => known.Key).Take(MaxListed + 1).ToList();
+                var keys = NamesAfter(list.After).Where(name => _registers[name].Last is not null).Take(MaxListed + 1).ToList();
                 _send.Add(new KeysListed(Eras.Index, list.After, [.. keys.Take(MaxListed)], keys.Count <= MaxListed, Floor));
                 break;
             case Settle settle:
@@ -166,6 +165,15 @@ public sealed class Acceptor
             default:
                 throw new ArgumentOutOfRangeException(nameof(message), message, "a message that no acceptor knows");
         }
+    }
+
+    private IEnumerable<string> NamesAfter(string after) =>
+        string.CompareOrdinal(_names.Max, after) > 0 ? _names.GetViewBetween(after, _names.Max).Where(name => name != after) : [];
+
+    private void Remove(string key)
+    {
+        _registers.Remove(key);
+        _names.Remove(key);
     }
 
     private void Promise(Prepare prepare)
@@ -234,7 +242,7 @@ public sealed class Acceptor
             return;
         }
 
-        _registers.Remove(forget.Key);
+        Remove(forget.Key);
         Floor = Floor.Raise(register.Promised, last.State.Version);
         _persist.Add(new PaxosEvent.Forgotten(forget.Key, Floor));
     }
@@ -258,6 +266,7 @@ public sealed class Acceptor
         if (!_registers.TryGetValue(key, out var register))
         {
             _registers.Add(key, register = new Register());
+            _names.Add(key);
         }
 
         return register;

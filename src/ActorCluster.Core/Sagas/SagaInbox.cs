@@ -108,9 +108,15 @@ internal sealed class SagaInbox
     private static IEnumerable<(string, string, string)> Events(SagaState saga) =>
         Awaited(saga).Where(each => each.Topic.Length > 0).Select(each => (each.Topic, each.Name, each.Key));
 
-    private static IEnumerable<SagaSubscription> Awaited(SagaState saga) =>
-        saga is { Flow: { } flow } and ({ Status: SagaStatus.Running } or { Status: SagaStatus.Stuck, Flow.Open.Count: > 0 })
-            ? flow.Plan.Subscriptions.Where(each => flow.MessageOf(each.Step) is null
-                && !saga.History.Any(entry => entry.Step == each.Step && entry.Outcome is "succeeded" or "skipped"))
-            : [];
+    private static IEnumerable<SagaSubscription> Awaited(SagaState saga)
+    {
+        if (saga.Flow is not { } flow || saga is not ({ Status: SagaStatus.Running } or { Status: SagaStatus.Stuck, Flow.Open.Count: > 0 }))
+        {
+            return [];
+        }
+
+        var served = saga.History.Where(entry => entry.Outcome is "succeeded" or "skipped").Select(entry => entry.Step)
+            .Concat(flow.Inbox.Select(message => message.Step)).ToHashSet();
+        return flow.Plan.Subscriptions.Where(each => !served.Contains(each.Step));
+    }
 }

@@ -147,9 +147,10 @@ public static class SagaRules
     internal static SagaState Undo(SagaState saga, int step)
     {
         // With a plan, steps can be passed over and can end in any order.
+        var begun = saga.History.Where(each => each.Compensating).Select(each => each.Step).ToHashSet();
         if (saga.Flow is { } flow)
-            step = flow.Done.LastOrDefault(done => LastCompensation(saga, done) is null, -1);
-        while (step >= 0 && LastCompensation(saga, step) is not null)
+            step = flow.Done.LastOrDefault(done => !begun.Contains(done), -1);
+        while (step >= 0 && begun.Contains(step))
             step--;
         if (step >= 0)
             return saga with { Status = SagaStatus.Compensating, Step = step, Attempt = 1, DueUnixMs = 0 };

@@ -5,10 +5,14 @@ internal sealed partial class SagaTable
 {
     private const int MaxSharedDefinitions = 256;
 
-    private readonly Dictionary<string, Row> _rows = [];
-    private readonly SortedSet<Row> _newestFirst = new(Comparer<Row>.Create((one, other) =>
-        other.StartedUnixMs.CompareTo(one.StartedUnixMs) is not 0 and var order ? order : string.CompareOrdinal(other.Id, one.Id)));
+    private static readonly Comparer<Row> NewestFirst = Comparer<Row>.Create((one, other) =>
+        other.StartedUnixMs.CompareTo(one.StartedUnixMs) is not 0 and var order ? order : string.CompareOrdinal(other.Id, one.Id));
 
+    private readonly Dictionary<string, Row> _rows = [];
+    private readonly SortedSet<Row> _newestFirst = new(NewestFirst);
+
+    /// <summary>Those that are neither completed nor compensated: mostly few of all.</summary>
+    private readonly SortedSet<Row> _open = new(NewestFirst);
     private readonly Dictionary<string, (string Name, ReadOnlyMemory<byte> Json, IReadOnlyList<string> Steps)> _definitions = [];
     private readonly int[] _counts = new int[Enum.GetValues<SagaStatus>().Length];
     private ISagaArchive? _archive;
@@ -21,15 +25,27 @@ internal sealed partial class SagaTable
 
     public void Set(SagaState saga)
     {
+        var wasOpen = false;
         if (_rows.TryGetValue(saga.Id, out var row))
         {
+            wasOpen = IsOpen(row.Status);
             _counts[(int)row.Status]--;
         }
         else
         {
             saga = Shared(saga);
-            _rows[saga.Id] = row = new Row(saga);
+            _rows[saga.Id] = row = new Row(saga.Id, saga.StartedUnixMs)
+            {
+                Definition = saga.Definition,
+                Version = saga.Version,
+                Parent = saga.Flow?.Plan.Parent,
+            };
             _newestFirst.Add(row);
+        }
+
+        if (wasOpen != IsOpen(saga.Status))
+        {
+            _ = wasOpen ? _open.Remove(row) : _open.Add(row);
         }
 
         _counts[(int)saga.Status]++;
@@ -43,6 +59,7 @@ internal sealed partial class SagaTable
         if (_rows.Remove(id, out var row))
         {
             _newestFirst.Remove(row);
+            _open.Remove(row);
             TellFollowers(row);
             _counts[(int)row.Status]--;
         }
@@ -59,10 +76,7 @@ internal sealed partial class SagaTable
 
     public IReadOnlyList<SagaState> List(SagasQuery query)
     {
-        var rows = query is { IsNewestFirst: true, After: { } after }
-            ? _newestFirst.GetViewBetween(_rows[after], _newestFirst.Max).Skip(1)
-            : _newestFirst;
-        rows = rows.Where(row => Matches(row, query));
+        var rows = Candidates(query).Where(row => Matches(row, query));
         rows = query.IsNewestFirst ? rows : rows.OrderBy(row => row.Id, StringComparer.Ordinal);
         return [.. rows.Take(query.Limit).Select(row => Load(row.Content))];
     }
@@ -82,6 +96,22 @@ internal sealed partial class SagaTable
     private static bool WaitsFor(SagaState saga, SagaWait wait) =>
         saga.Flow is { Gate: not SagaWait.None } flow ? flow.Gate == wait : FlowRules.OpenSteps(saga).Any(open => open.Wait == wait);
 
+    private static bool IsOpen(SagaStatus status) => status is not (SagaStatus.Completed or SagaStatus.Compensated);
+
+    /// <summary>The sagas that began in a query's time, newest first. An empty id sorts behind all sagas of its millisecond.</summary>
+    private IEnumerable<Row> Candidates(SagasQuery query)
+    {
+        var rows = query.IsUnderWay || (query.Status is { } status && IsOpen(status)) ? _open : _newestFirst;
+        var from = new Row("", Math.Min(query.UntilUnixMs ?? long.MaxValue, query.DeletableBeforeUnixMs ?? long.MaxValue));
+        if (query is { IsNewestFirst: true, After: { } after } && NewestFirst.Compare(_rows[after], from) > 0)
+        {
+            from = _rows[after];
+        }
+
+        var to = new Row("", query.SinceUnixMs ?? long.MinValue);
+        return NewestFirst.Compare(from, to) > 0 ? [] : rows.GetViewBetween(from, to).Where(row => row != from);
+    }
+
     private bool Matches(Row row, SagasQuery query) =>
         (query.Status is null || row.Status == query.Status)
         && (!query.IsUnderWay || row.Status is SagaStatus.Running or SagaStatus.Compensating)
@@ -89,8 +119,6 @@ internal sealed partial class SagaTable
         && (query.Version is null || row.Version == query.Version)
         && (query.Parent is null || row.Parent == query.Parent)
         && (query.IdPrefix is null || row.Id.StartsWith(query.IdPrefix, StringComparison.Ordinal))
-        && (query.SinceUnixMs is null || row.StartedUnixMs >= query.SinceUnixMs)
-        && (query.UntilUnixMs is null || row.StartedUnixMs < query.UntilUnixMs)
         && (query.Waiting is not { } wait || (row.Content is SagaState saga && WaitsFor(saga, wait)))
         && (query.DeletableBeforeUnixMs is not { } before
             || (row.Status is SagaStatus.Completed or SagaStatus.Compensated && row.ChangedUnixMs < before && !Contains(row.Parent)));
@@ -120,17 +148,17 @@ internal sealed partial class SagaTable
         return saga with { Definition = known.Name, DefinitionJson = known.Json, Steps = known.Steps };
     }
 
-    private sealed class Row(SagaState saga)
+    private sealed class Row(string id, long startedUnixMs)
     {
-        public string Id { get; } = saga.Id;
+        public string Id => id;
 
-        public string Definition { get; } = saga.Definition;
+        public string Definition { get; init; } = "";
 
-        public int Version { get; } = saga.Version;
+        public int Version { get; init; }
 
-        public string? Parent { get; } = saga.Flow?.Plan.Parent;
+        public string? Parent { get; init; }
 
-        public long StartedUnixMs { get; } = saga.StartedUnixMs;
+        public long StartedUnixMs => startedUnixMs;
 
         public long ChangedUnixMs { get; set; }
 
@@ -139,6 +167,6 @@ internal sealed partial class SagaTable
         public int Moves { get; set; }
 
         /// <summary>A <see cref="SagaState"/> or an <see cref="IArchivedSaga"/>.</summary>
-        public object Content { get; set; } = saga;
+        public object Content { get; set; } = null!;
     }
 }
