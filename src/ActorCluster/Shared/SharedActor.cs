@@ -290,7 +290,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         }
 
         _changed[request.Key] = request.State!;
-        if (_changed.Count == 1)
+        if (!Timers.IsTimerActive(nameof(Spread)))
         {
             Timers.StartSingleTimer(nameof(Spread), new Spread(), SpreadDelay);
         }

@@ -46,6 +46,18 @@ public sealed class SharedDataSpec
     }
 
     [Fact]
+    public async Task Writes_that_never_pause_reach_the_others_without_gossip()
+    {
+        await using var cluster = await LocalCluster.StartAsync("}\nakka.cluster.distributed-data { gossip-interval = 1h");
+        await cluster.Nodes[0].Shared.Counter("c").IncrementAsync(1, SharedLevel.All);
+        await EventuallyAsync(async () =>
+        {
+            await cluster.Nodes[0].Shared.Counter("c").IncrementAsync();
+            return (await cluster.Nodes[1].Shared.Counter("c").GetAsync()).Value > 20;
+        });
+    }
+
+    [Fact]
     public async Task Nodes_that_miss_others_count_on_and_agree_after_a_start_of_all()
     {
         await using var cluster = await LocalCluster.StartAsync("");
