@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorCluster.Benchmarks;
 using ActorCluster.Benchmarks.Events;
 using ActorCluster.Benchmarks.ReadModels;
+using ActorCluster.Benchmarks.Sizes;
 
 var commands = new RootCommand("Measures ActorCluster.")
 {
@@ -14,6 +15,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     RegistersCommand.Create(),
     RecoveryCommand.Create(),
     ChaosCommand.Create(),
+    SizesCommand.Create(),
     SteadyCommand.Create(),
     UpgradeCommand.Create(),
     CatchUpCommand.Create(),
