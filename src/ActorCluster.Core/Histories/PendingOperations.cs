@@ -39,9 +39,6 @@ internal sealed class PendingOperations
     /// <summary>Known operations that observe a value and replace it.</summary>
     public int SwapsOf(int value) => swaps[value];
 
-    /// <summary>Those whose outcome is unknown.</summary>
-    public int OptionalSwapsOf(int value) => optionalSwaps[value];
-
     /// <summary>Operations that may yet write a value.</summary>
     public int WritersOf(int value) => writers[value];
 

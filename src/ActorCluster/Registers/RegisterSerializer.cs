@@ -1,21 +1,18 @@
-using System.Buffers.Binary;
 using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication;
 using Akka.Actor;
 using Akka.Serialization;
 
 namespace ActorCluster.Registers;
 
 /// <summary>
-/// Writes what nodes say to each other about registers, and the events of their acceptors' journals. An event has a version byte and a
-/// checksum (CRC-32C, four bytes, little-endian) before it.
+/// Writes what nodes say to each other about registers, and the events of their acceptors' journals. Events have a <see cref="RowFrame"/>.
 /// </summary>
 internal sealed class RegisterSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    private const byte Version = 1;
-    private const int HeaderSize = 5;
     private const string EnvelopeManifest = "E";
     private const string EventsManifest = "J";
 
@@ -28,19 +25,13 @@ internal sealed class RegisterSerializer(ExtendedActorSystem system) : Serialize
     /// <inheritdoc />
     public override byte[] ToBinary(object obj)
     {
-        var header = obj is RegisterEvents ? HeaderSize : 0;
+        var header = obj is RegisterEvents ? RowFrame.HeaderSize : 0;
         var counting = CompactWriter.Counting();
         Write(ref counting, obj);
         var bytes = new byte[header + counting.Length];
         var writing = CompactWriter.Into(bytes.AsSpan(header));
         Write(ref writing, obj);
-        if (header > 0)
-        {
-            bytes[0] = Version;
-            BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(1), Crc32C.Of(bytes.AsSpan(HeaderSize)));
-        }
-
-        return bytes;
+        return header > 0 ? RowFrame.Seal(bytes) : bytes;
     }
 
     /// <inheritdoc />
@@ -104,13 +95,13 @@ internal sealed class RegisterSerializer(ExtendedActorSystem system) : Serialize
 
     private static RegisterEvents ReadEvents(byte[] bytes)
     {
-        if (bytes.Length < HeaderSize || bytes[0] != Version)
+        if (RowFrame.UnknownVersionOf(bytes) is { } version)
         {
-            throw new FormatException($"its version is {(bytes.Length == 0 ? "missing" : bytes[0])}; this program knows {Version}");
+            throw new FormatException($"its version is {version}");
         }
 
-        var body = bytes.AsMemory(HeaderSize);
-        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(1)) != Crc32C.Of(body.Span))
+        var body = bytes.AsMemory(RowFrame.HeaderSize);
+        if (!RowFrame.IsIntact(bytes))
         {
             throw new FormatException("the journal is damaged: its checksum is wrong");
         }

@@ -11,19 +11,6 @@ using static ActorCluster.Core.Raft.JournalEvent;
 
 namespace ActorCluster.Replication;
 
-/// <summary>What this start of the process writes into the journal before anything else, as <see cref="Started"/>.</summary>
-/// <param name="DataId">The ID of the data, if the journal is empty.</param>
-/// <param name="Nonce">Tells this start from every other.</param>
-internal sealed record ProcessStart(Guid DataId, ulong Nonce)
-{
-    public static ProcessStart Draw(Random random)
-    {
-        var bytes = new byte[16];
-        random.NextBytes(bytes);
-        return new ProcessStart(new Guid(bytes), (ulong)random.NextInt64(1, long.MaxValue));
-    }
-}
-
 /// <summary>
 /// The persistent actor of the log. What arrives during a write becomes the next write: one transaction, one flush. If a write fails, it is
 /// unknown whether it is on disk: this actor ends, and the member starts another one, which reads the journal again and tries a write

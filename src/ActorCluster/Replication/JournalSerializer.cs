@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication;
 using Akka.Actor;
 using Akka.Serialization;
 
@@ -14,8 +14,6 @@ namespace ActorCluster.Raft;
 /// </summary>
 public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    private const byte Version = 1;
-    private const int HeaderSize = 5;
     private const string JoinedManifest = "J";
     private const string StartedManifest = "B";
     private const string BelongsToManifest = "K";
@@ -47,25 +45,22 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
     {
         var counting = CompactWriter.Counting();
         Write(ref counting, obj);
-        var bytes = new byte[HeaderSize + counting.Length];
-        var writing = CompactWriter.Into(bytes.AsSpan(HeaderSize));
+        var bytes = new byte[RowFrame.HeaderSize + counting.Length];
+        var writing = CompactWriter.Into(bytes.AsSpan(RowFrame.HeaderSize));
         Write(ref writing, obj);
-        bytes[0] = Version;
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(1), Crc32C.Of(bytes.AsSpan(HeaderSize)));
-        return bytes;
+        return RowFrame.Seal(bytes);
     }
 
     /// <inheritdoc />
     public override object FromBinary(byte[] bytes, string manifest)
     {
-        if (bytes.Length < HeaderSize || bytes[0] != Version)
+        if (RowFrame.UnknownVersionOf(bytes) is { } version)
         {
-            throw new SerializationException(
-                $"an event of the journal has version {(bytes.Length == 0 ? "none" : bytes[0])}; this program knows {Version}");
+            throw new SerializationException($"an event of the journal has version {version}");
         }
 
-        var body = bytes.AsMemory(HeaderSize);
-        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(1)) != Crc32C.Of(body.Span))
+        var body = bytes.AsMemory(RowFrame.HeaderSize);
+        if (!RowFrame.IsIntact(bytes))
         {
             throw new SerializationException($"the journal is damaged: {Place(body, manifest)} has a wrong checksum");
         }

@@ -45,9 +45,6 @@ internal sealed class History
         if (hash != expected) throw new SimulationFailure($"the state of {node} through {index} is not what the agreed log gives");
     }
 
-    /// <summary>Where a command that was applied took effect.</summary>
-    public LogIndex EffectOf(CommandKey key) => effects[key];
-
     /// <summary>A client's write was acknowledged.</summary>
     /// <param name="floor"><see cref="Observed"/> when the client first asked for it.</param>
     /// <param name="now">The time.</param>

@@ -39,6 +39,21 @@ public sealed partial class PagesTests
         Assert.All(links, link => Assert.True(Path.Exists(Path.Combine(Path.GetDirectoryName(file)!, link)), $"{page} links to {link}, which is not there"));
     }
 
+    [Theory]
+    [MemberData(nameof(Pages))]
+    public void A_link_to_a_heading_finds_it(string page)
+    {
+        var file = Path.Combine(Repository.Root, page);
+        Assert.All(HeadingLink().Matches(File.ReadAllText(file)), link =>
+        {
+            var target = link.Groups[1].Length == 0 ? file : Path.Combine(Path.GetDirectoryName(file)!, link.Groups[1].Value);
+            Assert.Contains(link.Groups[2].Value, File.ReadLines(target).Where(line => line.StartsWith('#')).Select(AnchorOf));
+        });
+    }
+
+    private static string AnchorOf(string heading) => string.Concat(
+        heading.TrimStart('#', ' ').ToLowerInvariant().Replace(' ', '-').Where(each => char.IsLetterOrDigit(each) || each is '-' or '_'));
+
     private static IEnumerable<string> Files() =>
         new[] { "src", "tests", "hocon" }
             .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.md", SearchOption.AllDirectories))
@@ -49,4 +64,7 @@ public sealed partial class PagesTests
     /// <summary>A link to a file of the repository, without the heading in it.</summary>
     [GeneratedRegex(@"\]\((?![a-z]+://|#)([^)#]+)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"\]\((?![a-z]+://)([^)#]*)#([^)]+)\)")]
+    private static partial Regex HeadingLink();
 }

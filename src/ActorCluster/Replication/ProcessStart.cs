@@ -1,0 +1,16 @@
+using static ActorCluster.Core.Raft.JournalEvent;
+
+namespace ActorCluster.Replication;
+
+/// <summary>What this start of the process writes into the journal before anything else, as <see cref="Started"/>.</summary>
+/// <param name="DataId">The ID of the data, if the journal is empty.</param>
+/// <param name="Nonce">Tells this start from every other.</param>
+internal sealed record ProcessStart(Guid DataId, ulong Nonce)
+{
+    public static ProcessStart Draw(Random random)
+    {
+        var bytes = new byte[16];
+        random.NextBytes(bytes);
+        return new ProcessStart(new Guid(bytes), (ulong)random.NextInt64(1, long.MaxValue));
+    }
+}
