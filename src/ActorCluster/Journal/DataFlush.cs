@@ -23,6 +23,19 @@ internal static class DataFlush
         }
     }
 
+    /// <summary>
+    /// Makes the next flush write the whole file. After a failed flush, also one of an earlier process, the cache shows bytes that the
+    /// disk lacks, and Linux does not try them again. A power cut would end the log at that hole.
+    /// </summary>
+    public static void Rewrite(SafeFileHandle file)
+    {
+        var buffer = new byte[64 << 10];
+        for (var at = 0L; RandomAccess.Read(file, buffer, at) is > 0 and var count; at += count)
+        {
+            RandomAccess.Write(file, buffer.AsSpan(0, count), at);
+        }
+    }
+
     [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static extern int FlushData(SafeFileHandle file);
 }

@@ -17,6 +17,7 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
     /// <summary>Earlier ones can damage a write-ahead log that one connection moves into the database while another one commits.</summary>
     private const int OldestSqlite = 3_051_003;
 
+    private const int NoCheckpointOnClose = 1006;
     private const int CheckpointPages = 1000;
     private const int MaxBytesAtOnce = 4 << 20;
 
@@ -41,7 +42,7 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
     private SqliteConnection? _connection;
     private SafeFileHandle? _writeAheadLog;
     private int _pages;
-    private bool _hasFlushFailed;
+    private bool _isLogInDoubt;
     private bool _isInMemory;
     private bool _isDisposed;
 
@@ -205,20 +206,14 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
 
     private void TakeOverFlushes(SqliteCommand command)
     {
-        var database = _connection!.Handle!;
-        if (_hasFlushFailed)
-        {
-            // The disk may lack a commit that the cache still shows. After a power cut, the log would end at that hole.
-            var result = raw.sqlite3_wal_checkpoint_v2(database, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _);
-            SqliteException.ThrowExceptionForRC(result, database);
-            _hasFlushFailed = false;
-        }
-
         // SQLite holds no lock on this file, so closing it releases none. It still flushes for checkpoints, and when a log begins.
-        var path = raw.sqlite3_db_filename(database, "main").utf8_to_string() + "-wal";
-        _writeAheadLog = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
-        command.CommandText = "PRAGMA synchronous = NORMAL";
+        var path = raw.sqlite3_db_filename(_connection!.Handle!, "main").utf8_to_string() + "-wal";
+        _writeAheadLog = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        _isLogInDoubt = true;
+        command.CommandText = "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE";
         command.ExecuteNonQuery();
+        DataFlush.Rewrite(_writeAheadLog);
+        Commit();
     }
 
     private int Commit()
@@ -226,9 +221,9 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         var changed = Statement("COMMIT").Run();
         if (_writeAheadLog is not null)
         {
-            _hasFlushFailed = true;
+            _isLogInDoubt = true;
             flush!(_writeAheadLog);
-            _hasFlushFailed = false;
+            _isLogInDoubt = false;
         }
 
         return changed;
@@ -256,6 +251,12 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         }
 
         _statements.Clear();
+        if (_isLogInDoubt && _connection?.Handle is { } database)
+        {
+            // A commit must not reach the database before it is in the log on the disk.
+            raw.sqlite3_db_config(database, NoCheckpointOnClose, 1, out _);
+        }
+
         _connection?.Dispose();
         _writeAheadLog?.Dispose();
         (_connection, _writeAheadLog) = (null, null);

@@ -26,7 +26,7 @@ public sealed class DataFlushTests : IDisposable
     }
 
     [Fact]
-    public void A_failed_flush_fails_its_write_and_nothing_is_appended_behind_it()
+    public void A_failed_flush_fails_its_write_and_the_next_process_writes_the_log_again()
     {
         var fails = false;
         using var file = new SqliteJournalFile($"Data Source={Database}", _ =>
@@ -37,17 +37,14 @@ public sealed class DataFlushTests : IDisposable
             }
         });
         file.Write([Row(1)]);
-
-        // With a second connection, closing the first one leaves the write-ahead log in place.
-        using var other = new SqliteJournalFile($"Data Source={Database}", null);
-        Assert.Equal(1, other.HighestSequenceNr("a"));
         fails = true;
         Assert.Throws<IOException>(() => file.Write([Row(2)]));
-        fails = false;
-        file.Write([Row(3)]);
+        File.SetLastWriteTimeUtc(Database + "-wal", DateTime.UnixEpoch);
 
-        Assert.Equal(1, WriteAheadLog.Commits(Database));
-        Assert.Equal(3, other.HighestSequenceNr("a"));
+        var flushed = DateTime.UnixEpoch;
+        using var next = new SqliteJournalFile($"Data Source={Database}", log => flushed = File.GetLastWriteTimeUtc(log));
+        Assert.Equal(2, next.HighestSequenceNr("a"));
+        Assert.NotEqual(DateTime.UnixEpoch, flushed);
     }
 
     private static EventRow Row(long number) => new(number, [1], "", 1, "writer", 0) { PersistenceId = "a" };
