@@ -5,116 +5,156 @@ using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;
 
-/// <summary>The way to a cluster: a call goes to the first endpoint that can be reached.</summary>
-/// <param name="endpoints">Where it is reached.</param>
-/// <param name="answersWithin">A request without an answer after this long is given up; null: when the endpoint lives no more.</param>
-/// <param name="open">Makes the sockets, for example in another network; null for usual ones. The endpoints are then IP addresses.</param>
-/// <param name="credentials">TLS and the user; null for neither.</param>
-internal class ClusterConnection(
-    IReadOnlyList<string> endpoints, TimeSpan? answersWithin = null, Func<Socket>? open = null, Credentials? credentials = null)
-    : IDisposable
+/// <summary>The way to a cluster: a call goes to the first endpoint that answers, and is never sent twice.</summary>
+internal class ClusterConnection : IDisposable
 {
-    private readonly Patience _patience = new(answersWithin);
-    private readonly List<GrpcClient> _channels =
-        [.. endpoints.Select(endpoint => new GrpcClient(endpoint, new Patience(answersWithin), open, credentials))];
-    private readonly HttpClient _http = new((credentials ?? Credentials.None).Apply(Patience.Watch(GrpcClient.HandlerOf(open))))
-    {
-        DefaultRequestVersion = HttpVersion.Version20,
-        DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        Timeout = Timeout.InfiniteTimeSpan,
-    };
+    private readonly IReadOnlyList<string> _endpoints;
+    private readonly Func<Socket>? _open;
+    private readonly Patience _patience;
+    private readonly HttpMessageInvoker _http;
+    private readonly EndpointChoice _choice;
 
-    private int _turn;
+    /// <param name="endpoints">Where it is reached.</param>
+    /// <param name="answersWithin">A request without an answer after this long is given up; null: when the endpoint lives no more.</param>
+    /// <param name="open">Makes the sockets, for example in another network; null for usual ones. Endpoints are then IP addresses.</param>
+    /// <param name="credentials">TLS and the user; null for neither.</param>
+    public ClusterConnection(
+        IReadOnlyList<string> endpoints, TimeSpan? answersWithin = null, Func<Socket>? open = null, Credentials? credentials = null)
+    {
+        (_endpoints, _open, _patience) = (endpoints, open, new Patience(answersWithin));
+        Credentials = credentials ?? Credentials.None;
+        _http = new HttpMessageInvoker(Credentials.Apply(Patience.Watch(GrpcClient.HandlerOf(open))));
+        _choice = new EndpointChoice(endpoints.Count, ProbeAsync);
+        Channels = [.. endpoints.Select(endpoint => new GrpcClient(endpoint, _patience, _http))];
+    }
 
     /// <summary>After how long a request is given up; null: when the endpoint does not live any more.</summary>
     public TimeSpan? AnswersWithin => _patience.Limit;
 
     /// <summary>TLS and the user.</summary>
-    public Credentials Credentials { get; } = credentials ?? Credentials.None;
+    public Credentials Credentials { get; }
 
     /// <summary>One channel for each endpoint, in the order given.</summary>
-    public IReadOnlyList<GrpcClient> Channels => _channels;
+    public IReadOnlyList<GrpcClient> Channels { get; }
 
     /// <summary>Calls to the same endpoints that go on at the next one when a node is lost. The caller disposes of them.</summary>
-    public ClusterCalls AcrossNodes() => new(endpoints, AnswersWithin ?? TimeSpan.FromSeconds(10), Credentials, open);
+    public ClusterCalls AcrossNodes(int first = 0) =>
+        new(_endpoints.AtTurn(first), AnswersWithin ?? TimeSpan.FromSeconds(10), Credentials, _open);
+
+    /// <summary>As <see cref="AcrossNodes"/>, beginning at an endpoint that answers.</summary>
+    public async Task<ClusterCalls> AcrossNodesAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return AcrossNodes(await _choice.ChooseAsync(cancellation));
+        }
+        catch (UnreachableException)
+        {
+            // The calls wait for a node to come back, and report it if none does.
+            return AcrossNodes();
+        }
+    }
 
     /// <summary>A channel to one more endpoint, with the patience and the credentials of this client.</summary>
     public GrpcClient ChannelTo(string endpoint) => new(endpoint, _patience, null, Credentials);
 
-    /// <summary>
-    /// Sends an HTTP request to the first endpoint that can be reached; the answer's headers are read, its body is not. After a connection
-    /// was lost the next request goes to another one first.
-    /// </summary>
+    /// <summary>Sends an HTTP request; the answer's headers are read, its body is not.</summary>
     /// <param name="path">Path and query, with a leading slash.</param>
     /// <param name="json">The body, or null.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <param name="metadata">Headers of the request.</param>
     /// <param name="body">A body that is not JSON, or null.</param>
-    public async Task<HttpResponseMessage> SendAsync(
+    public Task<HttpResponseMessage> SendAsync(
         HttpMethod method, string path, string? json, CancellationToken cancellation, GrpcMetadata? metadata = null, byte[]? body = null)
     {
-        List<string> unreachable = [];
-        foreach (var endpoint in endpoints.AtTurn(_turn))
-        {
-            using var request = new HttpRequestMessage(method, new Uri(Endpoints.ToUri(endpoint), path))
-            {
-                Version = HttpVersion.Version20,
-                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-                Content = body is not null ? new ByteArrayContent(body)
-                    : json is null ? null : new StringContent(json, new MediaTypeHeaderValue("application/json")),
-            };
-            foreach (var (name, value) in metadata?.Request ?? [])
-            {
-                request.Headers.TryAddWithoutValidation(name, value);
-            }
+        return AtFirstAsync(index => SendToAsync(_endpoints[index], method, path, Content(), metadata, cancellation), cancellation);
 
-            try
-            {
-                return await _patience.AwaitAsync(
-                    endpoint, limited => _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limited), cancellation);
-            }
-            catch (Exception e) when (Endpoints.IsUnreachable(e))
-            {
-                unreachable.Add($"{endpoint}: {Endpoints.Explain(e)}");
-            }
-            catch (HttpRequestException e)
-            {
-                _turn = (_turn + 1) % endpoints.Count;
-                throw new HttpRequestException(HttpRequestError.Unknown, $"{endpoint}: {Endpoints.Explain(e)}", null);
-            }
-        }
-
-        throw new UnreachableException(string.Join("; ", unreachable));
-    }
-
-    public void Dispose()
-    {
-        _http.Dispose();
-        _channels.ForEach(channel => channel.Dispose());
-        GC.SuppressFinalize(this);
+        HttpContent? Content() => body is not null ? new ByteArrayContent(body)
+            : json is null ? null : new StringContent(json, new MediaTypeHeaderValue("application/json"));
     }
 
     /// <summary>Calls a method of etcd's interface, for example "/etcdserverpb.KV/Put".</summary>
     /// <exception cref="GrpcException">As <see cref="GrpcClient.CallAsync"/> has it; <see cref="UnreachableException"/> where no endpoint
     /// can be reached.</exception>
-    public async Task<TResponse> FirstAsync<TResponse>(
+    public Task<TResponse> FirstAsync<TResponse>(
         string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellation, GrpcMetadata? metadata = null)
-        where TResponse : IMessage<TResponse>
+        where TResponse : IMessage<TResponse> =>
+        AtFirstAsync(index => Channels[index].CallAsync(method, request, parser, cancellation, metadata), cancellation);
+
+    public void Dispose()
     {
-        List<string> unreachable = [];
-        foreach (var channel in _channels)
+        _http.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    private async Task<T> AtFirstAsync<T>(Func<int, Task<T>> send, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
         {
+            var index = await _choice.ChooseAsync(cancellation);
             try
             {
-                return await channel.CallAsync(method, request, parser, cancellation, metadata);
+                var answer = await send(index);
+                _choice.Answered(index);
+                return answer;
             }
-            catch (UnreachableException e)
+            catch (UnreachableException) when (attempt < _endpoints.Count)
             {
-                // Nothing was sent: the next endpoint may take it.
-                unreachable.Add(e.Message);
+                // Nothing was sent: another endpoint may take it.
+                _choice.Lost(index);
+            }
+            catch (Exception e)
+                when (e is HttpRequestException or GrpcException { Code: GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded })
+            {
+                _choice.Lost(index);
+                throw;
             }
         }
+    }
 
-        throw new UnreachableException(string.Join("; ", unreachable));
+    private async Task<string?> ProbeAsync(int index, CancellationToken cancellation)
+    {
+        try
+        {
+            using var answer = await SendToAsync(_endpoints[index], HttpMethod.Get, "/livez", null, null, cancellation);
+            return null;
+        }
+        catch (GrpcException e) when (e.Code == GrpcStatusCode.DeadlineExceeded)
+        {
+            return $"{_endpoints[index]}: no answer within {AnswersWithin?.TotalSeconds} s";
+        }
+        catch (Exception e) when (e is UnreachableException or HttpRequestException)
+        {
+            return e.Message;
+        }
+    }
+
+    private async Task<HttpResponseMessage> SendToAsync(
+        string endpoint, HttpMethod method, string path, HttpContent? content, GrpcMetadata? metadata, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(method, new Uri(Endpoints.ToUri(endpoint), path))
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = content,
+        };
+        foreach (var (name, value) in metadata?.Request ?? [])
+        {
+            request.Headers.TryAddWithoutValidation(name, value);
+        }
+
+        try
+        {
+            return await _patience.AwaitAsync(endpoint, limited => _http.SendAsync(request, limited), cancellation);
+        }
+        catch (Exception e) when (Endpoints.IsUnreachable(e))
+        {
+            throw new UnreachableException($"{endpoint}: {Endpoints.Explain(e)}");
+        }
+        catch (HttpRequestException e)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw new HttpRequestException(HttpRequestError.Unknown, $"{endpoint}: {Endpoints.Explain(e)}", null);
+        }
     }
 }

@@ -78,7 +78,7 @@ internal static class LeaseCommand
 
     private static async Task KeepAliveAsync(ClusterClient client, long id, CancellationToken cancellation)
     {
-        using var calls = client.AcrossNodes();
+        using var calls = await client.AcrossNodesAsync(cancellation);
         var lease = await new LeasesClient(calls).KeepAliveAsync(id, cancellation);
         Console.WriteLine($"renewing lease {id:x16} until Ctrl-C");
         await Task.WhenAny(Task.Delay(Timeout.Infinite, lease.Lost));

@@ -18,7 +18,7 @@ internal static class SnapshotCommand
         var command = new Command("save", "Writes everything that the log holds into a file") { Backup, local };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
-            using var calls = client.AcrossNodes();
+            using var calls = await client.AcrossNodesAsync(cancellation);
             var (path, needsLeader) = (parsed.GetValue(Backup)!.FullName, !parsed.GetValue(local));
             return Print(await new Attempts(calls, Repetition.Read).RunAsync(
                 node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, cancellation)), cancellation));

@@ -1,0 +1,63 @@
+using System.Diagnostics;
+
+namespace ActorCluster.Client.Wire;
+
+/// <summary>
+/// Chooses the endpoint for a request. A frozen node still accepts connections, and a write that was sent to it cannot be repeated
+/// elsewhere. So of several endpoints, one that has just shown a sign of life is chosen.
+/// </summary>
+/// <param name="count">How many endpoints there are.</param>
+/// <param name="probe">Asks the endpoint at an index for a sign of life. Gives null, or why there was none.</param>
+internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Task<string?>> probe)
+{
+    /// <summary>After this time the next endpoint is asked too. A slow one can still win.</summary>
+    private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan TrustedFor = TimeSpan.FromSeconds(1);
+
+    private volatile Choice _last = new(0, AnsweredAt: null);
+
+    public void Answered(int index) => _last = new Choice(index, Stopwatch.GetTimestamp());
+
+    public void Lost(int index) => _last = new Choice((index + 1) % count, AnsweredAt: null);
+
+    /// <returns>The index of the endpoint.</returns>
+    /// <exception cref="UnreachableException">No endpoint shows a sign of life.</exception>
+    public ValueTask<int> ChooseAsync(CancellationToken cancellation)
+    {
+        var (index, answeredAt) = _last;
+        return count == 1 || (answeredAt is { } at && Stopwatch.GetElapsedTime(at) < TrustedFor)
+            ? new ValueTask<int>(index)
+            : new ValueTask<int>(FindAsync(index, cancellation));
+    }
+
+    private async Task<int> FindAsync(int first, CancellationToken cancellation)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var living = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        List<Task<string?>> probes = [];
+        while (probes.Count < count && !living.Task.IsCompleted)
+        {
+            probes.Add(ProbeAsync((first + probes.Count) % count));
+            await Task.WhenAny(living.Task, probes[^1], Task.Delay(HeadStart, ended.Token));
+        }
+
+        var problems = Task.WhenAll(probes);
+        await Task.WhenAny(living.Task, problems);
+        await ended.CancelAsync();
+        return living.Task.IsCompleted ? await living.Task : throw new UnreachableException(string.Join("; ", await problems));
+
+        async Task<string?> ProbeAsync(int index)
+        {
+            var problem = await probe(index, ended.Token);
+            if (problem is null && living.TrySetResult(index))
+            {
+                Answered(index);
+            }
+
+            return problem;
+        }
+    }
+
+    private sealed record Choice(int Index, long? AnsweredAt);
+}

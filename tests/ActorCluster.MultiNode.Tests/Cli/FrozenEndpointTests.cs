@@ -1,0 +1,50 @@
+using System.Net;
+using System.Net.Sockets;
+using ActorCluster.Client.Wire;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.Server.Client;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Cli;
+
+/// <summary>A port that listens and never reads looks like a frozen node.</summary>
+public sealed class FrozenEndpointTests : IDisposable
+{
+    private readonly TcpListener _frozen = new(IPAddress.Loopback, 0);
+
+    public FrozenEndpointTests() => _frozen.Start();
+
+    private string Frozen => _frozen.LocalEndpoint.ToString()!;
+
+    [Fact]
+    public async Task Requests_go_to_the_next_node_and_the_frozen_one_gets_no_write()
+    {
+        await using var served = await ServedNode.AloneAsync();
+        using (var client = new ClusterClient([Frozen, served.Client]))
+        {
+            var listing = client.SendAsync(HttpMethod.Get, "/v1/topics", null, default);
+            var put = await client.PutAsync(new() { Key = ByteString.CopyFromUtf8("written once") }, default);
+            using var topics = await listing;
+            Assert.Equal((2, HttpStatusCode.OK), (put.Header.Revision, topics.StatusCode));
+        }
+
+        do
+        {
+            using var thawed = await _frozen.AcceptTcpClientAsync().WaitAsync(ServedNode.Patience);
+            using var received = new StreamReader(thawed.GetStream());
+            Assert.DoesNotContain("written once", await received.ReadToEndAsync().WaitAsync(ServedNode.Patience), StringComparison.Ordinal);
+        }
+        while (_frozen.Pending());
+    }
+
+    [Fact]
+    public async Task The_failure_names_every_endpoint_when_all_are_frozen()
+    {
+        using var client = new ClusterClient([Frozen, $"http://{Frozen}"], TimeSpan.FromMilliseconds(100));
+        var failure = await Assert.ThrowsAsync<UnreachableException>(() => client.StatusAsync(default));
+        Assert.Equal([Frozen, $"http://{Frozen}"], failure.Message.Split("; ").Select(part => part.Split(": no answer within")[0]));
+    }
+
+    public void Dispose() => _frozen.Dispose();
+}
