@@ -14,7 +14,7 @@ internal sealed class ClusterCalls : IDisposable
     public ClusterCalls(IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null)
     {
         var handler = Patience.Watch(GrpcClient.HandlerOf(open));
-        handler.EnableMultipleHttp2Connections = true; // A node takes 1000 streams on each.
+        handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
         _http = new HttpMessageInvoker(credentials.Apply(handler));
         _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http))];
         RetryFor = retryFor;

@@ -69,7 +69,7 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.MaxRequestBodySize = settings.Requests.MaxBytes + OverheadBytes;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
-            kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
+            kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
             kestrel.Limits.Http2.InitialConnectionWindowSize = 1024 * 1024;
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
             ClientPorts.Listen(kestrel, settings, node.System.Log);

@@ -13,6 +13,15 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
     private readonly EtcdCalls _calls = new(shared.Cluster.Nodes[1].Client);
 
     [Fact]
+    public async Task A_connection_with_over_a_thousand_streams_still_takes_calls()
+    {
+        var opening = Enumerable.Range(0, 1100).Select(_ => _calls.WatchAsync(new() { Key = Bytes("streams") }));
+        var streams = await Task.WhenAll(opening).WaitAsync(TimeSpan.FromSeconds(45));
+        var revision = await _calls.PutAsync("streams");
+        Assert.Equal(revision, (await NextAsync(streams[^1].ResponseStream)).Events.Single().Kv.ModRevision);
+    }
+
+    [Fact]
     public async Task Watches_of_one_stream_have_their_own_ids_and_end_alone()
     {
         var create = new WatchCreateRequest { Key = Bytes("ids"), WatchId = 7 };
