@@ -26,6 +26,7 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
     /// <summary>The metadata of a failure that says more than its message.</summary>
     public const string DetailHeader = "actorcluster-detail";
 
+    public const string NoLeaderText = "etcdserver: no leader";
     public const string NoUserText = "etcdserver: user name is empty";
     public const string WrongPasswordText = "etcdserver: authentication failed, invalid user ID or password";
 

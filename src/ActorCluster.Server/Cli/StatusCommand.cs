@@ -66,7 +66,7 @@ internal static class StatusCommand
             return new Row(
                 member.Name, endpoint, role, status.RaftTerm, names.GetValueOrDefault(status.Leader, ""),
                 status.RaftIndex, status.RaftAppliedIndex, status.Header.Revision, status.LogBase, status.Snapshot, null)
-            { Warnings = status.Errors };
+            { Warnings = [.. status.Errors.Where(error => error != GrpcException.NoLeaderText)] };
         }
         catch (GrpcException e)
         {

@@ -57,6 +57,6 @@ internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifet
             await seconds.WaitForNextTickAsync(cancellationToken);
         }
 
-        throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: no leader");
+        throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText);
     }
 }

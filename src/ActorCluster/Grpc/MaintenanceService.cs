@@ -52,6 +52,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     {
         var status = await node.StatusAsync(context.CancellationToken);
         var size = node.JournalBytes;
+        string[] leaderless = status.Leader is null ? [GrpcException.NoLeaderText] : [];
         return new StatusResponse
         {
             Header = node.Header(status.Revision, status.Term.Value),
@@ -64,7 +65,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             RaftTerm = (ulong)status.Term.Value,
             RaftAppliedIndex = (ulong)status.Applied.Value,
             IsLearner = status.Learners.Contains(status.Name),
-            Errors = { status.Warnings },
+            Errors = { leaderless, status.Warnings },
             LogBase = (ulong)status.Base.Value,
             Snapshot = (ulong)status.Snapshot.Value,
         };

@@ -97,6 +97,7 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(LocalCluster.KillAsync));
         var lost = await Assert.ThrowsAsync<RpcException>(() => NextAsync(needsLeader.ResponseStream));
         Assert.Equal((StatusCode.Unavailable, "etcdserver: no leader"), (lost.StatusCode, lost.Status.Detail));
+        Assert.Contains("etcdserver: no leader", (await calls.Maintenance.StatusAsync(new())).Errors);
         using var idle = await calls.WatchAsync(new() { Key = Bytes("a"), ProgressNotify = true });
         Assert.Equal(revision, (await NextAsync(idle.ResponseStream)).Header.Revision);
     }
