@@ -63,7 +63,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
         }
         catch (ReadUnavailableException e)
         {
-            return new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: no leader") { Detail = e.Message };
+            return new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = e.Message };
         }
         catch (InvalidProtocolBufferException e)
         {
@@ -79,10 +79,10 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
     private async ValueTask<IMessage> PeekAsync(HttpContext context, MessageParser parser)
     {
         var reader = context.Request.BodyReader;
-        var bytes = await GrpcFrame.ReadAsync(reader, maxRequestBytes, context.RequestAborted);
+        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context.Request.Headers, maxRequestBytes, context.RequestAborted);
         var message = parser.ParseFrom(bytes);
         var frame = new ArrayBufferWriter<byte>((int)bytes.Length + GrpcClient.FrameHeaderSize);
-        reader.AdvanceTo(bytes.End);
+        reader.AdvanceTo(end);
         GrpcFrame.Write(frame, message);
         context.Features.Set<IRequestBodyPipeFeature>(new CheckedBody(PipeReader.Create(new ReadOnlySequence<byte>(frame.WrittenMemory))));
         return message;

@@ -52,9 +52,9 @@ internal sealed class GrpcEndpoint(
                 throw new GrpcException(GrpcStatusCode.Unimplemented, $"{path} is not served");
             span = RequestSpans.BeginGrpc(context, path);
             var reader = context.Request.BodyReader;
-            var request = await GrpcFrame.ReadAsync(reader, maxRequestBytes, context.RequestAborted);
+            var (request, end) = await GrpcFrame.ReadAsync(reader, context.Request.Headers, maxRequestBytes, context.RequestAborted);
             var call = read is not null ? read(request, context) : method!(request, context.RequestAborted);
-            reader.AdvanceTo(request.End);
+            reader.AdvanceTo(end);
             var response = await call;
             GrpcFrame.Write(context.Response.BodyWriter, response);
             context.Response.AppendTrailer("grpc-status", "0");
@@ -120,7 +120,7 @@ internal sealed class GrpcEndpoint(
         Failure.Types.Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
         Failure.Types.Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
         Failure.Types.Code.Compacted or Failure.Types.Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
-        Failure.Types.Code.Unavailable => new(GrpcStatusCode.Unavailable, "etcdserver: no leader") { Detail = failure.Message },
+        Failure.Types.Code.Unavailable => new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = failure.Message },
         Failure.Types.Code.OutcomeUnknown => new(GrpcStatusCode.Unavailable, "etcdserver: request timed out") { Detail = failure.Message },
         Failure.Types.Code.TooLarge => new(GrpcStatusCode.InvalidArgument, "etcdserver: request is too large") { Detail = failure.Message },
         Failure.Types.Code.TooManyRequests => new(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests") { Detail = failure.Message },

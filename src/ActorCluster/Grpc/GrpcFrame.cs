@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.IO.Pipelines;
 using ActorCluster.Client.Wire;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
@@ -13,14 +15,21 @@ internal static class GrpcFrame
 
     /// <summary>Reads the single message of a unary call. The sequence lives until the reader advances.</summary>
     /// <param name="reader">The call's body.</param>
-    /// <param name="maxBytes">The largest message that is taken.</param>
-    /// <exception cref="GrpcException">The message is too large, compressed, or cut short.</exception>
-    public static async ValueTask<ReadOnlySequence<byte>> ReadAsync(PipeReader reader, int maxBytes, CancellationToken cancellation)
+    /// <param name="headers">They name the compression.</param>
+    /// <param name="maxBytes">The largest message that is taken, before and after it is decompressed.</param>
+    /// <returns>The message, and where the reader is to advance to.</returns>
+    /// <exception cref="GrpcException">The message is too large, cut short, or cannot be decompressed.</exception>
+    public static async ValueTask<(ReadOnlySequence<byte> Message, SequencePosition End)> ReadAsync(
+        PipeReader reader, IHeaderDictionary headers, int maxBytes, CancellationToken cancellation)
     {
         while (true)
         {
             var read = await reader.ReadAsync(cancellation);
-            if (TryRead(read.Buffer, maxBytes, out var message)) return message;
+            if (TryRead(read.Buffer, maxBytes, out var message, out var isCompressed))
+            {
+                return (isCompressed ? Decompress(message.ToArray(), headers.GrpcEncoding, maxBytes) : message, message.End);
+            }
+
             if (read.IsCompleted)
                 throw new GrpcException(GrpcStatusCode.Internal, $"the message ended after {read.Buffer.Length} bytes, before its announced length");
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
@@ -45,13 +54,44 @@ internal static class GrpcFrame
         Detail = $"the request has more than {maxBytes} bytes; actorcluster.requests.max-bytes sets the limit",
     };
 
-    private static bool TryRead(ReadOnlySequence<byte> buffer, int maxBytes, out ReadOnlySequence<byte> message)
+    private static ReadOnlySequence<byte> Decompress(byte[] compressed, string? encoding, int maxBytes)
     {
-        message = default;
+        if (encoding != "gzip")
+        {
+            throw new GrpcException(GrpcStatusCode.Unimplemented, $"the compression '{encoding}' is not served; use gzip or none");
+        }
+
+        using var gzip = new GZipStream(new MemoryStream(compressed), CompressionMode.Decompress);
+        var message = new ArrayBufferWriter<byte>();
+        try
+        {
+            while (gzip.Read(message.GetSpan()) is > 0 and var count)
+            {
+                message.Advance(count);
+                if (message.WrittenCount > maxBytes)
+                {
+                    throw TooLarge(maxBytes);
+                }
+            }
+        }
+        catch (InvalidDataException e)
+        {
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"the request is not valid gzip: {e.Message}");
+        }
+
+        // GZipStream accepts input that is cut short. Whole input ends with the length of its content.
+        return compressed.Length >= sizeof(int) && BinaryPrimitives.ReadInt32LittleEndian(compressed.AsSpan(^4)) == message.WrittenCount
+            ? new ReadOnlySequence<byte>(message.WrittenMemory)
+            : throw new GrpcException(GrpcStatusCode.InvalidArgument, "the request is not valid gzip: it is cut short");
+    }
+
+    private static bool TryRead(ReadOnlySequence<byte> buffer, int maxBytes, out ReadOnlySequence<byte> message, out bool isCompressed)
+    {
+        (message, isCompressed) = (default, false);
         if (buffer.Length < HeaderSize) return false;
         Span<byte> header = stackalloc byte[HeaderSize];
         buffer.Slice(0, HeaderSize).CopyTo(header);
-        if (header[0] != 0) throw new GrpcException(GrpcStatusCode.Unimplemented, "compressed messages are not served; send them uncompressed");
+        isCompressed = header[0] != 0;
         var length = BinaryPrimitives.ReadUInt32BigEndian(header[1..]);
         if (length > (uint)maxBytes) throw TooLarge(maxBytes);
         if (buffer.Length < HeaderSize + length) return false;

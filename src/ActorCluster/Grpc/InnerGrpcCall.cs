@@ -56,7 +56,10 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
         if (end.GrpcStatus != "0")
         {
             var code = int.TryParse(end.GrpcStatus, out var number) ? (GrpcStatusCode)number : GrpcStatusCode.Unknown;
-            throw new GrpcException(code, Uri.UnescapeDataString(end.GrpcMessage.ToString()));
+            throw new GrpcException(code, Uri.UnescapeDataString(end.GrpcMessage.ToString()))
+            {
+                Detail = Uri.UnescapeDataString(end[GrpcException.DetailHeader].ToString()),
+            };
         }
     }
 
@@ -67,6 +70,9 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
     }
 
     public void EndRequests() => _requests.Writer.Complete();
+
+    /// <summary>Frees a method that waits for its responses to be read.</summary>
+    public void EndResponses() => _responses.Reader.Complete();
 
     /// <summary>The next response; null after the last.</summary>
     public async Task<IMessage?> ReceiveAsync(MessageParser parser)
@@ -79,9 +85,9 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
         }
 
         reader.AdvanceTo(read.Buffer.Start);
-        var bytes = await GrpcFrame.ReadAsync(reader, int.MaxValue, _context.RequestAborted);
+        var (bytes, end) = await GrpcFrame.ReadAsync(reader, _context.Response.Headers, int.MaxValue, _context.RequestAborted);
         var response = parser.ParseFrom(bytes);
-        reader.AdvanceTo(bytes.End);
+        reader.AdvanceTo(end);
         return response;
     }
 }
