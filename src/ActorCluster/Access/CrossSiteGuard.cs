@@ -14,10 +14,14 @@ internal sealed class CrossSiteGuard(IReadOnlyList<string> trustedOrigins)
 
     public Task PassAsync(HttpContext context, RequestDelegate next) =>
         IsCrossSite(context.Request)
-        && context.Request.Method is not ("GET" or "HEAD" or "OPTIONS")
+        && MayChange(context.Request)
         && !trustedOrigins.Contains(context.Request.Headers.Origin.ToString(), StringComparer.OrdinalIgnoreCase)
             ? HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, Reason)
             : next(context);
+
+    /// <summary>A WebSocket begins as a GET, and then carries any request.</summary>
+    private static bool MayChange(HttpRequest request) =>
+        request.Method is not ("GET" or "HEAD" or "OPTIONS") || request.Headers.Upgrade.Count > 0;
 
     /// <summary>Browsers send Sec-Fetch-Site only to https and to the local machine. Elsewhere the origin must be the host.</summary>
     private static bool IsCrossSite(HttpRequest request) => request.Headers["Sec-Fetch-Site"] is [var site, ..]

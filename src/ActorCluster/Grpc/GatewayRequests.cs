@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
@@ -23,7 +24,7 @@ internal static class GatewayRequests
         }
 
         var known = new JsonObject();
-        foreach (var given in json.EnumerateObject())
+        foreach (var given in json.EnumerateObject().Where(given => given.Value.ValueKind != JsonValueKind.Null))
         {
             if (type.Fields.InDeclarationOrder().FirstOrDefault(one => given.Name == one.Name || given.Name == one.JsonName) is { } field)
             {
@@ -38,7 +39,23 @@ internal static class GatewayRequests
     {
         (JsonValueKind.Array, _) => new JsonArray([.. json.EnumerateArray().Select(item => ValueOf(item, field))]),
         (JsonValueKind.Number, FieldType.Int64 or FieldType.UInt64) => json.GetRawText(),
+        (JsonValueKind.String, FieldType.Bytes) => StandardBase64(json.GetString()!, field),
         (_, FieldType.Message) => Known(json, field.MessageType),
         _ => JsonSerializer.SerializeToNode(json),
     };
+
+    /// <summary>etcd also takes the alphabet for URLs, and needs no padding.</summary>
+    private static string StandardBase64(string text, FieldDescriptor field)
+    {
+        if (Base64.IsValid(text))
+        {
+            return text;
+        }
+
+        var digits = text.ReplaceLineEndings("").Replace('-', '+').Replace('_', '/');
+        var padded = digits.PadRight((digits.Length + 3) / 4 * 4, '=');
+        return Convert.TryFromBase64String(padded, new byte[padded.Length], out _)
+            ? padded
+            : throw new JsonException($"'{field.Name}' is not base64");
+    }
 }

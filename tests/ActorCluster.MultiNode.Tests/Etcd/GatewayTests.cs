@@ -1,4 +1,5 @@
 using System.Net;
+using ActorCluster.Grpc;
 using ActorCluster.MultiNode.Tests.Processes;
 using Grpc.Health.V1;
 using Xunit;
@@ -10,6 +11,7 @@ public sealed class GatewayTests(SharedCluster shared) : IClassFixture<SharedClu
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
     {
         BaseAddress = new Uri($"http://{shared.Cluster.Nodes[0].Http}"),
+        Timeout = TimeSpan.FromSeconds(30),
     };
 
     [Theory]
@@ -24,11 +26,33 @@ public sealed class GatewayTests(SharedCluster shared) : IClassFixture<SharedClu
     [InlineData("/v3/lease/revoke", """{"ID": 404}""", 404, "requested lease not found")]
     [InlineData("/v3/kv/put", """{"key": "no base64!"}""", 400, "in base64")]
     [InlineData("/v3/watch", """{"create_request": """, 400, "no WatchRequest in JSON")]
+    [InlineData("/v3/kv/txn", """{"compare": [{"key": "bm8=", "version": 0, "value": null}]}""", 200, "\"succeeded\":true")]
+    [InlineData("/v3/kv/txn", """{"success": [{"requestPut": {"key": "-_8\n"}}, {"requestRange": {"key": "+/8"}}]}""", 200, "\"+/8=\"")]
+    [InlineData("/v3/kv/put", """{"key": "YQ==", "value": "hello"}""", 400, "'value' is not base64")]
+    [InlineData("/v3/kv/get", "{}", 404, "\"code\":5")]
     public async Task A_request_in_JSON_is_answered_in_etcds_form(string path, string body, int status, string part)
     {
         using var answer = await _http.PostAsync(path, new StringContent(body));
         Assert.Contains(part, await answer.Content.ReadAsStringAsync());
         Assert.Equal(status, (int)answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task Every_route_refuses_a_body_that_is_no_JSON()
+    {
+        foreach (var route in GatewayRoutes.All.Keys)
+        {
+            using var answer = await _http.PostAsync($"/v3/{route}", new StringContent("{TTL: 5}"));
+            Assert.Equal((route, HttpStatusCode.BadRequest), (route, answer.StatusCode));
+        }
+    }
+
+    [Fact]
+    public async Task A_stream_of_requests_may_be_larger_than_one_request()
+    {
+        var renewal = $$"""{"ID": 404, "unknown": "{{new string('x', 500_000)}}"}""";
+        using var answer = await _http.PostAsync("/v3/lease/keepalive", new StringContent(string.Concat(Enumerable.Repeat(renewal, 6))));
+        Assert.Equal(6, (await answer.Content.ReadAsStringAsync()).Split('\n').Count(line => line.Contains("\"ID\":\"404\"")));
     }
 
     [Fact]

@@ -1,0 +1,36 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using ActorCluster.Client.Wire;
+using Google.Protobuf;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>Writes the answers of the JSON gateway as etcd does: without spaces, since scripts search the text.</summary>
+internal static class GatewayResponses
+{
+    /// <summary>HTTP's status for each of gRPC's, by its number.</summary>
+    private static readonly int[] Statuses = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
+
+    /// <summary>Leaves the '+' of base64 as it is.</summary>
+    private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
+
+    public static string Of(IMessage response, GatewayRoute route)
+    {
+        var json = JsonSerializer.Serialize(JsonElement.Parse(Formatter.Format(response)), Json);
+        return route.GivesMany ? $"{{\"result\":{json}}}" : json;
+    }
+
+    public static int StatusOf(GrpcException failure) => Statuses[(int)failure.Code];
+
+    public static string OfRefusal(GrpcException failure) =>
+        JsonSerializer.Serialize(new { error = failure.Message, code = (int)failure.Code, message = failure.Message }, Json);
+
+    public static string OfBrokenStream(GrpcException failure)
+    {
+        var code = (int)failure.Code;
+        var error = new { code, grpc_code = code, http_code = StatusOf(failure), message = failure.Message };
+        return JsonSerializer.Serialize(new { error }, Json);
+    }
+}
