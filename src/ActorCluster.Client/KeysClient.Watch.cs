@@ -20,7 +20,7 @@ public sealed partial class KeysClient
         options ??= new WatchOptions();
         ArgumentOutOfRangeException.ThrowIfNegative(options.From);
         var keys = options.IsPrefix ? PagesOf(key) : new RangeRequest { Key = Wire(key) };
-        var now = await RangeAsync(new RangeRequest { Key = keys.Key }, level: null, cancellationToken).ConfigureAwait(false);
+        var now = await ReadFirstKeyAsync(keys, cancellationToken).ConfigureAwait(false);
         var watch = new WatchCreation
         {
             Key = keys.Key,
@@ -69,6 +69,20 @@ public sealed partial class KeysClient
         ? new(ErrorCodes.Compacted, $"revision {next} is compacted: a watch can begin at {response.CompactRevision}; read the keys anew")
         : new(ErrorCodes.Invalid, response.CancelReason);
 
+    /// <summary>Learns the current revision without having the node count all keys of a prefix.</summary>
+    private async Task<RangeResponse> ReadFirstKeyAsync(RangeRequest keys, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await RangeAsync(new RangeRequest { Key = keys.Key }, level: null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ActorClusterException e) when (e.Code == ErrorCodes.PermissionDenied && !keys.RangeEnd.IsEmpty)
+        {
+            // The refusal of the whole range names the permission that the watch needs.
+            return await RangeAsync(keys, level: null, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     private async IAsyncEnumerable<WatchEvent> FollowAsync(WatchCreation watch, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var attempts = new Attempts(_calls, Repetition.Read);
@@ -76,6 +90,13 @@ public sealed partial class KeysClient
         {
             var opened = await attempts.RunAsync(node => OpenAsync(node, watch, cancellation), cancellation).ConfigureAwait(false);
             using var stream = opened.Stream;
+            if (opened.First is { Canceled: true, CompactRevision: 0 })
+            {
+                // A refused watch has only etcd's text. A read of the same keys fails with the code and the reason.
+                var keys = new RangeRequest { Key = watch.Key, RangeEnd = watch.RangeEnd, Limit = 1 };
+                await RangeAsync(keys, level: null, cancellation).ConfigureAwait(false);
+            }
+
             for (var next = opened.First; next is not null; next = await stream.NextAsync(cancellation).ConfigureAwait(false))
             {
                 foreach (var change in next.Canceled ? throw WhyCanceled(next, watch.StartRevision) : next.Events)

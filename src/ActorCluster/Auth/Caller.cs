@@ -27,10 +27,7 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Ca
     {
         if (!Grants.Allow(access, keys))
         {
-            var range = keys.IsSingle ? Shown(keys.Key)
-                : keys.IsOpenEnded ? $"all from {Shown(keys.Key)} on"
-                : $"all from {Shown(keys.Key)} up to {Shown(keys.End)}";
-            throw Lacks(access, range);
+            throw Lacks(access, Named(keys));
         }
     }
 
@@ -52,6 +49,14 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Ca
 
     private AccessRefusedException Lacks(KeyAccess access, string what) =>
         AccessRefusedException.Denied($"{login.User} needs {access.ToString().ToLowerInvariant()} permission for {what}");
+
+    private static string Named(KeyRange keys) => keys switch
+    {
+        { IsSingle: true } => Shown(keys.Key),
+        { IsOpenEnded: true } => keys.Key.Span is [] or [0] ? "all keys" : $"the keys from {Shown(keys.Key)} on",
+        _ when KeyRange.Prefix(keys.Key).End.Span.SequenceEqual(keys.End.Span) => $"the prefix {Shown(keys.Key)}",
+        _ => $"the keys from {Shown(keys.Key)} up to {Shown(keys.End)}",
+    };
 
     private static string Shown(ReadOnlyMemory<byte> key) =>
         $"'{PlainText.OneLine(Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, ShownKeyBytes)]))}'";
