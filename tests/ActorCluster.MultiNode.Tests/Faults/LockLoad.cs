@@ -39,8 +39,9 @@ internal sealed class LockLoad(string name)
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var keys = new KeysClient(calls);
         await keys.PutAsync(name, End, patience.Token);
+        var created = (await keys.GetAsync(name, cancellationToken: patience.Token))!.CreateRevision;
         List<long> tokens = [];
-        await using var watch = keys.WatchAsync(name, new WatchOptions { From = 1 }, patience.Token).GetAsyncEnumerator();
+        await using var watch = keys.WatchAsync(name, new WatchOptions { From = created }, patience.Token).GetAsyncEnumerator();
         while (await watch.MoveNextAsync() && watch.Current.Current!.Value != End)
         {
             tokens.Add(long.Parse(watch.Current.Current.Value.Span));
