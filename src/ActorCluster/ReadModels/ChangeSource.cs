@@ -43,6 +43,15 @@ internal abstract class ChangeSource(ReadModelParts parts) : IDisposable
         return contains == false || record.Cluster != parts.Owner;
     }
 
+    /// <summary>Catches up with the leader if this node's state has not reached a position.</summary>
+    public async Task ReachAsync(Checkpoint at)
+    {
+        if (at.Position > 0 && await ContainsAsync(at) is null)
+        {
+            await parts.CatchUpAsync(Consistency.Linearizable);
+        }
+    }
+
     public virtual void Dispose()
     {
     }

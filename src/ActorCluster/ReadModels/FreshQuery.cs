@@ -74,6 +74,11 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
             var why = $"is still being built as it is declared now, and until then: {refusal.Message}";
             return new Obstacle(outdated.Model.Name, () => Task.FromResult(IsOutdated(outdated) ? why : null));
         }
+        catch (QueryRefusedException refusal) when (
+            refusal.IsOfUnknownName && string.Concat(_progress.Models.Select(FailedRebuild)) is { Length: > 0 } causes)
+        {
+            throw new QueryRefusedException($"{refusal.Message}{causes}");
+        }
 
         // A table of no read model, such as _skipped, may tell of any of them.
         var records = await session.RecordsAsync();
@@ -164,8 +169,11 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
 
         return problem?.ChangeId is not null && !state!.IsRebuilding
             ? throw new ReadUnavailableException($"read model {record.Name} stands still at this node{cause}")
-            : $"is {where}{cause}";
+            : $"is {where}{cause}{(isLeft ? FailedRebuild(state) : "")}";
     }
+
+    private string FailedRebuild(ModelState? state) =>
+        rights.IsRoot && state?.RebuildProblem is { } problem ? $"; read model {state.Model.Name}: {problem.Text}" : "";
 
     private bool IsInGrace(ModelState state)
     {

@@ -74,7 +74,7 @@ internal sealed class LocalControls(ReadModelParts parts)
             ModelMove.Pause or ModelMove.Resume => control with { IsPaused = move == ModelMove.Pause },
             ModelMove.Skip => control with { Skips = $"{control.Skips} {failed}" },
             ModelMove.Rebuild or ModelMove.RebuildFromRest =>
-                control.Rebuilding(state.Declaration) with { Cluster = parts.Owner, IsPaused = false },
+                control.Rebuilding(state.Declaration, move == ModelMove.RebuildFromRest) with { Cluster = parts.Owner, IsPaused = false },
             _ => control,
         };
     }

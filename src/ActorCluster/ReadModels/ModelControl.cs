@@ -11,6 +11,12 @@ namespace ActorCluster.ReadModels;
 /// <param name="Cluster">The cluster that may write the tables; 0 in a node's own file.</param>
 internal sealed record ModelControl(Declaration Declaration, long Build, bool IsPaused, string Skips, string Known, long Cluster)
 {
+    /// <summary>Stands among the skips, which each rebuild clears and in which earlier releases ignore it.</summary>
+    private const string Forced = "gaps";
+
+    /// <summary>An operator has accepted that this build lacks what its source has lost.</summary>
+    public bool IsForced => Skips.StartsWith(Forced, StringComparison.Ordinal);
+
     public (string Hash, long Build) Identity => (Declaration.Hash, Build);
 
     public static ModelControl? Find(ModelDatabase database, string name, bool locks = false) => database.Rows(
@@ -32,8 +38,10 @@ internal sealed record ModelControl(Declaration Declaration, long Build, bool Is
         }
 
         database.Execute("INSERT INTO _controls VALUES ($0, '', '', 0, 0, '', '', $1) ON CONFLICT DO NOTHING", name, cluster);
-        return Change(database, name, control =>
-            IsNews(control) ? control.Wanting(own, ModelRecord.Find(database, name)?.Reindex(database, own)) : control);
+        return Change(database, name, control => IsNews(control) ? control.Wanting(own, Live()) : control);
+
+        // PostgreSQL rebuilds as long as that loses nothing: its indexes decide which texts are too long.
+        ModelRecord? Live() => ModelRecord.Find(database, name) is var live && database.IsPostgres ? live : live?.Reindex(database, own);
 
         bool IsNews(ModelControl control) => database.IsPostgres
             ? control.Cluster == cluster && !control.Knows(own)
@@ -60,12 +68,30 @@ internal sealed record ModelControl(Declaration Declaration, long Build, bool Is
         }
     }
 
+    /// <summary>Ends a rebuild without new tables if the live ones differ only in their indexes.</summary>
+    public bool TryReindex(ModelDatabase database, string name)
+    {
+        if (Find(database, name, locks: true) != this || ModelRecord.Find(database, name) is not { } live
+            || live.Reindex(database, Declaration).Identity == live.Identity)
+        {
+            return false;
+        }
+
+        Change(database, name, control => control with { Build = live.Build });
+        return true;
+    }
+
     /// <summary>Live tables of that declaration stay.</summary>
     public ModelControl Wanting(Declaration own, ModelRecord? live) =>
         live?.Declaration.Hash == own.Hash ? Rebuilding(own) with { Build = live.Build } : Rebuilding(own);
 
-    public ModelControl Rebuilding(Declaration own) =>
-        this with { Declaration = own, Build = Build + 1, Skips = "", Known = Knows(own) ? Known : $"{Known} {own.Hash}" };
+    public ModelControl Rebuilding(Declaration own, bool isForced = false) => this with
+    {
+        Declaration = own,
+        Build = Build + 1,
+        Skips = isForced ? Forced : "",
+        Known = Knows(own) ? Known : $"{Known} {own.Hash}",
+    };
 
     private bool Knows(Declaration declaration) => Known.Contains(declaration.Hash, StringComparison.Ordinal);
 }

@@ -51,18 +51,19 @@ internal abstract class ModelDatabase : IDisposable
         var columns = table.Columns.Select(
             (column, i) => $"{NameOf(column.Name)} {TypeOf(column.Type)}{(table.Key.Contains(i) ? " NOT NULL" : "")}");
         Execute($"CREATE TABLE {NameOf(table.Name)} ({string.Join(", ", columns)}, PRIMARY KEY ({List(table, table.Key)}))");
-        ReplaceIndexes(table, 0, indexes);
+        ReplaceIndexes(table, [], indexes);
     }
 
-    public void ReplaceIndexes(TableShape table, int present, int[][] indexes)
+    public void ReplaceIndexes(TableShape table, int[][] present, int[][] indexes)
     {
         var prefix = $"_index_{Digest.Short(table.Name)}_";
-        for (var i = 0; i < present; i++)
+        var kept = present.TakeWhile((index, i) => i < indexes.Length && index.SequenceEqual(indexes[i])).Count();
+        for (var i = kept; i < present.Length; i++)
         {
             Execute($"DROP INDEX IF EXISTS {prefix}{i}");
         }
 
-        foreach (var (i, index) in indexes.Index())
+        foreach (var (i, index) in indexes.Index().Skip(kept))
         {
             Execute($"CREATE INDEX {prefix}{i} ON {NameOf(table.Name)} ({List(table, index)})");
         }

@@ -89,23 +89,28 @@ internal sealed record ModelRecord(string Name, Declaration Declaration, long Bu
         }
     }
 
-    /// <summary>
-    /// Gives the table a declaration that differs only in its indexes. Not in PostgreSQL, where indexes decide which texts are too long.
-    /// </summary>
+    /// <summary>Gives the table a declaration that differs only in its indexes.</summary>
     /// <returns>The record as it is then.</returns>
     public ModelRecord Reindex(ModelDatabase database, Declaration wanted)
     {
-        if (database.IsPostgres || wanted.Hash == Declaration.Hash
+        if (wanted.Hash == Declaration.Hash
             || (Declaration.ToSettings(), wanted.ToSettings()) is not ({ } old, { } next)
             || Declaration.Of(next with { Rules = next.Rules with { Indexes = old.Rules.Indexes } }).Hash != Declaration.Hash
-            || database.TablesOf(Name).Count < Tables.Count)
+            || (!database.IsPostgres && database.TablesOf(Name).Count < Tables.Count))
         {
             return this;
         }
 
-        var rules = new RowRules(next, isPostgres: false);
-        database.ReplaceIndexes(rules.Shape, old.Rules.Indexes?.Count ?? 0, rules.Indexes);
+        if (database.IsPostgres)
+        {
+            // New queries wait behind the drop of an index, so it must not wait long itself.
+            database.Execute("SET LOCAL lock_timeout = '2s'");
+        }
+
+        // The record is locked before the table, as in a batch.
         database.Execute("UPDATE _projections SET declaration = $0, definition = $1 WHERE name = $2", wanted.Hash, wanted.Json, Name);
+        var rules = new RowRules(next, database.IsPostgres);
+        database.ReplaceIndexes(rules.Shape, new RowRules(old, database.IsPostgres).Indexes, rules.Indexes);
         return this with { Declaration = wanted };
     }
 

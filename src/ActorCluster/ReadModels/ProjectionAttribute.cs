@@ -29,6 +29,12 @@ public sealed class ProjectionAttribute(string name, string topic) : Attribute
     /// Set another number when the class writes something else than before: its tables are then built anew from the topic.
     /// </summary>
     public int Version { get; set; } = 1;
+
+    /// <summary>
+    /// Whether this version replaces older tables even if retention, compaction or deletion has removed a part of the source. By default
+    /// the old tables then stay until a rebuild is forced. Set it if the class needs only what exists now.
+    /// </summary>
+    public bool RebuildsWithGaps { get; set; }
 }
 
 /// <summary>What a projection follows.</summary>

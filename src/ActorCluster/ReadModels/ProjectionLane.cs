@@ -167,6 +167,11 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             // This node's state must have all that the last owner has projected.
             await parts.CatchUpAsync(Consistency.Linearizable);
         }
+        else if (lane == Lane.Next && state.Live.Record is { } live)
+        {
+            // Before the log is replayed the source looks empty, and empty tables would be swapped in at once.
+            await ChangeSource.Of(live.Source, parts).ReachAsync(live.At);
+        }
 
         _source = ChangeSource.Of(model.Source, parts);
         var record = _database.Read(() => ModelRecord.Find(_database, _name));
@@ -192,6 +197,17 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
 
     private void Take(ChangeBatch batch)
     {
+        if (lane == Lane.Next && RebuildGuard.Objection(_control!, state.Live.Record, _table!, batch) is { } objection)
+        {
+            if (!_store.Use(database => _control!.TryReindex(database, _name)))
+            {
+                throw new ProjectionException(objection, null);
+            }
+
+            state.Live.Look();
+            throw new TablesMovedException();
+        }
+
         var isWhole = Commit(batch);
         State.Record = _table!.Record;
         var compared = (State.Compared?.Position ?? 0) + batch.Changes.Count;

@@ -69,7 +69,7 @@ internal sealed class ModelState(IReadModel model)
         : Live.IsProjecting ? "running"
         : "standby";
 
-    private ProjectionProblem? RebuildProblem => Next.Problem is { } problem && problem.Control == Control ? problem : null;
+    public ProjectionProblem? RebuildProblem => Next.Problem is { } problem && problem.Control == Control ? problem : null;
 }
 
 /// <summary>One lane of a read model. Its actor writes this, and any thread may read it or wake the actor.</summary>

@@ -13,6 +13,8 @@ internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, M
 
     public bool IsMirror => model is ReadModelSettings { Rules.IsMirror: true };
 
+    public bool RebuildsWithGaps => model is ProjectionClass { Declaration.RebuildsWithGaps: true };
+
     /// <summary>How many changes a batch should have. A class runs statements for each.</summary>
     public int MaxChanges => model is ReadModelSettings ? 5000 : 500;
 

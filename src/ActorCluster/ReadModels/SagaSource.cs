@@ -11,6 +11,9 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 internal sealed class SagaSource(string definition, ReadModelParts parts) : ChangeSource(parts)
 {
+    /// <summary>The mark of tables that have taken the deletion of a saga.</summary>
+    public const long HasDeletions = -1;
+
     /// <summary>The state machine reads ended sagas from its disk, and applies nothing meanwhile.</summary>
     private const int MaxSagas = 1000;
 
@@ -26,10 +29,11 @@ internal sealed class SagaSource(string definition, ReadModelParts parts) : Chan
         _follower ??= new SagaFollower(definition == ModelSource.AllSagas ? null : definition, table.Seen!.Stamps());
         var (found, answer) = await Parts.ReadAsync<SagaChanges>(new SagaChangesQuery(_follower, Math.Min(maxChanges, MaxSagas)));
         _follower = found.IsLost ? null : _follower;
+        at = found.Sagas.Any(each => each.Saga is null) ? at with { Mark = HasDeletions } : at;
         var changes = found.Sagas.Select(
             each => new Change(EventOf(each.Id, each.Saga), each.Stamp, at) { IsDeletion = each.Saga is null });
         var hasMore = found.IsLost || found.Left > 0;
-        return new ChangeBatch([.. changes], hasMore ? at : new Checkpoint(answer.Applied.Value), hasMore) { Left = found.Left };
+        return new ChangeBatch([.. changes], hasMore ? at : at with { Position = answer.Applied.Value }, hasMore) { Left = found.Left };
     }
 
     public override void Dispose() => _follower?.Close();

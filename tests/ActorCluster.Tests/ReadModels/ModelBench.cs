@@ -24,6 +24,9 @@ internal sealed class ModelBench(string? postgres) : IReplica, IDisposable
 
     public ReplicatedState State { get; set; } = new();
 
+    /// <summary>While this node lags: the state that the next linearizable read brings.</summary>
+    public ReplicatedState? LeaderState { get; set; }
+
     public ulong ClusterId { get; set; } = 1;
 
     public string Schema { get; } = $"s{Guid.NewGuid():n}";
@@ -107,6 +110,11 @@ internal sealed class ModelBench(string? postgres) : IReplica, IDisposable
     {
         lock (_nodes)
         {
+            if (level.Consistency == Consistency.Linearizable && LeaderState is not null)
+            {
+                (State, LeaderState) = (LeaderState, null);
+            }
+
             var (result, rejection) = State.Ask(query);
             return Task.FromResult(
                 new ReadAnswer(result, rejection, level.Consistency, new(1), State.Applied.Index, State.Revision.Value, Name));

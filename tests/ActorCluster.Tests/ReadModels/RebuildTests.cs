@@ -231,21 +231,4 @@ public sealed class RebuildTests(PostgresServer server)
 
         Assert.Equal("x 7 1", await bench.Start($"{Both}, m.table = o, o.table = m").SettledAsync("select * from m, o"));
     }
-
-    [Fact]
-    public async Task Other_indexes_keep_the_rows_of_removed_events_in_SQLite()
-    {
-        using var bench = server.Bench("sqlite");
-        bench.Publish("x", "1", "2");
-        using (var first = bench.Start(Counting))
-        {
-            await first.SettleAsync();
-        }
-
-        bench.Apply(new ConfigureTopic("t", new TopicOptions { MaxEvents = 1 }));
-        bench.Publish("x", "2");
-        var node = bench.Start($"{Counting}, m.indexes = \"n, id\"");
-        Assert.Equal("1 1; 2 2", await node.SettledAsync(All));
-        Assert.Equal("""("n", "id")""", await node.RowsAsync("select substr(sql, -11) from sqlite_master where name glob '_index_*'"));
-    }
 }

@@ -1,0 +1,148 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Sagas;
+using ActorCluster.ReadModels;
+using ActorCluster.Settings;
+using ActorCluster.Tests.Replication;
+using Xunit;
+
+namespace ActorCluster.Tests.ReadModels;
+
+/// <summary>Changed read models whose source has lost a part of what the old tables hold.</summary>
+[Collection(PostgresCollection.Name)]
+public sealed class LossyRebuildTests(PostgresServer server)
+{
+    private const string Plain = """m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""";
+    private const string Counting = $"{Plain}, m.columns.n.count = on, m.indexes = n";
+    private const string All = "select * from m";
+    private const string Advice = "readmodel rebuild m --force";
+
+    [Theory, BothDatabases]
+    public async Task The_old_tables_go_on_until_the_rebuild_is_forced(string database)
+    {
+        using var bench = await AfterRetentionAsync(database, ModelBench.Declare(Plain));
+        using (var node = await HeldAsync(bench.Start(Counting)))
+        {
+            bench.Publish("x", "3");
+            await node.StepUntilAsync(() => node.State.Live.Record!.At.Position == 3);
+            Assert.Equal("1; 2; 3", await node.RowsAsync(All));
+            Assert.Contains(Advice, (await Assert.ThrowsAsync<QueryRefusedException>(() => node.QueryAsync("select n from m"))).Message);
+            Assert.Null(await node.MoveAsync(ModelMove.RebuildFromRest));
+        }
+
+        using (var restarted = bench.Start(Counting))
+        {
+            Assert.Equal("3 1", await restarted.SettledAsync(All));
+        }
+
+        await HeldAsync(bench.Start($"{Counting}, m.columns.more.count = on"));
+    }
+
+    [Fact]
+    public async Task A_class_says_why_it_is_behind_and_its_old_version_finds_its_rows_again()
+    {
+        using var bench = await AfterRetentionAsync("sqlite", Class(new("m", "t")));
+        bench.Publish("x", "3");
+        using (var node = await HeldAsync(bench.Start(Class(new("m", "t") { Version = 2 }))))
+        {
+            Assert.Contains(Advice, await node.WhyUnavailableAsync(All));
+        }
+
+        Assert.Equal("1; 2; 3", await bench.Start(Class(new("m", "t"))).SettledAsync(All));
+    }
+
+    [Fact]
+    public async Task A_node_that_has_not_replayed_its_log_swaps_in_no_empty_tables()
+    {
+        using var bench = await AfterRetentionAsync("sqlite", ModelBench.Declare(Plain));
+        var node = bench.Start(Counting);
+        await node.Lanes[0].StepAsync(looks: true);
+        (bench.State, bench.LeaderState) = (new(), bench.State);
+        await node.Lanes[1].StepAsync(looks: true);
+        await HeldAsync(node);
+        Assert.Equal("1; 2", await node.RowsAsync(All));
+    }
+
+    [Fact]
+    public async Task A_rebuild_that_retention_overtakes_stops()
+    {
+        using var bench = server.Bench("sqlite");
+        bench.Publish("x", Enumerable.Repeat("1", 502));
+        var node = bench.Start(Class(new("m", "t")));
+        await node.SettleAsync();
+        Assert.Null(await node.MoveAsync(ModelMove.Rebuild));
+        await node.Lanes[1].StepAsync(looks: true);
+        bench.Apply(new ConfigureTopic("t", new TopicOptions { MaxEvents = 1 }));
+        await HeldAsync(node);
+        Assert.Equal("502", await node.RowsAsync("select count(*) from m"));
+    }
+
+    [Theory]
+    [InlineData(ProjectionSource.Keys)]
+    [InlineData(ProjectionSource.Sagas)]
+    public async Task A_class_is_held_only_once_keys_are_compacted_or_sagas_deleted(ProjectionSource source)
+    {
+        using var bench = server.Bench("sqlite");
+        bench.Put("a", "1");
+        bench.StartSaga("s", "a", "1");
+        bench.CompleteSaga("s");
+        await ProjectAsync(bench, Version(1));
+        await ProjectAsync(bench, Version(2));
+        bench.Delete("a");
+        bench.Apply(new DeleteSaga("s"));
+        await ProjectAsync(bench, Version(2));
+        bench.CompactAndReload();
+        var node = await HeldAsync(bench.Start(Version(3)));
+        Assert.Single((await node.QueryAsync(All, Consistency.Local)).Rows);
+        node.Dispose();
+        Assert.Equal("", await bench.Start(Class(new("m", source, "a") { Version = 3, RebuildsWithGaps = true })).SettledAsync(All));
+
+        ProjectionClass Version(int version) => Class(new("m", source, "a") { Version = version });
+    }
+
+    [Theory, BothDatabases]
+    public async Task Other_indexes_keep_the_rows_of_removed_events(string database)
+    {
+        using var bench = await AfterRetentionAsync(database, ModelBench.Declare(Counting));
+        var node = bench.Start($"{Counting}, m.indexes = \"n, id\"");
+        await node.SettleAsync();
+        bench.Publish("x", "2");
+        Assert.Equal("1 1; 2 2", await node.SettledAsync(All));
+        var indexes = node.Parts.Store.Use(tables => tables.Rows(tables.IsPostgres
+            ? "SELECT indexdef FROM pg_indexes WHERE schemaname = current_schema() AND indexname ~ '^_index_'"
+            : "SELECT replace(sql, '\"', '') FROM sqlite_master WHERE name GLOB '_index_*'"));
+        Assert.EndsWith("(n, id)", (string)Assert.Single(indexes)[0]!);
+    }
+
+    private static ProjectionClass Class(ProjectionAttribute declaration) => new(declaration, work => work(new Offsets()));
+
+    private static async Task<SteppedNode> HeldAsync(SteppedNode node)
+    {
+        await node.StepUntilAsync(() => node.State.Word is "failed" or "running");
+        Assert.Contains(Advice, node.State.Problem?.Text);
+        return node;
+    }
+
+    private static async Task ProjectAsync(ModelBench bench, params IReadModel[] models)
+    {
+        using var node = bench.Start(models);
+        await node.StepUntilAsync(() => node.State.Word == "running");
+        await node.SettleAsync();
+    }
+
+    private async Task<ModelBench> AfterRetentionAsync(string database, params IReadModel[] models)
+    {
+        var bench = server.Bench(database);
+        bench.Publish("x", "1", "2");
+        await ProjectAsync(bench, models);
+        bench.Apply(new ConfigureTopic("t", new TopicOptions { MaxEvents = 1 }));
+        return bench;
+    }
+
+    private sealed class Offsets : Projection<object>
+    {
+        protected override void Create(ProjectionTables tables) => tables.Execute("CREATE TABLE m (id BIGINT)");
+
+        protected override void Apply(ProjectedEvent<object> next, ProjectionTables tables) =>
+            tables.Execute("INSERT INTO m VALUES ($0)", next.Offset.Value);
+    }
+}
