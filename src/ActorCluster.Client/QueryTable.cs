@@ -9,7 +9,10 @@ public sealed class QueryTable
 {
     private static readonly JsonSerializerOptions RowOptions = new(JsonSerializerDefaults.Web)
     {
-        Converters = { new FlagConverter(), new JsonStringEnumConverter() },
+        Converters =
+        {
+            new FlagConverter(), new TimeConverter<DateTime>(), new TimeConverter<DateTimeOffset>(), new JsonStringEnumConverter(),
+        },
         TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
 
@@ -56,6 +59,17 @@ public sealed class QueryTable
         JsonValueKind.Number => value.TryGetInt64(out var whole) ? whole : (object)value.GetDouble(),
         _ => value.ToString(),
     };
+
+    /// <summary>Both databases write a space between date and time, where JSON has a T.</summary>
+    private sealed class TimeConverter<T> : JsonConverter<T>
+        where T : struct
+    {
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.SerializeToElement(reader.GetString()?.Replace(' ', 'T')).Deserialize<T>();
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value);
+    }
 
     /// <summary>Answers have 1 and 0 for true and false.</summary>
     private sealed class FlagConverter : JsonConverter<bool>

@@ -90,6 +90,15 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
 
     public override void Dispose() => connection.Dispose();
 
+    /// <summary>Converts values that SQLite's driver takes and PostgreSQL's refuses.</summary>
+    public static object Bindable(object? value) => value switch
+    {
+        string text => ColumnType.WithoutZero(text),
+        Enum named => Convert.ToInt64(named, CultureInfo.InvariantCulture),
+        DateTimeOffset time => time.ToUniversalTime(),
+        _ => value ?? DBNull.Value,
+    };
+
     /// <summary>An array for each column: one statement then takes any number of rows.</summary>
     public static object?[] Arrays(TableShape table, int[] columns, List<object?[]> rows)
     {
@@ -143,7 +152,7 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
         var command = new NpgsqlCommand(text, connection);
         foreach (var value in values)
         {
-            command.Parameters.Add(new() { Value = value is string each ? ColumnType.WithoutZero(each) : value ?? DBNull.Value });
+            command.Parameters.Add(new() { Value = Bindable(value) });
         }
 
         return command;

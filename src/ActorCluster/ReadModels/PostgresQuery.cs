@@ -112,7 +112,7 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
         string text => new() { Value = ColumnType.WithoutZero(text), NpgsqlDbType = NpgsqlDbType.Unknown },
         ExactNumber number => ParameterOf(number.Value),
         bool flag => ParameterOf(flag ? "1" : "0"),
-        _ => new() { Value = value },
+        _ => new() { Value = PostgresDatabase.Bindable(value) },
     };
 
     private async ValueTask<string?> ReadTextAsync(NpgsqlDataReader reader, int column)

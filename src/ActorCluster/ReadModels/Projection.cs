@@ -47,7 +47,8 @@ public abstract class Projection
 /// </example>
 public abstract class Projection<T> : Projection
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
+    private static readonly JsonSerializerOptions Json = new(ApplicationJson.Reading) { MaxDepth = JsonText.MaxDepth };
+    private static readonly JsonSerializerOptions PlainJson = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
 
     /// <summary>
     /// Takes the next event into the tables. It runs in a transaction that other read models wait for: have it return soon, and change
@@ -77,7 +78,8 @@ public abstract class Projection<T> : Projection
         var text = EventView.WithoutMark(source.Data);
         var data = isOfKey && typeof(T) == typeof(string)
             ? (T)(object)Encoding.UTF8.GetString(text.Span)
-            : JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(text).Span, Json) ?? throw new JsonException("its data is null");
+            : ApplicationJson.Convert(json => JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(text).Span, json), Json, PlainJson)
+                ?? throw new JsonException("its data is null");
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
         var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
         return retracts ? tables => Retract(next, tables) : tables => Apply(next, tables);

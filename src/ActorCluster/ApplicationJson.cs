@@ -1,0 +1,85 @@
+using System.Reflection;
+using System.Runtime.ExceptionServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorCluster;
+
+/// <summary>
+/// JSON for an application's own types: the defaults for the web, and members that those drop without an error.
+/// </summary>
+internal static class ApplicationJson
+{
+    public static readonly JsonSerializerOptions Writing = new(JsonSerializerDefaults.Web)
+    {
+        IncludeFields = true,
+        AllowOutOfOrderMetadataProperties = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { AddSetters } },
+    };
+
+    /// <summary>Also takes the names of enums. They are written as numbers, which is all that earlier releases read.</summary>
+    public static readonly JsonSerializerOptions Reading = new(Writing) { Converters = { new EnumNames() } };
+
+    private static readonly Type[] s_collections =
+    [
+        typeof(List<>), typeof(IList<>), typeof(ICollection<>), typeof(HashSet<>), typeof(ISet<>),
+        typeof(Dictionary<,>), typeof(IDictionary<,>),
+    ];
+
+    /// <summary>
+    /// Converts with the first options, or else with the plain ones. A type may work only because those ignore a member, such as a list
+    /// of an interface. If both fail, the first failure is thrown.
+    /// </summary>
+    public static T Convert<T>(Func<JsonSerializerOptions, T> convert, JsonSerializerOptions options, JsonSerializerOptions plain)
+    {
+        try
+        {
+            return convert(options);
+        }
+        catch (Exception first) when (IsOfJson(first))
+        {
+            try
+            {
+                return convert(plain);
+            }
+            catch (Exception second) when (IsOfJson(second))
+            {
+                ExceptionDispatchInfo.Throw(first);
+                throw;
+            }
+        }
+
+        static bool IsOfJson(Exception cause) => cause is JsonException or NotSupportedException or InvalidOperationException;
+    }
+
+    private static void AddSetters(JsonTypeInfo type)
+    {
+        foreach (var property in type.Properties)
+        {
+            if (property is { Get: not null, Set: null, AttributeProvider: PropertyInfo member }
+                && !member.IsDefined(typeof(JsonIgnoreAttribute))
+                && (property.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling) is null)
+            {
+                property.Set = member.CanWrite ? (owner, value) => member.SetValue(owner, value) : CollectionSetter(member);
+            }
+        }
+    }
+
+    /// <summary>Replaces a get-only collection. Adding to it would repeat the items of its initializer at each read.</summary>
+    private static Action<object, object?>? CollectionSetter(PropertyInfo member) =>
+        member.PropertyType.IsGenericType && s_collections.Contains(member.PropertyType.GetGenericTypeDefinition())
+        && member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } stored
+            ? (owner, items) => stored.SetValue(owner, items ?? stored.GetValue(owner))
+            : null;
+
+    /// <summary>Leaves an enum with a converter of its own alone.</summary>
+    private sealed class EnumNames : JsonConverterFactory
+    {
+        public override bool CanConvert(Type typeToConvert) =>
+            typeToConvert.IsEnum && !typeToConvert.IsDefined(typeof(JsonConverterAttribute));
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+            new JsonStringEnumConverter().CreateConverter(typeToConvert, options);
+    }
+}
