@@ -116,7 +116,7 @@ public sealed partial record SagaDefinition
     /// <param name="json">How the state is written; null: as for the web, with names in camelCase.</param>
     /// <exception cref="ArgumentException">It is no <see cref="Names">name</see>.</exception>
     public static SagaDefinition<TState> Named<TState>(string name, JsonSerializerOptions? json = null)
-        where TState : class => new(Named(name), json ?? JsonSerializerOptions.Web);
+        where TState : class => new(Named(name), json);
 
     /// <exception cref="ArgumentException">There is a step of this name already, or it is empty.</exception>
     public SagaDefinition Step(string name, SagaStepAction action, SagaStepAction? compensation = null)

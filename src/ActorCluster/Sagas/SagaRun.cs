@@ -181,6 +181,11 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         StepOutcome? outcome = commit switch
         {
             { Effects.Count: > 0 } => new StepOutcome.Failed(failure.Message),
+
+            // Later steps must not go on with a state that lacks this step's changes.
+            { Move: { Outcome: StepOutcome.Succeeded { Output.IsEmpty: false }, Step: var step } }
+                when _definition.State is not null && _definition.Steps[step].IsCall =>
+                Decide(Open()).FailDone($"its changes of the state cannot be kept: {failure.Message}"),
             { Move.Outcome: StepOutcome.Succeeded { Output.IsEmpty: false } done } =>
                 done with { Output = default, Note = $"the output is not kept: {failure.Message}" },
             _ => null,
@@ -188,10 +193,12 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         if (outcome is not null)
         {
             _results.RemoveAll(result => result.Step.Step == commit.Move.Step);
-            _results.Add((FlowRules.OpenSteps(Saga).First(open => open.Step == commit.Move.Step), outcome));
+            _results.Add((Open(), outcome));
         }
 
         return outcome is not null;
+
+        OpenStep Open() => FlowRules.OpenSteps(Saga).First(open => open.Step == commit.Move.Step);
     }
 
     private void DropOvertaken(IReadOnlyList<OpenStep> open)

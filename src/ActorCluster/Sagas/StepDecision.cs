@@ -20,6 +20,10 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     public SagaTask.Commit Move(StepOutcome outcome) =>
         new(saga, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome), definition.Topic);
 
+    /// <summary>Fails an action that has taken effect.</summary>
+    public StepOutcome FailDone(string why) =>
+        attempt.OutcomeOf(new SagaStepFailedException(why) { MayHaveHappened = true }, leader.Time.GetUtcNow());
+
     /// <param name="children">The saga's children.</param>
     /// <param name="refusedUntilUnixMs">A breaker allows no call before this time.</param>
     public SagaTask Next(IReadOnlyList<SagaState> children, long refusedUntilUnixMs)

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Sagas;
@@ -29,15 +28,15 @@ internal interface ISagaServices
 public sealed class SagaDefinition<TState>
     where TState : class
 {
-    private readonly JsonSerializerOptions _json;
+    private readonly StateJson<TState> _json;
 
     /// <summary>How the output of each step changes the state.</summary>
     private IReadOnlyList<(string Step, Func<TState, string, TState> Apply)> _changes = [];
     private Action<ISagaServices>? _ensure;
     private SagaDefinition _definition;
 
-    internal SagaDefinition(SagaDefinition definition, JsonSerializerOptions json) =>
-        (_json, _definition) = (json, definition with { Checks = [ProblemWith] });
+    internal SagaDefinition(SagaDefinition definition, JsonSerializerOptions? json) =>
+        (_json, _definition) = (new(definition.Name, json), definition with { Checks = [ProblemWith] });
 
     /// <summary>The definition to register at a node.</summary>
     /// <exception cref="InvalidOperationException">Its steps need the services of a host: give it to <c>AddSaga</c> there.</exception>
@@ -51,16 +50,20 @@ public sealed class SagaDefinition<TState>
     /// <summary>Adds a step.</summary>
     public SagaDefinition<TState> Step(string name, SagaAction<TState> action, SagaCompensation<TState>? compensation = null)
     {
-        return With(saga => saga.Step(name, DoAsync, compensation is null ? null : UndoAsync)).Changing(name, Merge);
+        return With(saga => saga.Step(name, DoAsync, compensation is null ? null : UndoAsync)).Changing(name, _json.Merge);
 
         async Task<string> DoAsync(SagaStepContext context, CancellationToken cancellationToken)
         {
             var state = State(context);
-            var before = ToJson(state);
-            var after = ToJson(await action(state, context, cancellationToken));
-            var changed =
-                after.Concat(before).Select(field => field.Key).Distinct().Where(key => !JsonNode.DeepEquals(before[key], after[key]));
-            return new JsonObject(changed.Select(key => KeyValuePair.Create(key, after[key]?.DeepClone()))).ToJsonString();
+            var before = _json.Write(state);
+            var after = _json.Write(await action(state, context, cancellationToken));
+            var changes = StateJson<TState>.Changes(before, after);
+            if (changes.Count > 0 && _json.LossOf(changes, after) is { } loss)
+            {
+                context.Report?.Add(SagaText.Short(loss, SagaAttempt.MaxErrorText));
+            }
+
+            return changes.ToJsonString();
         }
 
         async Task<string> UndoAsync(SagaStepContext context, CancellationToken cancellationToken)
@@ -137,14 +140,14 @@ public sealed class SagaDefinition<TState>
 
     /// <summary>Adds a step that runs a registered definition as a child saga; without <paramref name="input"/>, on this state.</summary>
     public SagaDefinition<TState> Child(string name, string definition, Func<TState, object>? input = null, TimeSpan? timeout = null) =>
-        With(saga => saga.Child(name, definition, Of(state => JsonSerializer.Serialize(input?.Invoke(state) ?? state, _json)), timeout));
+        With(saga => saga.Child(name, definition, Of(state => _json.TextOf(input?.Invoke(state) ?? state)), timeout));
 
     /// <summary>
     /// Takes the output of the last step into the state: the data of its signal or event, or the outputs of its child by step. The function
     /// runs whenever the state is needed, and must depend on its arguments alone. If it throws, the step fails.
     /// </summary>
     public SagaDefinition<TState> Receiving<TData>(Func<TState, TData, TState> apply) => _definition.Steps is [.., var last]
-        ? Changing(last.Name, (state, output) => apply(state, Read<TData>(output)))
+        ? Changing(last.Name, (state, output) => apply(state, _json.Read<TData>(output)))
         : throw new ArgumentException($"saga definition '{_definition.Name}': add the step first");
 
     internal SagaDefinition Build(ISagaServices? services)
@@ -165,44 +168,14 @@ public sealed class SagaDefinition<TState>
         return next;
     }
 
-    private TState Fold(SagaStepContext context) => _changes.Aggregate(Read<TState>(context.Input), (state, change) =>
+    private TState Fold(SagaStepContext context) => _changes.Aggregate(_json.Read<TState>(context.Input), (state, change) =>
         context.Outputs.TryGetValue(change.Step, out var output) ? change.Apply(state, output) : state);
-
-    private TState Merge(TState state, string output)
-    {
-        var fields = ToJson(state);
-        foreach (var (name, value) in output.Length == 0 ? [] : Read<JsonObject>(output))
-        {
-            // A property that is left out for having its default value cannot always be null.
-            if (value is null && IsValueType(name))
-            {
-                fields.Remove(name);
-            }
-            else
-            {
-                fields[name] = value?.DeepClone();
-            }
-        }
-
-        return fields.Deserialize<TState>(_json)!;
-    }
-
-    private bool IsValueType(string property) =>
-        _json.GetTypeInfo(typeof(TState)).Properties.FirstOrDefault(each => each.Name == property)?.PropertyType
-            is { IsValueType: true } type
-        && Nullable.GetUnderlyingType(type) is null;
-
-    private JsonObject ToJson(TState state) => JsonSerializer.SerializeToNode(state, _json) as JsonObject
-        ?? throw new InvalidOperationException($"the state of saga definition '{_definition.Name}' must be an object in JSON");
-
-    private T Read<T>(string json) =>
-        JsonSerializer.Deserialize<T>(json.Length == 0 ? "null" : json, _json) ?? throw new JsonException($"a {typeof(T).Name} is needed");
 
     private string? ProblemWith(string? input)
     {
         try
         {
-            _ = input is null ? null : Read<TState>(input);
+            _ = input is null ? null : _json.Read<TState>(input);
             return null;
         }
         catch (Exception cause) when (cause is JsonException or ArgumentException or NotSupportedException)

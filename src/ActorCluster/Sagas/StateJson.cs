@@ -1,0 +1,74 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>The typed state of a saga as JSON, and its changes as the outputs of steps.</summary>
+/// <param name="definition">The definition's name, for errors.</param>
+/// <param name="options">The application's own; null for <see cref="ApplicationJson"/>.</param>
+internal sealed class StateJson<TState>(string definition, JsonSerializerOptions? options)
+    where TState : class
+{
+    /// <summary>The properties that differ, with their later values.</summary>
+    public static JsonObject Changes(JsonObject before, JsonObject after) => new(
+        from name in after.Concat(before).Select(property => property.Key).Distinct()
+        where !JsonNode.DeepEquals(before[name], after[name])
+        select KeyValuePair.Create(name, after[name]?.DeepClone()));
+
+    public JsonObject Write(TState state) => Writing(json => JsonSerializer.SerializeToNode(state, json)) as JsonObject
+        ?? throw new InvalidOperationException($"the state of saga definition '{definition}' must be an object in JSON");
+
+    public string TextOf(object value) => Writing(json => JsonSerializer.Serialize(value, json));
+
+    public T Read<T>(string text) => Reading(json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json))
+        ?? throw new JsonException($"a {typeof(T).Name} is needed");
+
+    public TState Merge(TState state, string output)
+    {
+        var fields = Write(state);
+        foreach (var (name, value) in output.Length == 0 ? [] : Read<JsonObject>(output))
+        {
+            // A property that is left out for having its default value cannot always be null.
+            if (value is null && IsValueType(name))
+            {
+                fields.Remove(name);
+            }
+            else
+            {
+                fields[name] = value?.DeepClone();
+            }
+        }
+
+        return StateOf(fields);
+    }
+
+    /// <summary>Names a change that the next step will not find; null if there is none.</summary>
+    public string? LossOf(JsonObject changes, JsonObject after)
+    {
+        try
+        {
+            var again = Write(StateOf(after));
+            return changes.FirstOrDefault(change => !JsonNode.DeepEquals(change.Value, again[change.Key])).Key is { } name
+                ? $"the change of '{name}' is lost: {typeof(TState).Name} does not read it back from JSON"
+                : null;
+        }
+        catch (Exception cause)
+        {
+            // Constructors and converters throw all kinds. The action is done, and must not be repeated for that.
+            return $"the state cannot be read back from JSON: {cause.Message}";
+        }
+    }
+
+    private TState StateOf(JsonObject fields) => Reading(json => fields.Deserialize<TState>(json))!;
+
+    private T Reading<T>(Func<JsonSerializerOptions, T> read) =>
+        options is null ? ApplicationJson.Convert(read, ApplicationJson.Reading, JsonSerializerOptions.Web) : read(options);
+
+    private T Writing<T>(Func<JsonSerializerOptions, T> write) =>
+        options is null ? ApplicationJson.Convert(write, ApplicationJson.Writing, JsonSerializerOptions.Web) : write(options);
+
+    private bool IsValueType(string property) =>
+        Writing(json => json.GetTypeInfo(typeof(TState))).Properties.FirstOrDefault(each => each.Name == property)?.PropertyType
+            is { IsValueType: true } type
+        && Nullable.GetUnderlyingType(type) is null;
+}
