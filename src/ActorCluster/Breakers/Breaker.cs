@@ -69,6 +69,11 @@ internal sealed class Breaker
             Abandon(epoch);
             throw;
         }
+        catch (Exception e) when (e is IRequestRefusal && deadline is not { HasPassed: true })
+        {
+            await AnsweredAsync(epoch, began, deadline, cancellation).ConfigureAwait(false);
+            throw;
+        }
         catch (Exception e)
         {
             Leave(made, deadline, cancellation);
@@ -83,18 +88,7 @@ internal sealed class Breaker
             throw;
         }
 
-        if (IsSlow(began))
-        {
-            var reason = $"'{_dependency}' took {Seconds(Now - began)} s";
-            Leave(made, deadline, cancellation);
-            await SuperviseAsync(new CallFailure(this, epoch, IsFailure: false, IsSlow: true, reason)).ConfigureAwait(false);
-        }
-        else
-        {
-            Forget(deadline, cancellation);
-            Succeed(epoch);
-        }
-
+        await AnsweredAsync(epoch, began, deadline, cancellation).ConfigureAwait(false);
         return result;
     }
 
@@ -155,6 +149,20 @@ internal sealed class Breaker
             TellOfChange(before);
             return (_circuit.Epoch, now);
         }
+    }
+
+    private Task AnsweredAsync(int epoch, TimeSpan began, CallDeadlines.Deadline? deadline, CancellationTokenSource cancellation)
+    {
+        if (IsSlow(began))
+        {
+            var reason = $"'{_dependency}' took {Seconds(Now - began)} s";
+            Leave(null, deadline, cancellation);
+            return SuperviseAsync(new CallFailure(this, epoch, IsFailure: false, IsSlow: true, reason));
+        }
+
+        Forget(deadline, cancellation);
+        Succeed(epoch);
+        return Task.CompletedTask;
     }
 
     private void Succeed(int epoch)

@@ -55,7 +55,7 @@ public sealed record SagaStepContext(
 }
 
 /// <summary>A step failed, and trying again is no use: an action's saga is undone, a compensation's saga is stuck.</summary>
-public sealed class SagaStepFailedException(string message, Exception? cause = null) : Exception(message, cause)
+public sealed class SagaStepFailedException(string message, Exception? cause = null) : Exception(message, cause), IRequestRefusal
 {
     /// <summary>The action may have been done all the same.</summary>
     internal bool MayHaveHappened { get; init; }
