@@ -282,7 +282,8 @@ public sealed partial class ClusterNode : IReplica
         // Warnings are shown without a login, and a cause can quote data.
         var withCauses = !_view.Auth.Current.State.IsEnabled;
         var still = ReadModels.Status().Where(model => model.Problem is not null)
-            .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}");
+            .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
+            .Concat(Sagas.Stranded.Warnings(withCauses));
         string[] full = _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } problem ? [problem] : [];
         return status with { Warnings = [.. status.Warnings, .. full, .. still, .. Breakers.Warnings(withCauses)] };
     }

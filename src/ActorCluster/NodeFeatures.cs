@@ -65,14 +65,14 @@ internal sealed class NodeFeatures
     {
         var time = new SchedulerTime(system.Scheduler);
         topics = new Topics(replica, topicNews, settings.Events, time);
-        sagas = new SagaClient(replica, registry, sagaNews, time);
+        sagas = new SagaClient(replica, registry, sagaNews, time) { Calls = new(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls))) };
         system.RegisterOnTermination(topicNews.Close);
         system.RegisterOnTermination(sagaNews.Close);
         system.RegisterOnTermination(http.Dispose);
         Breakers.Start(system, settings.Breakers);
         Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(topicNews), EventsActor.Name));
         Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(topics, http, Breakers), TopicDutiesActor.Name));
-        var running = system.ActorOf(SagasActor.Props(replica, registry, settings.Sagas, sagaNews), SagasActor.Name);
+        var running = system.ActorOf(SagasActor.Props(replica, registry, settings.Sagas, sagaNews, sagas), SagasActor.Name);
         Subscribe<LeadershipChanged>(running);
         Subscribe<SagaTouched>(running);
         if (settings.Keys.KeepRevisions > 0)

@@ -15,8 +15,10 @@ namespace ActorCluster.Sagas;
 /// <param name="compensating">It is the step's compensation.</param>
 /// <param name="isRepeated">The same attempt may have been made before, and nobody knows how it ended.</param>
 /// <param name="time">The clock.</param>
+/// <param name="calls">Runs steps in C#; null calls them directly.</param>
 internal sealed class SagaAttempt(
-    SagaState saga, SagaDefinition definition, SagaSettings settings, bool compensating, bool isRepeated, TimeProvider time)
+    SagaState saga, SagaDefinition definition, SagaSettings settings, bool compensating, bool isRepeated, TimeProvider time,
+    CodeCalls? calls = null)
 {
     public const int MaxErrorText = 1000;
 
@@ -62,7 +64,10 @@ internal sealed class SagaAttempt(
         var report = new SagaStepReport(over.Token, span);
         try
         {
-            var output = await action(Context(report), limit.Token).WaitAsync(limit.Token);
+            var call = calls is not null && definition.Json.IsEmpty
+                ? calls.RunAsync(action, Context(report), limit.Token)
+                : action(Context(report), limit.Token);
+            var output = await call.WaitAsync(limit.Token);
 
             // Nobody reads the output of a compensation.
             return new StepOutcome.Succeeded(compensating ? default : SagaJson.OutputOf(output)) { Note = report.Note };
@@ -80,7 +85,7 @@ internal sealed class SagaAttempt(
     /// <param name="now">The time.</param>
     public StepOutcome OutcomeOf(Exception cause, DateTimeOffset now)
     {
-        var error = SagaText.Short(cause.Message, MaxErrorText);
+        var error = SagaText.Short(MessageOf(cause), MaxErrorText);
         var failed = cause as SagaStepFailedException;
         var isRefused = !isRepeated && (failed is null ? IsRefused(cause) : !failed.MayHaveHappened);
         var (attempts, since) = Earlier();
@@ -126,6 +131,13 @@ internal sealed class SagaAttempt(
         HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError
             or HttpRequestError.SecureConnectionError or HttpRequestError.ProxyTunnelError,
     };
+
+    /// <summary>Libraries often name the cause only in an inner exception. Steps in JSON word their own messages.</summary>
+    private string MessageOf(Exception cause) =>
+        definition.Json.IsEmpty && cause is not SagaStepFailedException
+        && cause.GetBaseException() is var root && !cause.Message.Contains(root.Message, StringComparison.Ordinal)
+            ? $"{cause.Message} ({root.GetType().Name}: {root.Message})"
+            : cause.Message;
 
     /// <summary>The end of a wait; the last time that there is where that is later.</summary>
     private static DateTimeOffset After(DateTimeOffset from, TimeSpan wait) =>

@@ -27,6 +27,10 @@ public sealed class SagaClient : ISagas
     /// <summary>The definitions that this node knows.</summary>
     public SagaRegistry Registry { get; }
 
+    internal CodeCalls Calls { get; init; } = new(Akka.Event.NoLogger.Instance);
+
+    internal StrandedSagas Stranded { get; } = new();
+
     /// <summary>
     /// Starts a saga. The same id with an input that means the same is the same saga, and is answered the same. Where the definition names a
     /// topic, <c>saga.started</c> is published with it. The answer holds <see cref="Wire.SagaStarted"/> first, or a failure.

@@ -156,6 +156,7 @@ public sealed partial record SagaDefinition
 
     public SagaDefinition WithStepTimeout(TimeSpan stepTimeout)
     {
+        stepTimeout = SagaStep.LimitOf(stepTimeout);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(stepTimeout, TimeSpan.Zero);
         return this with { StepTimeout = stepTimeout };
     }

@@ -11,6 +11,11 @@ namespace ActorCluster.Sagas;
 /// <param name="Term">The term in which it leads.</param>
 internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, TimeProvider Time, long Term)
 {
+    /// <summary>Null in simulations, where steps run on the actor's thread.</summary>
+    public CodeCalls? Calls { get; init; }
+
+    public StrandedSagas? Stranded { get; init; }
+
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }
 
@@ -70,6 +75,11 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         (Saga, _children) = (found.Saga, found.Children);
         var (definition, problem) = Saga.IsEnded ? (_definition, null) : leader.Registry.For(Saga);
         _definition = definition!;
+        if (problem is not null)
+        {
+            leader.Stranded?.Add(leader.Term, Saga.Id, problem);
+        }
+
         return problem;
     }
 
@@ -225,7 +235,7 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         }
 
         var isRepeated = _doubts.Exists(doubt => (doubt.Step, doubt.Compensating) == (step.Step, step.Compensating));
-        var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time);
+        var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time, leader.Calls);
         return new StepDecision(leader, _definition, Saga, step, attempt);
     }
 }

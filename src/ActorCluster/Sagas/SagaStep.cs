@@ -43,8 +43,12 @@ public sealed record SagaStep(string Name, SagaStepAction Action, SagaStepAction
 
     internal bool NeedsPlan => !IsCall || UndoWrite is not null || Condition is not null || IsPivot || IsParallel;
 
+    /// <summary>A time limit, where .NET's infinite one is negative.</summary>
+    internal static TimeSpan LimitOf(TimeSpan limit) => limit == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : limit;
+
     internal static SagaStep Waiting(string name, SagaWait wait, TimeSpan? limit = null)
     {
+        limit = wait != SagaWait.Timer && limit == Timeout.InfiniteTimeSpan ? null : limit;
         ArgumentOutOfRangeException.ThrowIfLessThan(limit ?? TimeSpan.Zero, TimeSpan.Zero, nameof(limit));
         return new(name, NoCall, null) { Wait = wait, Duration = limit is { } duration ? _ => duration : null };
     }
@@ -63,5 +67,5 @@ public sealed record SagaRetries
     public double? Jitter { get; init; }
 
     /// <summary>How long one attempt may take.</summary>
-    public TimeSpan? Timeout { get; init; }
+    public TimeSpan? Timeout { get; init => field = value is { } limit ? SagaStep.LimitOf(limit) : null; }
 }

@@ -14,12 +14,14 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     private SagaLeader _leader;
     private IActorRef? _running;
 
-    public SagasActor(IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals)
+    public SagasActor(IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client)
     {
         (_replica, _leader) = (replica, new SagaLeader(registry, settings, new SchedulerTime(Context.System.Scheduler), Term: 0));
+        _leader = _leader with { Calls = client?.Calls, Stranded = client?.Stranded };
         Receive<SagaTouched>(touched =>
         {
             signals.Raise(touched.Id);
+            _leader.Stranded?.Remove(touched.Id);
             _running?.Tell(touched);
         });
         Receive<LeadershipChanged>(changed =>
@@ -48,8 +50,10 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     /// <param name="registry">The definitions that this node knows.</param>
     /// <param name="settings">Attempts and times.</param>
     /// <param name="signals">What <see cref="SagaClient"/> waits on.</param>
-    public static Props Props(IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals) =>
-        Akka.Actor.Props.Create(() => new SagasActor(replica, registry, settings, signals));
+    /// <param name="client">Shows running calls and stranded sagas to the node; null without a node.</param>
+    public static Props Props(
+        IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client = null) =>
+        Akka.Actor.Props.Create(() => new SagasActor(replica, registry, settings, signals, client));
 
     protected override void PreStart()
     {
@@ -67,6 +71,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     private void Lead(long term)
     {
         Timers.CancelAll();
+        _leader.Stranded?.Begin(term);
         foreach (var child in Context.GetChildren())
         {
             Context.Stop(Context.Unwatch(child));

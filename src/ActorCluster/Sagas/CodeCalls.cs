@@ -1,0 +1,37 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>
+/// Runs steps in C# on the thread pool, so that one that blocks holds up neither its time limit nor the steps beside it. Safe for use by
+/// many threads at once.
+/// </summary>
+internal sealed class CodeCalls(ILoggingAdapter log)
+{
+    private readonly ConcurrentDictionary<Task, bool> _running = new();
+
+    /// <summary>The calls that have not returned, also those that their sagas no longer wait for.</summary>
+    public ICollection<Task> Running => _running.Keys;
+
+    public async Task<string> RunAsync(SagaStepAction action, SagaStepContext step, CancellationToken cancellation)
+    {
+        var call = Task.Run(() => action(step, cancellation), cancellation);
+        _running[call] = true;
+        try
+        {
+            return await call.ConfigureAwait(false) ?? "";
+        }
+        catch (Exception cause) when (
+            step.Attempt == 1 && cause is not (SagaStepFailedException or BreakerOpenException) && !cancellation.IsCancellationRequested)
+        {
+            // The history has only the message. Later attempts mostly fail at the same place.
+            log.Warning(cause, "Saga {0}: step '{1}' has thrown", step.SagaId, step.Step);
+            throw;
+        }
+        finally
+        {
+            _running.TryRemove(call, out _);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+namespace ActorCluster.Sagas;
+
+/// <summary>The sagas that this node, as the leader, cannot run with its definitions. Safe for use by many threads at once.</summary>
+internal sealed class StrandedSagas
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, string> _problems = [];
+    private long _term;
+
+    /// <summary>Forgets all sagas. The term is 0 if this node does not lead.</summary>
+    public void Begin(long term)
+    {
+        lock (_gate)
+        {
+            _term = term;
+            _problems.Clear();
+        }
+    }
+
+    public void Add(long term, string id, string problem)
+    {
+        lock (_gate)
+        {
+            if (term == _term)
+            {
+                _problems[id] = problem;
+            }
+        }
+    }
+
+    /// <summary>The saga has moved, so the leader will look at it again.</summary>
+    public void Remove(string id)
+    {
+        lock (_gate)
+        {
+            _problems.Remove(id);
+        }
+    }
+
+    public string[] Warnings(bool withCauses)
+    {
+        lock (_gate)
+        {
+            if (_problems.Count == 0)
+            {
+                return [];
+            }
+
+            var (id, problem) = _problems.First();
+            var example = withCauses ? PlainText.OneLine($"; saga '{id}': {problem}") : "";
+            return [$"the leader lacks the definition of {_problems.Count} of the running sagas{example}"];
+        }
+    }
+}

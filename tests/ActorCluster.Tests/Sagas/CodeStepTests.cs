@@ -1,0 +1,151 @@
+using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas;
+using Xunit;
+using static ActorCluster.Tests.Sagas.SagaHost;
+
+namespace ActorCluster.Tests.Sagas;
+
+/// <summary>Steps and states as applications write them.</summary>
+[Collection(nameof(SagaHost))]
+public sealed class CodeStepTests(SagaHost host)
+{
+    private readonly string _name = Guid.NewGuid().ToString("N");
+
+    [Fact]
+    public async Task Private_setters_fields_tuples_and_get_only_lists_are_kept()
+    {
+        var definition = Changing(cart => cart.Fill()).Step("again", (cart, _, _) => Task.FromResult(cart));
+        var cart = definition.StateOf(await RunAsync(definition.Build()));
+        Assert.Equal(("paid", 7, (1, 2), "bag tea"), (cart.Receipt, cart.Points, cart.Shelf, string.Join(' ', cart.Lines)));
+    }
+
+    [Fact]
+    public async Task The_history_names_a_change_that_cannot_be_read_back()
+    {
+        var saga = await RunAsync(Changing(cart => cart.Remark("fragile")).Build());
+        Assert.Contains("the change of 'remarks' is lost", Assert.Single(saga.History).Error);
+    }
+
+    [Fact]
+    public async Task A_get_only_list_of_an_interface_does_not_stop_the_saga()
+    {
+        var saga = await RunAsync(Changing(cart => cart.Offers.Add(1)).Step("b", (cart, _, _) => Task.FromResult(cart)).Build());
+        Assert.Equal(SagaStatus.Completed, saga.Status);
+        Assert.Contains("the change of 'offers' is lost", saga.History[0].Error);
+    }
+
+    [Fact]
+    public async Task An_enum_is_read_by_its_name_and_written_as_a_number()
+    {
+        var saga = await RunAsync(Changing(cart => cart.Day++).Build(), """{"day": "monday"}""");
+        Assert.Equal("""{"day":2}"""u8.ToArray(), saga.Outputs[0].ToArray());
+    }
+
+    [Fact]
+    public async Task A_change_that_is_too_large_fails_its_step_and_is_undone()
+    {
+        var saga = await RunAsync(Changing(cart => cart.Lines.Add(new string('x', 2 << 20))).Build());
+        Assert.Equal([("failed", false), ("succeeded", true)], saga.History.Select(entry => (entry.Outcome, entry.Compensating)));
+        Assert.Contains("max-bytes", saga.History[0].Error);
+    }
+
+    [Fact]
+    public async Task Null_is_no_output() =>
+        Assert.Equal(SagaStatus.Completed, (await RunAsync(Once((_, _) => Task.FromResult<string>(null!)))).Status);
+
+    [Fact]
+    public async Task The_history_has_the_inner_exception()
+    {
+        var saga = await RunAsync(Once((_, _) => throw new InvalidOperationException("See inside.", new IOException("disk full"))));
+        Assert.Equal("See inside. (IOException: disk full)", saga.History[0].Error);
+    }
+
+    [Fact]
+    public async Task A_step_that_blocks_its_thread_has_its_time_limit()
+    {
+        var release = new TaskCompletionSource();
+        var saga = await RunAsync(Once(Block).WithStepTimeout(TimeSpan.FromMilliseconds(20)));
+        release.SetResult();
+        Assert.Contains("did not end within", saga.History[0].Error);
+
+        Task<string> Block(SagaStepContext step, CancellationToken token) => Task.FromResult($"{release.Task.Wait(Patience / 2)}");
+    }
+
+    [Fact]
+    public async Task An_infinite_time_is_no_limit()
+    {
+        var never = Timeout.InfiniteTimeSpan;
+        var ended = RunAsync(
+            Once((_, _) => Task.FromResult("")).Retrying(new() { Timeout = never }).WithStepTimeout(never).WaitForSignal("go", never));
+        await host.WaitsAsync(_name, "signal");
+        await host.Node.Sagas.SignalAsync(_name, "go");
+        Assert.Equal(SagaStatus.Completed, (await ended).Status);
+    }
+
+    [Fact]
+    public async Task A_refusal_of_one_saga_does_not_open_the_breaker()
+    {
+        var breakers = host.Node.Breakers;
+        var saga = await RunAsync(
+            Once((_, token) => breakers.CallAsync<string>(_name, _ => throw new SagaStepFailedException("no"), token)));
+        var breaker = breakers.Status().Single(each => each.Dependency == _name);
+        Assert.Equal((SagaStatus.Compensated, "Closed", 0), (saga.Status, $"{breaker.State}", breaker.Active));
+    }
+
+    [Fact]
+    public async Task The_leader_warns_while_it_lacks_the_definition_of_a_saga()
+    {
+        var start = new StartSaga(_name, _name, default, "{}"u8.ToArray(), ["a"]);
+        (await host.Node.ExecuteAsync(SagaCommands.Start(DateTimeOffset.UtcNow, start), default)).EnsureSuccess();
+        await host.UntilAsync(_name, _ => Warns());
+        await host.Client.Sagas.SkipAsync(_name, "a");
+        Assert.True((await host.UntilAsync(_name, _ => !Warns())).IsEnded);
+
+        bool Warns() => host.Node.Status().Warnings.Any(text => text.Contains($"no definition '{_name}' of version 1"));
+    }
+
+    private SagaDefinition Once(SagaStepAction action) => SagaDefinition.Named(_name).Step("a", action).WithMaxAttempts(1);
+
+    private SagaDefinition<Cart> Changing(Action<Cart> change) => SagaDefinition.Named<Cart>(_name).Step(
+        "change",
+        (cart, _, _) =>
+        {
+            change(cart);
+            return Task.FromResult(cart);
+        },
+        (_, _, _) => Task.CompletedTask);
+
+    private async Task<SagaState> RunAsync(SagaDefinition definition, string input = "{}")
+    {
+        host.Node.Sagas.Registry.Register(definition);
+        (await host.Node.Sagas.StartAsync(_name, _name, input)).EnsureSuccess();
+        return (await host.Node.Sagas.WhenEndedAsync(_name).WaitAsync(Patience))!;
+    }
+
+    private sealed class Cart
+    {
+        public int Points;
+
+        private readonly List<string> _remarks = [];
+
+        public string? Receipt { get; private set; }
+
+        public (int Row, int Place) Shelf { get; set; }
+
+        public DayOfWeek Day { get; set; }
+
+        public List<string> Lines { get; } = ["bag"];
+
+        public List<IComparable> Offers { get; } = [];
+
+        public IReadOnlyList<string> Remarks => _remarks;
+
+        public void Remark(string text) => _remarks.Add(text);
+
+        public void Fill()
+        {
+            (Receipt, Points, Shelf) = ("paid", 7, (1, 2));
+            Lines.Add("tea");
+        }
+    }
+}
