@@ -45,6 +45,8 @@ internal sealed class SagasApi(ClusterNode node)
         var body = await JsonBodies.ReadAsync(context);
         var id = JsonBodies.Optional(body, "id") is null ? NewId(body) : JsonBodies.Text(body, "id");
         var wait = QueryParameters.Duration(context, "wait", s_longestWait);
+        var ignored = IgnoredNames.InQuery(context, "wait")
+            .Concat(IgnoredNames.InBody(body, "id", "definition", "like", "input", "version", "delay", "startAt"));
         var input = JsonBodies.Optional(body, "input")?.GetRawText();
         var answer = JsonBodies.Optional(body, "like") is not null
             ? await StartLikeAsync(context, body, id, input)
@@ -57,11 +59,11 @@ internal sealed class SagasApi(ClusterNode node)
             && await WaitAsync(context, id, time, isHere: true) is { Result: SagaQueryResult { Saga: { } saga } } found)
         {
             context.Response.StatusCode = StatusCodes.Status201Created;
-            await HttpReads.WriteAsync(context, found, SagaJson.Of(saga));
+            await HttpReads.WriteAsync(context, found, SagaJson.Of(saga).WithWarnings(ignored));
         }
         else
         {
-            await HttpReplies.WriteAsync(context, new { id }, StatusCodes.Status201Created);
+            await HttpReplies.WriteAsync(context, new JsonObject { ["id"] = id }.WithWarnings(ignored), StatusCodes.Status201Created);
         }
     }
 
@@ -123,11 +125,13 @@ internal sealed class SagasApi(ClusterNode node)
             return;
         }
 
+        var ignored = IgnoredNames.InQuery(
+            context, "status", "definition", "version", "waiting", "prefix", "parent", "since", "until", "limit", "after");
         await HttpReads.WriteAsync(context, answer, new JsonObject
         {
             ["sagas"] = new JsonArray([.. sagas.Take(limit).Select(SagaJson.Of)]),
             ["next"] = sagas.Count > limit ? sagas[limit - 1].Id : null,
-        });
+        }.WithWarnings(ignored));
     }
 
     /// <summary>
@@ -137,9 +141,10 @@ internal sealed class SagasApi(ClusterNode node)
     public async Task RetryAsync(HttpContext context)
     {
         var undone = context.Request.Query["undone"];
-        await MovedAsync(context, undone.Count == 0
+        var answer = undone.Count == 0
             ? await node.Sagas.RetryAsync(IdOf(context), context.RequestAborted)
-            : await node.Sagas.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted));
+            : await node.Sagas.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted);
+        await MovedAsync(context, answer, IgnoredNames.InQuery(context, "undone"));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/skip?step=</c>: somebody has done the step by hand, or undone it; the body is its output, JSON or nothing.</summary>
@@ -206,7 +211,7 @@ internal sealed class SagasApi(ClusterNode node)
         answer ??= await node.ReadAsync(context, new SagaQuery(id));
         if (answer.Result is SagaQueryResult { Saga: { } saga })
         {
-            await HttpReads.WriteAsync(context, answer, SagaJson.Of(saga));
+            await HttpReads.WriteAsync(context, answer, SagaJson.Of(saga).WithWarnings(IgnoredNames.InQuery(context, "wait")));
         }
         else
         {
@@ -224,7 +229,7 @@ internal sealed class SagasApi(ClusterNode node)
 
     private static string IdOf(HttpContext context) => (string)context.Request.RouteValues["id"]!;
 
-    private static async Task MovedAsync(HttpContext context, Answer answer)
+    private static async Task MovedAsync(HttpContext context, Answer answer, params IEnumerable<string> warnings)
     {
         if (answer.Failure is { } failure)
         {
@@ -232,7 +237,8 @@ internal sealed class SagasApi(ClusterNode node)
         }
         else
         {
-            await HttpReplies.WriteAsync(context, new { id = IdOf(context), status = answer.Results[0].SagaAdvanced.Status.ToLowerInvariant() });
+            var moved = new JsonObject { ["id"] = IdOf(context), ["status"] = answer.Results[0].SagaAdvanced.Status.ToLowerInvariant() };
+            await HttpReplies.WriteAsync(context, moved.WithWarnings(warnings));
         }
     }
 
