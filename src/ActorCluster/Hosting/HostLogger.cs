@@ -25,6 +25,8 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
             case InitializeLogger:
                 Sender.Tell(new LoggerInitialized());
                 break;
+            case LogEvent line when !Context.System.Settings.LogFilter.ShouldTryKeepMessage(line, out _):
+                break;
             case LogEvent line:
                 // A text of a user that has a line break must not look like two lines.
                 _loggers.CreateLogger(CategoryOf(line)).Log(

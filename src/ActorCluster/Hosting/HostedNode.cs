@@ -28,6 +28,7 @@ internal sealed class HostedNode : IAsyncDisposable
         var host = services.GetService<IConfiguration>();
         var name = options.Node ?? (options.Configuration ?? host)?[$"{HostSettings.Section}:{HostSettings.NodeKey}"];
         (var settings, NodeId node) = HostSettings.Complete(options.Settings(host), name);
+        options.ServesClients &= HostSettings.ServesClients(options.Configuration ?? host);
         var loggers = services.GetService<ILoggerFactory>();
         Setup[] setups = loggers is null ? [] : [new HostLoggerSetup(loggers)];
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));

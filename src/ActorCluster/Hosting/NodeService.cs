@@ -12,6 +12,8 @@ internal sealed partial class NodeService(
     ClusterNode node, ActorClusterOptions options, IHostApplicationLifetime host, ILogger<NodeService> log)
     : IHostedLifecycleService, IAsyncDisposable
 {
+    private static readonly TimeSpan StepsEndWithin = TimeSpan.FromSeconds(5);
+
     private ClientListener? _clients;
 
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -29,7 +31,16 @@ internal sealed partial class NodeService(
 
     public Task StopAsync(CancellationToken cancellationToken) => _clients?.StopAsync() ?? Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => node.StopAsync();
+    /// <summary>Canceled steps still use the host's services, which are disposed of next.</summary>
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        await node.StopAsync();
+        if (node.Sagas.Calls.Running is { Count: > 0 } steps)
+        {
+            LogWaiting(node.Name.Name, steps.Count);
+            await Task.WhenAny(Task.WhenAll(steps), Task.Delay(StepsEndWithin, cancellationToken));
+        }
+    }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -69,6 +80,9 @@ internal sealed partial class NodeService(
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Node} serves clients at {Client} and HTTP at {Http}")]
     private partial void LogServing(string node, string client, string http);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Node} waits for {Count} canceled saga steps to end")]
+    private partial void LogWaiting(string node, int count);
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "{Node} has failed, and its host stops: {Reason}")]
     private partial void LogFailed(string node, string reason);

@@ -7,6 +7,8 @@ using ActorCluster.Sagas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Http;
 
@@ -19,6 +21,7 @@ internal sealed class SagasApi(ClusterNode node)
     private const int DefaultLimit = 100;
 
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_waitAtStop = TimeSpan.FromMilliseconds(500);
 
     private DateTimeOffset Now => node.System.Scheduler.Now;
 
@@ -247,6 +250,8 @@ internal sealed class SagasApi(ClusterNode node)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         over.CancelAfter(wait);
+        using var stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+            .Register(() => over.CancelAfter(s_waitAtStop));
         try
         {
             try

@@ -104,13 +104,17 @@ internal sealed class SettingsReader(Config config, string path, List<SettingsEr
     public TimeSpan Duration(string key, TimeSpan min, TimeSpan max)
     {
         var text = Raw(key);
-        if (text is not null && HoconUnits.Duration(text) is { } duration && duration >= min && duration <= max)
+        if (text is not null && (HoconUnits.Duration(text) ?? AsInDotNet(text)) is { } duration && duration >= min && duration <= max)
         {
             return duration;
         }
 
         Refuse(key, text, $"must be a duration from {Show(min)} to {Show(max)}, such as 20ms or 5s");
         return min;
+
+        // As appsettings.json has it, and only with seconds: 00:30 would be half an hour.
+        static TimeSpan? AsInDotNet(string text) =>
+            text.AsSpan().Count(':') == 2 && TimeSpan.TryParseExact(text, "c", null, out var span) ? span : null;
     }
 
     public long Size(string key, long min, long max) =>

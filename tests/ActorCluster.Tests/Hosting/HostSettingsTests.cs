@@ -59,6 +59,42 @@ public sealed class HostSettingsTests
         Assert.Contains("n1, n2", Assert.Throws<SettingsException>(() => HostSettings.Complete(two, null)).Message);
     }
 
+    [Fact]
+    public void A_duration_can_be_written_as_a_TimeSpan()
+    {
+        Assert.Equal(TimeSpan.FromSeconds(90.5), Read(("ActorCluster:Sagas:StepTimeout", "00:01:30.5")).Sagas.StepTimeout);
+        Assert.Equal(TimeSpan.FromDays(7), Read(("ActorCluster:Sagas:KeepEnded", "7.00:00:00")).Sagas.KeepEnded);
+        Assert.Throws<SettingsException>(() => Read(("ActorCluster:Sagas:StepTimeout", "00:30")));
+    }
+
+    [Theory]
+    [InlineData("members")]
+    [InlineData("1")]
+    public void A_name_may_look_like_a_key_or_an_index(string name) =>
+        Assert.Equal(9, Read(($"ActorCluster:Breakers:{name}:MaxFailures", "9")).Breakers.For(name).MaxFailures);
+
+    [Fact]
+    public void A_section_may_have_an_empty_value_as_WebApplicationFactory_gives_it()
+    {
+        var settings = Read(("ActorCluster:Members", ""), ("ActorCluster:Join", ""), ("ActorCluster:Join:0", "127.0.0.1:7"));
+        Assert.Equal((1, 7), (settings.Self.Client.Port, Assert.Single(settings.Join).Port));
+    }
+
+    [Fact]
+    public void A_node_without_members_can_have_a_name()
+    {
+        var (settings, name) = HostSettings.Complete(ToHocon(), "shop");
+        Assert.Equal("shop", NodeSettings.Read(settings, name).Self.Name.Name);
+    }
+
+    [Fact]
+    public void The_only_member_gets_free_ports_for_port_0()
+    {
+        var (settings, name) = HostSettings.Complete(ToHocon([.. Member.Select(each => (each.Key, "127.0.0.1:0"))]), null);
+        var self = NodeSettings.Read(settings, name).Self;
+        Assert.Equal(3, new[] { self.Client.Port, self.Http.Port, self.Remoting.Port }.Distinct().Count(port => port > 0));
+    }
+
     private static NodeSettings Read(params (string Key, string Value)[] values) => NodeSettings.Read(ToHocon([.. Member, .. values]), new NodeId("n1"));
 
     private static Akka.Configuration.Config ToHocon(params (string Key, string Value)[] values) => HostSettings.ToHocon(

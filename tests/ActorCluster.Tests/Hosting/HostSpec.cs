@@ -71,9 +71,41 @@ public sealed class HostSpec : IDisposable
         Assert.NotNull(host.Services.GetRequiredService<ITopics>());
         Assert.NotNull(host.Services.GetRequiredService<ISagas>());
         Assert.NotNull(host.Services.GetRequiredService<ICircuitBreakers>());
-        await host.Services.GetRequiredService<ClusterNode>().WhenServing;
+        var node = host.Services.GetRequiredService<ClusterNode>();
+        node.System.EventStream.Publish(new Akka.Event.Warning("/system/endpointManager/peer", GetType(), "Disassociated"));
+        await node.WhenServing;
         await host.StopAsync();
         Assert.Contains(lines.All, line => line == "ActorCluster.Replication.MemberActor: The members are host");
+        Assert.DoesNotContain(lines.All, line => line.Contains("Disassociated"));
+    }
+
+    [Fact]
+    public async Task A_stop_answers_waiting_requests_and_lets_canceled_steps_end()
+    {
+        var (lines, cleaned) = (new Lines(), new TaskCompletionSource<string>());
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var saga = SagaDefinition.Named("slow").WithStepTimeout(TimeSpan.FromHours(1)).Step("a", Step);
+        using var host = Build(services => services.AddLogging(log => log.AddProvider(lines)), configure: node => node.AddSaga(saga));
+        await host.StartAsync();
+        var node = host.Services.GetRequiredService<ClusterNode>();
+        await node.WhenServing;
+        var builder = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default", "None"]);
+        builder.Services.AddSingleton(host.Services.GetRequiredService<HostedNode>());
+        await using var web = builder.Build();
+        web.MapActorCluster();
+        await web.StartAsync();
+        using var http = new HttpClient();
+        var waiting = http.PostAsync($"{web.Urls.Single()}/cluster/v1/sagas?wait=5m", new StringContent("""{"definition":"slow"}"""));
+        await begun.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        lines.Written = line => _ = line.Contains("waits for 1 canceled") && cleaned.TrySetResult("");
+        await web.StopAsync();
+        Assert.Contains("running", await (await waiting).Content.ReadAsStringAsync());
+        await host.StopAsync();
+        Assert.True(cleaned.Task.IsCompleted);
+        Assert.Contains(lines.All, line => line.Contains("IOException: first"));
+
+        Task<string> Step(SagaStepContext step, CancellationToken token) =>
+            step.Attempt > 1 && begun.TrySetResult() ? cleaned.Task : throw new IOException("first");
     }
 
     [Fact]
@@ -109,6 +141,11 @@ public sealed class HostSpec : IDisposable
         var error = await Assert.ThrowsAsync<IOException>(() => host.StartAsync());
         Assert.Contains(other.LocalEndpoint.ToString()!, error.Message, StringComparison.Ordinal);
         Assert.Contains("set ActorCluster:Members:host:Client and ActorCluster:Members:host:Http, or ServesClients = false", error.Message, StringComparison.Ordinal);
+        host.Dispose();
+
+        using var quiet = Build(
+            settings: new() { ["ActorCluster:Members:host:Http"] = $"{other.LocalEndpoint}", ["ActorCluster:ServesClients"] = "False" });
+        Assert.Null(await Record.ExceptionAsync(() => quiet.StartAsync()));
     }
 
     [Fact]
@@ -164,6 +201,8 @@ public sealed class HostSpec : IDisposable
     {
         private readonly List<string> _all = [];
 
+        public Action<string>? Written { get; set; }
+
         public IReadOnlyList<string> All
         {
             get
@@ -192,8 +231,10 @@ public sealed class HostSpec : IDisposable
             {
                 lock (lines._all)
                 {
-                    lines._all.Add($"{category}: {formatter(state, exception)}");
+                    lines._all.Add($"{category}: {formatter(state, exception)}{exception}");
                 }
+
+                lines.Written?.Invoke(formatter(state, exception));
             }
         }
     }
