@@ -45,6 +45,20 @@ public sealed class ActorClusterLease : Lease
 
     private TimeSpan Lasts => Settings.TimeoutSettings.HeartbeatTimeout * TrustedShare;
 
+    /// <summary>
+    /// The lease with this name for this owner. Unlike <see cref="LeaseProvider.GetLease"/>, it does not need
+    /// <see cref="ActorClusterPlugins.DefaultConfig"/> in the system's settings.
+    /// </summary>
+    public static ActorClusterLease Get(ActorSystem system, string name, string owner)
+    {
+        if (!system.Settings.Config.HasPath($"{ActorClusterPlugins.Lease}.lease-class"))
+        {
+            system.Settings.InjectTopLevelFallback(ActorClusterPlugins.DefaultConfig);
+        }
+
+        return (ActorClusterLease)LeaseProvider.Get(system).GetLease(name, ActorClusterPlugins.Lease, owner);
+    }
+
     /// <summary>Whether this owner holds the lease. It reads the clock, so it is false at once after a long pause of the process.</summary>
     public override bool CheckLease() => FencingToken is not null;
 

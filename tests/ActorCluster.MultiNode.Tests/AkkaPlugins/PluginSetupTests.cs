@@ -77,6 +77,15 @@ public sealed class PluginSetupTests(PluginNode node) : IClassFixture<PluginNode
     }
 
     [Fact]
+    public async Task A_lease_needs_no_default_config()
+    {
+        using var system = ActorSystem.Create("bare", $"akka.actorcluster {{ endpoints = \"{node.Served.Client}\", store = bare }}");
+        Assert.ThrowsAny<Exception>(() => LeaseProvider.Get(system).GetLease("l", ActorClusterPlugins.Lease, "a"));
+        Assert.True(await ActorClusterLease.Get(system, "l", "a").Acquire());
+        Assert.False(await ActorClusterLease.Get(system, "l", "b").Acquire());
+    }
+
+    [Fact]
     public async Task A_host_logs_in_over_tls_and_reaches_only_its_store()
     {
         const string User = "shop \"${x}\" \\ #1";
