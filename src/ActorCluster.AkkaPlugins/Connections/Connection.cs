@@ -30,12 +30,12 @@ internal sealed class Connection : IDisposable
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
-    private readonly ITransport _transport;
+    private readonly Transports _transports;
     private readonly CancellationTokenSource _closed = new();
 
-    public Connection(ConnectionSettings settings, ITransport transport, ITimeProvider clock)
+    public Connection(ConnectionSettings settings, Transports transports, ITimeProvider clock)
     {
-        (Settings, _transport, Clock) = (settings, transport, clock);
+        (Settings, _transports, Clock) = (settings, transports, clock);
         Writes = new WriteQueue(settings, changes => CallAsync(Change, () => changes, settings.Timeout));
     }
 
@@ -97,7 +97,7 @@ internal sealed class Connection : IDisposable
     public void Dispose()
     {
         _closed.Cancel();
-        (_transport as IDisposable)?.Dispose();
+        _transports.Dispose();
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
@@ -108,36 +108,48 @@ internal sealed class Connection : IDisposable
         where TRequest : IMessage
         where TReply : IMessage<TReply>
     {
-        var (began, patience, pause) = (Stopwatch.GetTimestamp(), Min(FirstPatience, limit / 4), FirstPause);
+        var (began, patience) = (Stopwatch.GetTimestamp(), Min(FirstPatience, limit / 4));
         var (reasons, mayBeDone) = (new HashSet<string>(), false);
-        while (Left() > TimeSpan.Zero && !Closed.IsCancellationRequested)
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(Closed);
+        try
         {
+            var attempts = new Attempts<ITransport>(_transports, Repetition.Idempotent, FirstPause, LongestPause);
+            return await attempts.RunAsync(AttemptAsync, over.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            var message = Closed.IsCancellationRequested
+                ? "the actor system has ended"
+                : $"ActorCluster gave no answer in {Math.Max(0, limit.TotalSeconds):0.#} s: {string.Join("; ", reasons.Take(5))}";
+            throw mayBeDone && ReferenceEquals(method, Change)
+                ? new OutcomeUnknownException(message)
+                : new ActorClusterException(ErrorCodes.Unavailable, message);
+        }
+
+        async Task<TReply> AttemptAsync(ITransport transport)
+        {
+            if (Left() <= TimeSpan.Zero || Closed.IsCancellationRequested)
+            {
+                throw new OperationCanceledException();
+            }
+
+            over.CancelAfter(Timeout.InfiniteTimeSpan);
             using var attempt = new CancellationTokenSource(Min(patience, Left()) + wait);
             try
             {
-                return await _transport.CallAsync(method, request(), attempt.Token);
+                return await transport.CallAsync(method, request(), attempt.Token);
             }
             catch (CallFailedException failure) when (failure.IsWorthRepeating || failure.MayBeDone)
             {
                 reasons.Add(failure.Message);
                 mayBeDone |= failure.MayBeDone;
                 patience *= attempt.IsCancellationRequested ? 1.25 : 1;
-            }
-            catch (CallFailedException refusal)
-            {
-                throw new ActorClusterException(refusal.Code, refusal.Message);
-            }
 
-            await Task.Delay(Min(pause * (0.5 + Random.Shared.NextDouble()), Left()));
-            pause = Min(pause * 2, LongestPause);
+                // The deadline cuts the next pause short. It comes a moment late, so that a silent endpoint still loses its turn.
+                over.CancelAfter(Left() < LongestPause ? Left() + FirstPause : Timeout.InfiniteTimeSpan);
+                throw failure.IsWorthRepeating ? failure : CallFailedException.Lost(failure.Message);
+            }
         }
-
-        var message = Closed.IsCancellationRequested
-            ? "the actor system has ended"
-            : $"ActorCluster gave no answer in {Math.Max(0, limit.TotalSeconds):0.#} s: {string.Join("; ", reasons.Take(5))}";
-        throw mayBeDone && ReferenceEquals(method, Change)
-            ? new OutcomeUnknownException(message)
-            : new ActorClusterException(ErrorCodes.Unavailable, message);
 
         TimeSpan Left() => limit - Min(limit, Stopwatch.GetElapsedTime(began));
     }

@@ -31,7 +31,7 @@ internal sealed class Connections(ActorSystem system) : IExtension
             var reason = $"the settings of an ActorCluster plugin are wrong: {wrong.Message}";
             system.Log.Error("{0}", reason);
             var defaults = ConnectionSettings.Read(ActorClusterPlugins.DefaultConfig, Config.Empty);
-            return new Connection(defaults, new RefusingTransport(reason), system.Scheduler);
+            return new Connection(defaults, new Transports(new RefusingTransport(reason)), system.Scheduler);
         }
     }
 
@@ -41,8 +41,8 @@ internal sealed class Connections(ActorSystem system) : IExtension
         {
             if (!_open.TryGetValue(settings, out var connection))
             {
-                ITransport transport = settings.Endpoints.Length > 0 ? new RemoteTransport(settings) : new LocalTransport(OwnNode());
-                _open[settings] = connection = new Connection(settings, transport, system.Scheduler);
+                var transports = settings.Endpoints.Length > 0 ? new Transports(settings) : new Transports(new LocalTransport(OwnNode()));
+                _open[settings] = connection = new Connection(settings, transports, system.Scheduler);
                 system.WhenTerminated.ContinueWith(_ => connection.Dispose(), TaskScheduler.Default);
             }
 

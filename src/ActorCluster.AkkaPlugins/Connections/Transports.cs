@@ -57,32 +57,48 @@ internal sealed class LocalTransport(ClusterNode node) : ITransport
     }
 }
 
-/// <summary>Calls go to one endpoint as long as it answers, then to the next.</summary>
-internal sealed class RemoteTransport(ConnectionSettings settings) : ITransport, IDisposable
+internal sealed class RemoteTransport(NodeCalls node, string endpoint) : ITransport
 {
-    private readonly ClusterCalls _calls =
-        new(Endpoints.Parse(settings.Endpoints), settings.Timeout, settings.ToClientOptions().ToCredentials());
-
     public async Task<TReply> CallAsync<TRequest, TReply>(Method<TRequest, TReply> method, TRequest request, CancellationToken cancellation)
         where TRequest : IMessage
         where TReply : IMessage<TReply>
     {
-        var turn = _calls.Turn;
         try
         {
-            return await _calls.NodeAt(turn).CallAsync(method.Path, request, method.Parser, null, cancellation);
-        }
-        catch (CallFailedException failure) when (failure.IsWorthRepeating || failure.MayBeDone)
-        {
-            _calls.MoveOn(turn);
-            throw;
+            return await node.CallAsync(method.Path, request, method.Parser, null, cancellation);
         }
         catch (Exception cause) when (cause is OperationCanceledException or ObjectDisposedException or IOException)
         {
-            _calls.MoveOn(turn);
-            throw CallFailedException.Lost($"{Endpoints.Parse(settings.Endpoints)[turn % _calls.Count]} has not answered");
+            throw CallFailedException.Lost($"{endpoint} has not answered");
         }
     }
+}
 
-    public void Dispose() => _calls.Dispose();
+/// <summary>The transports of a connection: one for each endpoint, or a single one within the process.</summary>
+internal sealed class Transports : IEndpointTurns<ITransport>, IDisposable
+{
+    private readonly ClusterCalls? _remote;
+    private readonly ITransport[] _all;
+
+    public Transports(ITransport only) => _all = [only];
+
+    public Transports(ConnectionSettings settings)
+    {
+        var endpoints = Endpoints.Parse(settings.Endpoints);
+        _remote = new ClusterCalls(endpoints, settings.Timeout, settings.ToClientOptions().ToCredentials());
+        _all = [.. endpoints.Select((endpoint, turn) => new RemoteTransport(_remote.NodeAt(turn), endpoint))];
+    }
+
+    /// <summary>Each call has a deadline of its own instead.</summary>
+    public TimeSpan RetryFor => TimeSpan.MaxValue;
+
+    public int Count => _all.Length;
+
+    public int Turn => _remote?.Turn ?? 0;
+
+    public ITransport NodeAt(int turn) => _all[turn % _all.Length];
+
+    public void MoveOn(int from) => _remote?.MoveOn(from);
+
+    public void Dispose() => _remote?.Dispose();
 }

@@ -15,24 +15,27 @@ internal enum Repetition
     OnlyIfNotDone,
 }
 
+/// <summary>The attempts of the client's own calls.</summary>
+internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
+    : Attempts<NodeCalls>(cluster, repetition, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
+
 /// <summary>The attempts at one call, or at one stream: where the next one goes, when, and whether there is one.</summary>
 /// <param name="cluster">The endpoints.</param>
 /// <param name="repetition">What may be repeated.</param>
-internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
+/// <param name="shortestPause">The first pause.</param>
+/// <param name="longestPause">Pauses double up to this.</param>
+internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetition, TimeSpan shortestPause, TimeSpan longestPause)
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
-
     private readonly Dictionary<int, string> _unreachable = [];
     private readonly HashSet<int> _round = [];
     private long? _firstFailure;
     private int _turn;
-    private TimeSpan _pause = ShortestPause;
+    private TimeSpan? _pause;
     private bool _mayBeDone;
 
     /// <summary>Makes attempts until one succeeds.</summary>
     /// <exception cref="ActorClusterException">None did.</exception>
-    public async Task<T> RunAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation)
+    public async Task<T> RunAsync<T>(Func<TNode, Task<T>> attempt, CancellationToken cancellation)
     {
         while (true)
         {
@@ -87,7 +90,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     private void Reset()
     {
-        (_firstFailure, _pause, _mayBeDone) = (null, ShortestPause, false);
+        (_firstFailure, _pause, _mayBeDone) = (null, null, false);
         _unreachable.Clear();
         _round.Clear();
     }
@@ -95,8 +98,8 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     /// <summary>Pauses grow. Chance keeps many clients from coming back at the same moment.</summary>
     private TimeSpan NextPause()
     {
-        var pause = _pause;
-        _pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+        var pause = _pause ?? shortestPause;
+        _pause = pause * 2 < longestPause ? pause * 2 : longestPause;
         return pause * (0.5 + (Random.Shared.NextDouble() / 2));
     }
 

@@ -5,7 +5,7 @@ using Google.Protobuf;
 namespace ActorCluster.Client.Wire;
 
 /// <summary>Calls to a cluster: they go to one endpoint as long as it answers, then to the next.</summary>
-internal sealed class ClusterCalls : IDisposable
+internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
 {
     private readonly HttpMessageInvoker _http;
     private readonly NodeCalls[] _nodes;
