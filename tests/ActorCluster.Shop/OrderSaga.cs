@@ -28,7 +28,12 @@ internal sealed class OrderSaga(IKeyValueStore keys, Bank bank)
 
     public async Task<string> ReleaseAsync(SagaStepContext step, CancellationToken stop)
     {
-        await keys.DeleteAsync($"stock/{OrderOf(step).Item}", stop);
+        var item = $"stock/{OrderOf(step).Item}";
+        if ((await keys.GetAsync(item, cancellationToken: stop))?.Text == step.SagaId)
+        {
+            await keys.DeleteAsync(item, stop);
+        }
+
         return "";
     }
 
