@@ -46,7 +46,7 @@ internal sealed class FakeReplica(ActorSystem system) : IReplica
             foreach (var topic in changes.Topics)
                 system.EventStream.Publish(new TopicAdvanced(topic.Topic, topic.Last.Value));
             foreach (var saga in changes.Sagas)
-                system.EventStream.Publish(new SagaTouched(saga) { Term = new Term(1) });
+                system.EventStream.Publish(new SagaTouched(saga) { Term = new Term(1), IsOver = !state.IsSagaUnderWay(saga) });
         }
 
         return Task.FromResult(answer);

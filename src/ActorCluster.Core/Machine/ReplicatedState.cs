@@ -65,6 +65,9 @@ public sealed class ReplicatedState
     /// <summary>The clock: the latest time stamped on any command applied, in milliseconds since 1970 (UTC).</summary>
     public long NowUnixMs { get; private set; }
 
+    /// <summary>Whether a saga exists, and is running or compensating.</summary>
+    public bool IsSagaUnderWay(string id) => sagas.IsUnderWay(id);
+
     /// <summary>Keeps ended sagas in an archive instead of the memory. It changes no answer.</summary>
     public void Use(ISagaArchive archive) => sagas.Use(archive);
 

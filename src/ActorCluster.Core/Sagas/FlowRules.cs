@@ -37,7 +37,8 @@ public static class FlowRules
     /// <summary>The first step of the stage that a step belongs to.</summary>
     public static int StageOf(SagaState saga, int step)
     {
-        while (saga.Flow?.Plan.Parallel.Contains(step) == true)
+        var parallel = Searchable(saga.Flow?.Plan.Parallel ?? []);
+        while (parallel.Contains(step))
         {
             step--;
         }
@@ -49,6 +50,12 @@ public static class FlowRules
     public static bool HasSucceeded(SagaState saga, int step) => saga.Flow is null
         ? step < saga.Outputs.Count
         : saga.History.Any(entry => entry.Step == step && entry is { Compensating: false, Outcome: "succeeded" });
+
+    /// <summary>The steps that have an output, in their order.</summary>
+    public static IEnumerable<int> SucceededSteps(SagaState saga) => saga.Flow is null
+        ? Enumerable.Range(0, Math.Min(saga.Outputs.Count, saga.Steps.Count))
+        : saga.History.Where(entry => entry is { Compensating: false, Outcome: "succeeded" } && entry.Step < saga.Outputs.Count)
+            .Select(entry => entry.Step).Distinct().Order();
 
     /// <summary>Whether a saga is compensating, or stuck at a compensation.</summary>
     public static bool IsBeingUndone(SagaState saga) =>
@@ -128,9 +135,13 @@ public static class FlowRules
         return Settle(saga, saga.Flow with { Gate = SagaWait.None, Open = [.. steps.Select(step => new OpenStep(step, 1))] });
     }
 
+    /// <summary>A short list is searched faster than a set is made.</summary>
+    private static IEnumerable<int> Searchable(IReadOnlyList<int> steps) => steps.Count <= 8 ? steps : steps.ToHashSet();
+
     private static int EndOfStage(SagaPlan plan, int step)
     {
-        while (plan.Parallel.Contains(step + 1))
+        var parallel = Searchable(plan.Parallel);
+        while (parallel.Contains(step + 1))
         {
             step++;
         }

@@ -25,6 +25,8 @@ public sealed class SagaStore
     /// <summary>How many sagas have a status. Any thread may ask, while the store changes.</summary>
     public int CountOf(SagaStatus status) => _table.CountOf(status);
 
+    internal bool IsUnderWay(string id) => _table.IsUnderWay(id);
+
     /// <summary>What is wrong with an operation in the present state, or null.</summary>
     public Rejection? Check(SagaOperation operation) => Check(operation, default);
 

@@ -21,6 +21,8 @@ internal sealed partial class SagaTable
 
     public bool Contains(string? id) => id is not null && _rows.ContainsKey(id);
 
+    public bool IsUnderWay(string id) => _rows.GetValueOrDefault(id)?.Status is SagaStatus.Running or SagaStatus.Compensating;
+
     public SagaState? Find(string id) => _rows.TryGetValue(id, out var row) ? Load(row.Content) : null;
 
     public void Set(SagaState saga)

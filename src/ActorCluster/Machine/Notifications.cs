@@ -14,6 +14,9 @@ public sealed record SagaTouched(string Id)
 {
     /// <summary>The term of the entry that moved it last; the default where that is not known.</summary>
     internal Term Term { get; init; }
+
+    /// <summary>After the batch it has ended or is deleted.</summary>
+    internal bool IsOver { get; init; }
 }
 
 /// <summary>On the system's event stream: this node knows of another leader, or of none.</summary>

@@ -117,6 +117,11 @@ internal static class HttpAnswer
     /// </summary>
     private static string Decode(byte[] bytes, string? charset)
     {
+        if (Ascii.IsValid(bytes) && charset is null or "utf-8" or "UTF-8")
+        {
+            return Encoding.ASCII.GetString(bytes);
+        }
+
         using var marked = new StreamReader(new MemoryStream(bytes), Encoding.Latin1, detectEncodingFromByteOrderMarks: true);
         marked.Peek();
         if (marked.CurrentEncoding != Encoding.Latin1)

@@ -105,7 +105,7 @@ public static class SagaJson
     }
 
     internal static IEnumerable<(string Step, ReadOnlyMemory<byte> Json)> Outputs(SagaState saga, int before = int.MaxValue) =>
-        saga.Steps.Zip(saga.Outputs).Where((_, step) => step < before && FlowRules.HasSucceeded(saga, step));
+        FlowRules.SucceededSteps(saga).TakeWhile(step => step < before).Select(step => (saga.Steps[step], saga.Outputs[step]));
 
     /// <summary>JSON as steps read it: what can be stored and not be read is mended.</summary>
     internal static ReadOnlyMemory<byte> Readable(ReadOnlyMemory<byte> json) =>

@@ -45,7 +45,7 @@ internal abstract record SagaTask
 internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
 {
     private readonly List<OpenStep> _doubts = [.. doubts];
-    private readonly List<OpenStep> _calls = [];
+    private readonly HashSet<OpenStep> _calls = [];
     private readonly List<(OpenStep Step, StepOutcome Outcome)> _results = [];
     private readonly List<(OpenStep Step, string Breaker, long UntilUnixMs)> _refusals = [];
     private IReadOnlyList<SagaState> _children = [];
@@ -86,14 +86,15 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
     public SagaTask Next()
     {
         var open = FlowRules.OpenSteps(Saga);
-        DropOvertaken(open);
+        ICollection<OpenStep> openSet = open.Count > 1 ? open.ToHashSet() : open.ToArray();
+        DropOvertaken(openSet);
         if (_results is [var result, ..])
         {
             return Decide(result.Step).Move(result.Outcome);
         }
 
         // A call that a person has overtaken ends first: its compensation must not arrive before it.
-        if (Saga.IsEnded || !_calls.TrueForAll(open.Contains))
+        if (Saga.IsEnded || !_calls.All(openSet.Contains))
         {
             return new SagaTask.Wait();
         }
@@ -211,7 +212,7 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         OpenStep Open() => FlowRules.OpenSteps(Saga).First(open => open.Step == commit.Move.Step);
     }
 
-    private void DropOvertaken(IReadOnlyList<OpenStep> open)
+    private void DropOvertaken(ICollection<OpenStep> open)
     {
         _refusals.RemoveAll(refusal => !open.Contains(refusal.Step));
         foreach (var (step, outcome) in _results.Where(result => !open.Contains(result.Step)))

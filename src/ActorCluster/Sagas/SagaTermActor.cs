@@ -133,11 +133,14 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
         else if (!_sagas.TryGetValue(touched.Id, out var saga))
         {
-            Look(_sagas[touched.Id] = new Tracked(touched.Id) { IsOfThisTerm = touched.Term.Value == _leader.Term });
+            if (!touched.IsOver)
+            {
+                Look(_sagas[touched.Id] = new Tracked(touched.Id) { IsOfThisTerm = touched.Term.Value == _leader.Term });
+            }
         }
         else if (saga.IsBusy)
         {
-            saga.IsTouched = true;
+            (saga.IsTouched, saga.IsOver) = (true, touched.IsOver);
             saga.Actor?.Tell(SagaActor.Hint.Moved);
         }
         else
@@ -202,11 +205,11 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
             saga.Actor = null;
             LookLater(saga, "its actor has failed");
         }
-        else if (saga.IsTouched)
+        else if (saga.IsTouched && !saga.IsOver)
         {
             Look(saga);
         }
-        else if (saga.AlarmUnixMs > 0)
+        else if (!saga.IsTouched && saga.AlarmUnixMs > 0)
         {
             Park(saga, saga.AlarmUnixMs);
         }
@@ -261,6 +264,9 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
         /// <summary>It has moved since it was last read here.</summary>
         public bool IsTouched { get; set; }
+
+        /// <summary>The last of those moves has ended it.</summary>
+        public bool IsOver { get; set; }
 
         /// <summary>It was first heard of by a move in this term, and has had no actor since.</summary>
         public bool IsOfThisTerm { get; set; }

@@ -20,7 +20,11 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         _leader = _leader with { Calls = client?.Calls, Stranded = client?.Stranded };
         Receive<SagaTouched>(touched =>
         {
-            signals.Raise(touched.Id);
+            if (touched.IsOver)
+            {
+                signals.Raise(touched.Id);
+            }
+
             _leader.Stranded?.Remove(touched.Id);
             _running?.Tell(touched);
         });

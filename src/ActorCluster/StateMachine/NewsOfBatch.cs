@@ -26,7 +26,7 @@ internal sealed class NewsOfBatch(EventStream stream)
         }
     }
 
-    public void Publish()
+    public void Publish(ReplicatedState state)
     {
         if (_topics.Count == 0 && _sagas.Count == 0)
         {
@@ -40,7 +40,7 @@ internal sealed class NewsOfBatch(EventStream stream)
 
         foreach (var (saga, term) in _sagas)
         {
-            stream.Publish(new SagaTouched(saga) { Term = term });
+            stream.Publish(new SagaTouched(saga) { Term = term, IsOver = !state.IsSagaUnderWay(saga) });
         }
 
         _topics.Clear();

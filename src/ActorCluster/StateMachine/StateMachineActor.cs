@@ -146,7 +146,7 @@ internal sealed class StateMachineActor(
         view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas);
         view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms);
         view.KeyFeed.Publish(_state.Keys.Changes);
-        _news.Publish();
+        _news.Publish(_state);
         _reads.Applied(_state);
     }
 

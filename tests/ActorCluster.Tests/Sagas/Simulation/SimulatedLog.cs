@@ -82,7 +82,7 @@ internal sealed class SimulatedLog(SeededLoop loop, SagaBug bug)
         var moved = (command.Operations[0] as SagaOperation)?.Id ?? "";
         foreach (var saga in result.Changes.Sagas.Where(saga => bug != SagaBug.ParentIsNotWoken || !moved.StartsWith($"{saga}:")))
         {
-            Touched?.Invoke(new SagaTouched(saga) { Term = Term });
+            Touched?.Invoke(new SagaTouched(saga) { Term = Term, IsOver = !_state.IsSagaUnderWay(saga) });
         }
 
         return AnswerTranslation.ToWire(id, _state.Revision, result);
