@@ -50,7 +50,7 @@ internal static class SnapshotCommand
             }
 
             Print(new BackupFile(source.FullName));
-            folder.Create();
+            OwnerOnly.CreateFolder(folder.FullName);
             await using var bytes = source.OpenRead();
             await WriteAsync(Path.Combine(folder.FullName, BackupFile.RestoreName), bytes.CopyToAsync);
             Console.WriteLine($"Now start the new cluster's nodes with --data {folder}");
@@ -80,13 +80,7 @@ internal static class SnapshotCommand
     private static async Task<BackupFile> WriteAsync(string path, Func<Stream, Task> write)
     {
         var part = $"{path}.part";
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        var file = new FileStream(part, options);
+        var file = OwnerOnly.OpenFile(part, FileMode.Create);
         try
         {
             await using (file)

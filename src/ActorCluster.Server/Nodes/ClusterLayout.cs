@@ -117,7 +117,7 @@ public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string Data
     {
         try
         {
-            Directory.CreateDirectory(DataDirectory);
+            OwnerOnly.CreateFolder(DataDirectory);
             var probe = Path.Combine(DataDirectory, $".probe-{Environment.ProcessId}");
             File.WriteAllBytes(probe, []);
             File.Delete(probe);

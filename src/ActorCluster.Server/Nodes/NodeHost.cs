@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
 using ActorCluster.Settings;
@@ -22,7 +21,10 @@ internal static class NodeHost
     {
         var settings = NodeSettings.Read(config, name);
         Log.Logger = LogOf(settings);
-        using var stop = new StopSignal(stopWithInput);
+
+        // Without a terminal SIGHUP means "reload": hooks send it after they have renewed a certificate or rotated logs.
+        var isService = Console.IsInputRedirected && Console.IsOutputRedirected;
+        using var stop = new StopSignal(stopWithInput, isService ? IgnoreHangUp : null);
         try
         {
             var node = ClusterNode.Start(config, name);
@@ -39,7 +41,7 @@ internal static class NodeHost
             telemetry?.Dispose();
             await node.StopAsync();
             if (!failed) return ExitCodes.Ok;
-            Log.Fatal("{Node} stopped by itself; the reason stands above", name);
+            Log.Fatal("{Node} stopped by itself: {Reason}", name, node.Failed?.What ?? "the reason stands above");
             return node.Failed?.Kind switch
             {
                 NodeFailureKind.Removed => ExitCodes.Removed,
@@ -69,6 +71,9 @@ internal static class NodeHost
         }
     }
 
+    private static void IgnoreHangUp() =>
+        Log.Information("SIGHUP is ignored: certificates are read for each new connection, and settings at the start");
+
     private static Serilog.ILogger LogOf(NodeSettings settings)
     {
         const string Line = "{Timestamp:HH:mm:ss.fff} {Level:u3} {Message:lj}{NewLine}{Exception}";
@@ -90,44 +95,4 @@ internal static class NodeHost
         "WARNING" => LogEventLevel.Warning,
         _ => LogEventLevel.Error,
     };
-}
-
-/// <summary>Ends when the process is asked to stop: Ctrl-C, SIGTERM, SIGHUP, or the end of standard input.</summary>
-internal sealed class StopSignal : IDisposable
-{
-    private readonly TaskCompletionSource signalled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly PosixSignalRegistration[] registrations;
-
-    /// <param name="onlyInput">The parent decides, by closing standard input; signals to the whole group are its affair. SIGTERM still counts.</param>
-    public StopSignal(bool onlyInput)
-    {
-        registrations =
-        [
-            PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Take(context, stop: !onlyInput)),
-            PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => Take(context, stop: !onlyInput)),
-            PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Take(context, stop: true)),
-        ];
-        if (onlyInput) _ = Task.Factory.StartNew(WaitForInput, TaskCreationOptions.LongRunning);
-    }
-
-    /// <summary>The parent has written a line to standard input.</summary>
-    public event Action<string>? Line;
-
-    public Task WhenSignalled => signalled.Task;
-
-    public void Dispose() => Array.ForEach(registrations, registration => registration.Dispose());
-
-    private void Take(PosixSignalContext context, bool stop)
-    {
-        context.Cancel = true;
-        if (stop) signalled.TrySetResult();
-    }
-
-    private void WaitForInput()
-    {
-        using var input = new StreamReader(Console.OpenStandardInput());
-        while (input.ReadLine() is { } line) Line?.Invoke(line);
-
-        signalled.TrySetResult();
-    }
 }

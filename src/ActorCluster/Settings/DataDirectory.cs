@@ -19,8 +19,8 @@ internal static class DataDirectory
         var file = Path.Combine(settings.DataDirectory, LockFile);
         try
         {
-            Directory.CreateDirectory(settings.DataDirectory);
-            return new FileStream(file, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            OwnerOnly.CreateFolder(settings.DataDirectory);
+            return OwnerOnly.OpenFile(file, FileMode.OpenOrCreate);
         }
         catch (IOException) when (File.Exists(file))
         {
@@ -48,13 +48,15 @@ internal static class DataDirectory
 
         try
         {
+            // SQLite gives its other files the mode of this one.
+            OwnerOnly.OpenFile(JournalFile(settings.DataDirectory), FileMode.OpenOrCreate).Dispose();
             using var connection = new SqliteConnection($"{settings.Journal.ConnectionString};Pooling=False");
             connection.Open();
             using var command = connection.CreateCommand();
             command.CommandText = "PRAGMA journal_mode = WAL";
             command.ExecuteNonQuery();
         }
-        catch (SqliteException cause)
+        catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
         {
             var rule = $"must be a folder in which SQLite can write ({cause.Message})";
             throw new SettingsException([new SettingsError("actorcluster.data-directory", settings.DataDirectory, rule)]);

@@ -56,7 +56,7 @@ public sealed class StoppedData : IDisposable
             aside = $"{_folder}{PutAsideMark}{now.UtcDateTime:yyyyMMdd'T'HHmmss'Z'}-{number}";
         }
 
-        Directory.CreateDirectory(aside);
+        OwnerOnly.CreateFolder(aside);
         entries.ForEach(entry => Directory.Move(entry, Path.Combine(aside, Path.GetFileName(entry))));
         return aside;
     }

@@ -22,7 +22,7 @@ internal sealed partial class DiskFolder(string path) : ISnapshotFolder
     /// <inheritdoc />
     public Stream Create(string name)
     {
-        Directory.CreateDirectory(path);
+        OwnerOnly.CreateFolder(path);
         return new FileStream(At(name), FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0);
     }
 

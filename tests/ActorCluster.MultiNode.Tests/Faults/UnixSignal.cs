@@ -5,6 +5,7 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 /// <summary>Signals to processes, by their numbers on Linux.</summary>
 internal static partial class UnixSignal
 {
+    public const int HangUp = 1;
     public const int Kill = 9;
     public const int Terminate = 15;
     public const int Continue = 18;

@@ -1,0 +1,24 @@
+namespace ActorCluster;
+
+/// <summary>Creates folders and files that other users cannot read. Existing ones keep their modes; on Windows all inherit.</summary>
+internal static class OwnerOnly
+{
+    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    /// <summary>Missing parents get the usual mode.</summary>
+    public static DirectoryInfo CreateFolder(string path) => OperatingSystem.IsWindows()
+        ? Directory.CreateDirectory(path)
+        : Directory.CreateDirectory(path, ReadWrite | UnixFileMode.UserExecute);
+
+    /// <summary>Opens a file for writing, and locks it.</summary>
+    public static FileStream OpenFile(string path, FileMode mode)
+    {
+        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = ReadWrite;
+        }
+
+        return new FileStream(path, options);
+    }
+}
