@@ -10,6 +10,9 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 public sealed class Configuration
 {
+    /// <summary>A leader adds no member beyond this many, voters and learners together.</summary>
+    public static readonly int MaxMembers = 50;
+
     /// <summary>No member at all: what a log without a configuration says. Nobody has a quorum in it.</summary>
     public static readonly Configuration None = new((IEnumerable<MemberInfo>)[]);
 

@@ -25,6 +25,12 @@ internal static class MembershipRules
 
     private static (Configuration?, ChangeRefusal?, string) Add(Configuration now, MemberInfo member)
     {
+        if (now.Members.Count >= Configuration.MaxMembers)
+        {
+            // A member of the release before could not read a new kind of refusal.
+            return Refuse(ChangeRefusal.InUse, $"a cluster has at most {Configuration.MaxMembers} members: remove one first");
+        }
+
         if (now.Find(member.Name) is not null) return Refuse(ChangeRefusal.InUse, $"{member.Name} is a member already");
         if (now.Find(member.Id) is { } same) return Refuse(ChangeRefusal.InUse, $"the id {member.Id:x} is {same.Name}'s");
         if (TakenAddress(now, member.Name, member.Remoting, member.Client, member.Http) is { } taken) return Refuse(ChangeRefusal.InUse, taken);

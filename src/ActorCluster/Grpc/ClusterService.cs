@@ -48,7 +48,13 @@ internal sealed class ClusterService(ClusterNode node)
             }
         }
 
-        return new MemberListResponse { Header = await HeaderAsync(cancellation), Members = { Wire(node.Members) }, FoundedClusterId = node.FoundedClusterId };
+        return new MemberListResponse
+        {
+            Header = await HeaderAsync(cancellation),
+            Members = { Wire(node.Members) },
+            FoundedClusterId = node.FoundedClusterId,
+            ClusterName = node.Settings.ClusterName,
+        };
     }
 
     private async ValueTask<IMessage> AddAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
@@ -87,7 +93,7 @@ internal sealed class ClusterService(ClusterNode node)
         try
         {
             var answer = await node.ChangeMembersAsync(change, cancellation);
-            return answer.Outcome == ChangeOutcome.Done ? answer.Configuration : throw ToException(answer);
+            return answer.Outcome == ChangeOutcome.Done ? answer.Configuration : throw ToException(change, answer);
         }
         catch (ArgumentException e)
         {
@@ -95,13 +101,15 @@ internal sealed class ClusterService(ClusterNode node)
         }
     }
 
-    private static GrpcException ToException(MembershipAnswer answer)
+    private static GrpcException ToException(ConfigurationChange change, MembershipAnswer answer)
     {
         var (code, message) = (answer.Outcome, answer.Refusal) switch
         {
             (ChangeOutcome.NotLeader, _) => (GrpcStatusCode.Unavailable, "etcdserver: no leader"),
             (ChangeOutcome.Unknown, _) => (GrpcStatusCode.Unavailable, "etcdserver: request timed out"),
             (_, ChangeRefusal.NoSuchMember) => (GrpcStatusCode.NotFound, "etcdserver: member not found"),
+            (_, ChangeRefusal.InUse) when change is AddLearner && answer.Configuration.Members.Count >= Configuration.MaxMembers =>
+                (GrpcStatusCode.FailedPrecondition, answer.Text),
             (_, ChangeRefusal.InUse) => (GrpcStatusCode.FailedPrecondition, "etcdserver: Peer URLs already exists"),
             (_, ChangeRefusal.NotALearner) => (GrpcStatusCode.FailedPrecondition, "etcdserver: can only promote a learner member"),
             (_, ChangeRefusal.NotCaughtUp) => (GrpcStatusCode.FailedPrecondition, "etcdserver: can only promote a learner member which is in sync with leader"),

@@ -29,6 +29,7 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
             {
                 var answer = await cluster.FirstAsync(
                     "/etcdserverpb.Cluster/MemberList", new MemberListRequest { Linearizable = true }, MemberListResponse.Parser, cancellation);
+                CheckName(settings, answer.ClusterName);
                 var members = answer.Members;
                 var nameless = members.All(member => member.Name != settings.Name.Name)
                     ? members.FirstOrDefault(
@@ -68,6 +69,18 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
             }
 
             await Task.Delay(Pause, cancellation);
+        }
+    }
+
+    /// <summary>The name is part of every address in remoting, so a node with another one would hear nothing.</summary>
+    private static void CheckName(NodeSettings settings, string clusterName)
+    {
+        if (clusterName.Length > 0 && clusterName != settings.ClusterName)
+        {
+            throw new NotAdmittedException(
+                NodeFailureKind.NotAdmitted,
+                $"{settings.Name} has the cluster name '{settings.ClusterName}', and the members that it asked have another one. "
+                + $"If it is to join them, add to its file: actorcluster.cluster-name = \"{clusterName}\"");
         }
     }
 

@@ -33,6 +33,11 @@ internal static class MemberAddress
             throw new ArgumentException($"'{wrong}' is no address: give host:port");
         }
 
+        if (Array.Find(addresses, address => address.Length > 0 && addresses.Count(other => other == address) > 1) is { } twice)
+        {
+            throw new ArgumentException($"'{twice}' is given twice: remoting, client and http each need an address of their own");
+        }
+
         if (change is ConfigurationChange.AddLearner { Member.Remoting: "" })
         {
             throw new ArgumentException($"{name} needs an address at which the other members reach it");

@@ -87,6 +87,12 @@ internal static partial class NodeSettingsReader
             reader.Refuse(self.Name, null, $"this node must be one of the members, which are {names}");
         }
 
+        var limit = Core.Raft.Configuration.MaxMembers;
+        if (members.Count > limit)
+        {
+            reader.Refuse(members[limit].Name.Name, "{ … }", $"a cluster has at most {limit} members, and these are {members.Count}");
+        }
+
         RefuseSharedEndpoints(reader, members);
         return members;
     }

@@ -1,0 +1,69 @@
+using System.Net;
+using System.Net.Sockets;
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Hocon;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Settings;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Operating;
+
+public sealed class NewMemberTests
+{
+    [Fact]
+    public async Task A_node_with_another_cluster_name_stops_and_its_last_line_names_the_right_one()
+    {
+        await using var node = await ServedNode.AloneAsync("actorcluster.cluster-name = shop");
+        await using var added = new MemberProcess(Directory.CreateTempSubdirectory("actorcluster-test-").FullName, "n2");
+        await node.Node.ChangeMembersAsync(Add(added.Remoting, added.Client), default);
+
+        added.Start(node.Client);
+
+        await Eventually.HoldsAsync("n2 stops", () => Task.FromResult(added.Log.Contains("stopped by itself")));
+        Assert.Matches("stopped by itself: .*actorcluster.cluster-name = \"shop\"", added.Log);
+    }
+
+    [Fact]
+    public async Task A_cluster_takes_fifty_members_and_no_more()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        var answer = "";
+        var silent = Enumerable.Range(0, 50).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
+        try
+        {
+            foreach (var port in silent)
+            {
+                port.Start();
+                answer = await node.PostAsync("/v3/cluster/member/add", $$"""{"peerURLs": ["http://{{port.LocalEndpoint}}"]}""");
+            }
+        }
+        finally
+        {
+            await node.StopAsync();
+            silent.ForEach(port => port.Dispose());
+        }
+
+        Assert.Equal(50, node.Node.Members.Members.Count);
+        Assert.Contains("at most 50 members", answer);
+    }
+
+    [Fact]
+    public void Settings_with_more_than_fifty_members_are_refused()
+    {
+        Assert.Equal(50, Read(50).Members.Count);
+        Assert.Contains("at most 50 members", Assert.Throws<SettingsException>(() => Read(51)).Message);
+
+        static NodeSettings Read(int count) =>
+            NodeSettings.Read(HoconFile.Parse(string.Join('\n', Enumerable.Range(1, count).Select(Member))), new NodeId("n1"));
+
+        static string Member(int i) => $$"""actorcluster.members.n{{i}} { client = "a:{{i}}", http = "b:{{i}}", remoting = "c:{{i}}" }""";
+    }
+
+    [Fact]
+    public void One_address_for_two_uses_is_refused() =>
+        Assert.Contains("a:1", Assert.Throws<ArgumentException>(() => MemberAddress.Check(Add("a:1", "a:1"))).Message);
+
+    private static ConfigurationChange.AddLearner Add(string remoting, string client) => new(new(new NodeId("n2"), 7, remoting, client));
+}
