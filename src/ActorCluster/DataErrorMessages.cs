@@ -5,11 +5,21 @@ namespace ActorCluster;
 /// <summary>What people are told of a member whose data must not be used, and what they can do.</summary>
 internal static class DataErrorMessages
 {
+    /// <summary>Comes before any advice to repair: the majority may have the wrong backup or none, and a repair copies its data.</summary>
+    public const string AfterRestore =
+        "If the cluster was just restored, its members began with different backups, or some with none: do not repair, but stop all "
+        + "nodes, move their data directories aside, and restore the same file on every machine";
+
     /// <summary>The data are not this member's own last ones.</summary>
     /// <param name="settings">The node's.</param>
     /// <param name="what">What they are, after "they".</param>
     public static string Text(NodeSettings settings, string what) =>
         $"{settings.Name} must not take part with its data in {settings.DataDirectory}: they {what}. Bring back its own last data; where they are lost: {Repair(settings)}";
+
+    /// <summary>As <see cref="Text"/>, for data of another cluster.</summary>
+    public static string OfOtherCluster(NodeSettings settings, string what) =>
+        $"{settings.Name} must not take part with its data in {settings.DataDirectory}: they {what}. {AfterRestore}. "
+        + $"Otherwise bring back its own last data; where they are lost: {Repair(settings)}";
 
     /// <summary>The data cannot be read, or lack something.</summary>
     /// <param name="settings">The node's.</param>

@@ -18,8 +18,8 @@ internal static class SnapshotCommand
         var command = new Command("save", "Writes everything that the log holds into a file") { Backup, local };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
+            var (path, needsLeader) = (PathToWrite(parsed.GetValue(Backup)!), !parsed.GetValue(local));
             using var calls = await client.AcrossNodesAsync(cancellation);
-            var (path, needsLeader) = (parsed.GetValue(Backup)!.FullName, !parsed.GetValue(local));
             return Print(await new Attempts(calls, Repetition.Read).RunAsync(
                 node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, cancellation)), cancellation));
         });
@@ -53,24 +53,47 @@ internal static class SnapshotCommand
             OwnerOnly.CreateFolder(folder.FullName);
             await using var bytes = source.OpenRead();
             await WriteAsync(Path.Combine(folder.FullName, BackupFile.RestoreName), bytes.CopyToAsync);
+            Console.WriteLine("A backup holds no registers and no shared data. On several machines, restore this same file on each.");
             Console.WriteLine($"Now start the new cluster's nodes with --data {folder}");
             return ExitCodes.Ok;
         }));
         return command;
     }
 
+    /// <summary>A backup is renamed into its place, which would replace a pipe or a device instead of writing to it.</summary>
+    private static string PathToWrite(FileInfo target)
+    {
+        return target.ToString() == "-" || target.DirectoryName is "/dev" or "/dev/fd" || Directory.Exists(target.FullName) || IsPipe()
+            ? throw new FormatException($"'{target}': a backup needs an ordinary file, not a folder, a pipe or a device")
+            : target.FullName;
+
+        bool IsPipe()
+        {
+            // Opening a pipe for reading alone would wait for a writer.
+            using var empty = target is { Exists: true, Length: 0 } ? target.Open(FileMode.Open, FileAccess.ReadWrite) : null;
+            return empty is { CanSeek: false };
+        }
+    }
+
     private static async Task DownloadAsync(NodeCalls node, Stream file, bool needsLeader, CancellationToken cancellation)
     {
         using var stream = await GrpcStream<SnapshotResponse>.OpenAsync(
             node, "/etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), SnapshotResponse.Parser, cancellation, needsLeader);
+        var warning = "";
         while (await stream.NextAsync(cancellation) is { } piece)
         {
+            warning = piece.Warning;
             await file.WriteAsync(piece.Blob.Memory, cancellation);
         }
 
         if (stream.Failure is { } failure)
         {
             throw failure;
+        }
+
+        if (warning.Length > 0)
+        {
+            await Console.Error.WriteLineAsync($"warning: {warning}");
         }
     }
 

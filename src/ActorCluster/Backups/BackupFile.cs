@@ -27,8 +27,13 @@ public sealed class BackupFile
     public BackupFile(string path)
     {
         using var file = File.OpenRead(_path = path);
-        Bytes = file.Length;
+        Bytes = file.CanSeek ? file.Length : throw new FormatException($"{path} is a pipe: save the backup as a file first");
         var first = Read(0, Bytes).FirstOrDefault();
+        if (first.Span is [0x1f, 0x8b, ..] or [0x28, 0xb5, 0x2f, 0xfd, ..] or [0xfd, 0x37, 0x7a, ..] or [0x50, 0x4b, 3, 4, ..])
+        {
+            throw new FormatException($"{path} is compressed (gzip, zstd, xz or zip): unpack it first");
+        }
+
         if (!first.Span.StartsWith("ACSTATE"u8))
         {
             throw new FormatException($"{path} is no backup of ActorCluster's; the snapshots of etcd's own servers cannot be restored");

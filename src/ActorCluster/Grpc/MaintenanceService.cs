@@ -105,13 +105,14 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         await (LongCalls.NeedsLeader(context)
             ? node.CatchUpAsync(Consistency.Linearizable, stalled.Token)
             : node.CatchUpAsync(stalled.Token));
+        var warning = await BackupWriter.WarnOfGapsAsync(node, stalled.Token);
         await BackupWriter.WriteAsync(node, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)
             {
                 var blob = UnsafeByteOperations.UnsafeWrap(bytes[at..Math.Min(bytes.Length, at + MaxBlobBytes)]);
                 stalled.CancelAfter(LongestStall);
-                await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion }, stalled.Token);
+                await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion, Warning = warning }, stalled.Token);
             }
         });
     }

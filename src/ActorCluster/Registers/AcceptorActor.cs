@@ -24,6 +24,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private readonly ITimeProvider _clock = Context.System.Scheduler;
     private readonly NodeSettings _settings;
     private readonly NodeFault _fault;
+    private readonly NodeView _view;
     private readonly TimeSpan _began;
     private readonly Acceptor _rules = new();
     private readonly AcceptorTurns _turns;
@@ -33,9 +34,9 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private long _deletable;
     private bool _isWriting;
 
-    public AcceptorActor(NodeSettings settings, NodeFault fault)
+    public AcceptorActor(NodeSettings settings, NodeFault fault, NodeView view)
     {
-        (_settings, _fault, _began) = (settings, fault, _clock.HighResMonotonicClock);
+        (_settings, _fault, _view, _began) = (settings, fault, view, _clock.HighResMonotonicClock);
         _turns = new AcceptorTurns(_rules.Step, PatienceTicks);
     }
 
@@ -55,6 +56,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
             }
 
             _rows.Written(LastSequenceNr, events);
+            _view.HasRegisters = _rules.Count > 0;
         }
         else if (message is RecoveryCompleted && _rules.Deleted is { Count: > 0 } deleted)
         {
@@ -136,6 +138,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
     private void Go()
     {
+        _view.HasRegisters = _rules.Count > 0;
         WriteWaiting();
         if (_turns.IsWaiting && !Timers.IsTimerActive(TurnDue.Instance))
         {

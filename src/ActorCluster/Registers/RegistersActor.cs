@@ -295,8 +295,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     {
         if (_acceptor is null && _clock.HighResMonotonicClock >= _acceptorFrom)
         {
-            var (settings, fault) = (_parts.Settings, _parts.Fault);
-            _acceptor = Context.ActorOf(Props.Create(() => new AcceptorActor(settings, fault)), $"acceptor-{++_acceptors}");
+            var (settings, fault, view) = (_parts.Settings, _parts.Fault, _parts.View);
+            _acceptor = Context.ActorOf(Props.Create(() => new AcceptorActor(settings, fault, view)), $"acceptor-{++_acceptors}");
             Context.Watch(_acceptor);
         }
 

@@ -134,7 +134,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 break;
             case BootstrapOutcome.Begun:
                 Take(new BootstrapOutcome.Refused(
-                    _parts.Settings.Name, "another member has founded the cluster without this backup: restore it for every member"));
+                    _parts.Settings.Name, $"another member has founded the cluster without this backup. {DataErrorMessages.AfterRestore}"));
                 break;
             case BootstrapOutcome.Exists exists:
                 _log.Info("{0} says that there is a cluster already; its members are asked what {1} is in it", exists.By, _parts.Settings.Name);

@@ -317,7 +317,9 @@ internal sealed partial class MemberActor
             RefusalReason.LostEntries => "are an older copy: they lack entries that were acknowledged with them",
             _ => throw new ArgumentOutOfRangeException(nameof(refusal), refusal.Reason, "a reason that nobody knows"),
         };
-        return DataErrorMessages.Text(_parts.Settings, $"{what} (says {refusal.By})");
+        return refusal.Reason == RefusalReason.OtherCluster
+            ? DataErrorMessages.OfOtherCluster(_parts.Settings, $"{what} (says {refusal.By})")
+            : DataErrorMessages.Text(_parts.Settings, $"{what} (says {refusal.By})");
     }
 
     /// <summary>Corrects this member's addresses in the log if they differ from its settings.</summary>

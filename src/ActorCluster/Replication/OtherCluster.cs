@@ -66,7 +66,10 @@ internal sealed class OtherCluster(RoleParts parts)
         }
 
         var warning = $"{sender} at {from} belongs to another cluster, {other:x16}; that of {self} is {own:x16}. Their data differs: clients must not use both as one. "
-            + (isOurs ? $"If {sender} belongs here: actorcluster member repair {sender} --config FILE" : $"If {self} does not belong there, remove it there: actorcluster member remove {self}");
+            + (isOurs
+                ? $"{DataErrorMessages.AfterRestore}. "
+                    + $"Otherwise, if {sender} belongs here: actorcluster member repair {sender} --config FILE"
+                : $"If {self} does not belong there, remove it there: actorcluster member remove {self}");
         parts.View.Warn(warning, Now);
         if (_warned.TryGetValue(sender, out var last) && Now - last < WarnAgainAfter)
         {

@@ -67,6 +67,7 @@ public sealed class IdentitySpec
         }
 
         await IsRefusedAsync(cluster, node, "are another cluster's: this one's id is ");
+        Assert.Contains(node.Output, line => line.Contains("restore the same file on every machine", StringComparison.Ordinal));
     }
 
     private static async Task IsRefusedAsync(FaultCluster cluster, FaultNode node, string why)

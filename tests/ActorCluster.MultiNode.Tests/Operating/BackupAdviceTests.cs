@@ -1,0 +1,51 @@
+using ActorCluster.Backups;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Operating;
+
+public sealed class BackupAdviceTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+
+    private string Backup => Path.Combine(_folder, "backup");
+
+    [Fact]
+    public async Task Saving_warns_of_registers_and_shared_data_only_if_there_are_some()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        await node.Node.Registers.GetAsync("r");
+        await node.GetAsync("/v1/shared");
+        Assert.Empty((await node.RunAsync("snapshot", "save", Backup)).Error);
+
+        await node.Node.Registers.SetAsync("r", "1"u8.ToArray());
+        await node.PostAsync("/v1/shared/flags/f");
+        var saved = await node.RunAsync("snapshot", "save", Backup);
+
+        Assert.Equal(0, saved.ExitCode);
+        Assert.Contains("the cluster has registers and shared data", saved.Error);
+    }
+
+    [Fact]
+    public async Task Saving_does_not_replace_a_pipe_with_a_file()
+    {
+        await Tool.RunAsync("mkfifo", "", Backup);
+
+        var saved = await Tool.RunAsync(OwnProcess.Command("snapshot", "save", Backup, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"));
+        Assert.Contains("needs an ordinary file", saved.Error);
+
+        await using var writer = File.Open(Backup, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        Assert.Contains("is a pipe", Assert.Throws<FormatException>(() => new BackupFile(Backup)).Message);
+    }
+
+    [Fact]
+    public void A_compressed_backup_is_called_so()
+    {
+        File.WriteAllBytes(Backup, [0x1f, 0x8b, 8, 0]);
+        Assert.Contains("is compressed", Assert.Throws<FormatException>(() => new BackupFile(Backup)).Message);
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+}
