@@ -27,7 +27,8 @@ internal static class StatusCommand
         {
             if (parsed.GetValue(watch))
             {
-                return await new StatusWatch(client, asJson: parsed.GetValue(output) == "json").RunAsync(cancellation);
+                using var watching = new StatusWatch(client, asJson: parsed.GetValue(output) == "json");
+                return await watching.RunAsync(cancellation);
             }
 
             var members = await client.MembersAsync(cancellation);

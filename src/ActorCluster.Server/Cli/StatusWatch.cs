@@ -6,16 +6,21 @@ using Spectre.Console;
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>actorcluster status --watch</c>: the page's overview, every second until Ctrl-C or the end of its pipe.</summary>
-internal sealed class StatusWatch(ClusterClient client, bool asJson)
+internal sealed class StatusWatch(ClusterClient client, bool asJson) : IDisposable
 {
     private const string Bars = "▁▂▃▄▅▆▇█";
     private const int SamplesShown = 40;
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(3);
     private static readonly string[] Figures = ["term", "last", "commit", "applied"];
 
     private readonly bool _redraws = !asJson && !Console.IsOutputRedirected && AnsiConsole.Profile.Capabilities.Ansi;
     private readonly List<(double Rate, double P99)> _samples = [];
+    private readonly List<ClusterClient> _nodes =
+        [.. client.Channels.Select(channel => new ClusterClient([channel.Endpoint], credentials: client.Credentials))];
+
+    private int _current;
 
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
@@ -29,20 +34,35 @@ internal sealed class StatusWatch(ClusterClient client, bool asJson)
         return ExitCodes.Ok;
     }
 
-    /// <summary>A cluster that is away is shown as such, and watched on. A refused login ends the command.</summary>
+    public void Dispose() => _nodes.ForEach(node => node.Dispose());
+
+    /// <summary>Stays with a node while it answers. A cluster that is away is shown as such. A refused login ends the command.</summary>
     private async Task<string> FrameAsync(CancellationToken cancellation)
     {
-        try
+        var limit = client.AnswersWithin ?? AnswerWithin;
+        List<string> errors = [];
+        for (; errors.Count < _nodes.Count; _current = (_current + 1) % _nodes.Count)
         {
-            var overview = await client.CallAsync(HttpMethod.Get, "/ui/api/overview", null, cancellation);
-            return asJson ? overview.GetRawText() : Render(console => Draw(console, overview));
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            patience.CancelAfter(limit);
+            try
+            {
+                var overview = await _nodes[_current].CallAsync(HttpMethod.Get, "/ui/api/overview", null, patience.Token);
+                return asJson ? overview.GetRawText() : Render(console => Draw(console, overview));
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                errors.Add($"{client.Channels[_current].Endpoint}: no answer within {limit.TotalSeconds} s");
+            }
+            catch (Exception e) when (e is HttpRequestException or IOException
+                or GrpcException { Code: GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded or GrpcStatusCode.Unknown })
+            {
+                errors.Add(e is HttpRequestException failed ? Endpoints.Explain(failed) : e.Message);
+            }
         }
-        catch (Exception e) when (e is HttpRequestException or IOException
-            or GrpcException { Code: GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded or GrpcStatusCode.Unknown })
-        {
-            var error = e is HttpRequestException failed ? Endpoints.Explain(failed) : e.Message;
-            return asJson ? JsonSerializer.Serialize(new { error }) : Render(console => console.MarkupLine(Colored("red", error)));
-        }
+
+        var error = string.Join("; ", errors);
+        return asJson ? JsonSerializer.Serialize(new { error }) : Render(console => console.MarkupLine(Colored("red", error)));
     }
 
     private string Render(Action<IAnsiConsole> draw)
