@@ -61,6 +61,7 @@ public sealed partial class ClusterNode : IReplica
         System = system;
         _namedClusterId = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _view = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
+        Checkup = new NodeCheckup(settings, system.Log);
         Gate = new AccessGate(this);
         _fault = new NodeFault(system);
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
@@ -119,6 +120,9 @@ public sealed partial class ClusterNode : IReplica
 
     /// <summary>Admits the requests of clients. Calls from within the process do not pass it.</summary>
     internal AccessGate Gate { get; }
+
+    /// <summary>Watches its folder, disk and certificates.</summary>
+    internal NodeCheckup Checkup { get; }
 
     /// <summary>What an operator watches.</summary>
     internal NodeMetrics Metrics { get; }
@@ -236,6 +240,7 @@ public sealed partial class ClusterNode : IReplica
             features.StartShared(system, () => node?.Members ?? Configuration.None);
             system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
             node = new ClusterNode(settings, features, system, PeerAccess.ByRemoting(system), Random.Shared, new DiskFolder(DataDirectory.SnapshotsFolder(settings)), lookup, claim, InFlightRequests.WakeAfterQueuedWork);
+            _ = node.Checkup.RunAsync(system.WhenTerminated);
             _ = node.RehearseAsync();
             _ = node.PublishMetricsAsync();
             return node;
@@ -285,7 +290,10 @@ public sealed partial class ClusterNode : IReplica
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(Sagas.Stranded.Warnings(withCauses));
         string[] full = _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } problem ? [problem] : [];
-        return status with { Warnings = [.. status.Warnings, .. full, .. still, .. Breakers.Warnings(withCauses)] };
+        return status with
+        {
+            Warnings = [.. status.Warnings, .. Checkup.Last.Warnings, .. full, .. still, .. Breakers.Warnings(withCauses)],
+        };
     }
 
     /// <summary>

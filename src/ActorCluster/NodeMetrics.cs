@@ -36,6 +36,13 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>Requests to the routes under <c>/v1</c>.</summary>
     public RequestDurations Http { get; } = new();
 
+    /// <summary>Empty at a node that does not lead: it would not hear of a step's next success.</summary>
+    public IEnumerable<FailingStep> FailingSteps =>
+        _view.Member.Leads is null ? [] : _node.Sagas.Registry.Failing.At(_node.System.Scheduler.Now.ToUnixTimeMilliseconds());
+
+    /// <summary>The names of the read models that an operator has paused.</summary>
+    public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);
+
     /// <summary>All metrics as they are now, in Prometheus' text format.</summary>
     public string ToPrometheus() => PrometheusText.Of(_metrics.Value, _tag);
 
@@ -65,6 +72,10 @@ internal sealed class NodeMetrics : IDisposable
 
     private IReadOnlyList<Metric> All() =>
     [
+        Some("build.info", null, "Always 1; the label names this node's release.", () => [new Sample(1, new Tag("release", Releases.Own))]),
+        One("warnings", Gauge, "{warning}", "Warnings that the status of this node has.", () => _node.Status().Warnings.Count),
+        Some("disk.free", "By", "Free room on the disk of the data directory.", FreeDisk),
+        Some("tls.expiry_timestamp", "s", "When this node's certificate or one of its issuers expires, since 1970.", Expiries),
         One("raft.has_leader", Gauge, null, "1 while this node knows a leader, else 0.", () => ToNumber(_view.Member.Leader is not null)),
         One("raft.is_leader", Gauge, null, "1 while this node leads, else 0.", () => ToNumber(_view.Member.Leads is not null)),
         One("raft.term", Gauge, null, "The term of this node.", () => _view.Member.Term.Value),
@@ -77,16 +88,19 @@ internal sealed class NodeMetrics : IDisposable
         One("commands.waiting", Gauge, "{command}", "Commands of this node's clients that are not answered yet.", () => _requests.Count),
         Durations("journal.write.duration", "Time until a batch of the log is on disk.", new Durations(_view.Writes)),
         One("keys.size", Gauge, "By", "Size of all kept versions of keys, as their quota counts it.", () => _view.KeySpace.Bytes),
+        One("keys.quota", Gauge, "By", "The quota of the keys; 0 if there is none.", () => _node.Settings.Keys.QuotaBytes),
         One("watches", Gauge, "{watch}", "Watches of keys at this node.", () => _view.KeyFeed.Count),
         One("leases", Gauge, "{lease}", "Leases of keys in the cluster.", () => _view.LeaseDeadlines.Count),
         Some("journal.size", "By", "Size of the log on this node's disk.", JournalSize),
         Durations("apply.duration", "Time to apply a batch of committed entries.", new Durations(_view.Applies)),
         Some("consumer_group.lag", "{event}", "Events of a topic that a consumer group has not acknowledged.", GroupLags),
+        Some("consumer_group.dead_letters", "{event}", "Dead letters of a consumer group that can be redriven.", DeadLetters),
         Some("read_model.lag", "{event}", "Events of a topic that are not in this node's read model yet.", () => ReadModelLags(Lane.Live)),
         Some("read_model.rebuild.lag", "{event}", "Events that a rebuild at this node has yet to take.", () => ReadModelLags(Lane.Next)),
         Some("read_model.skipped", "{event}", "Events that the tables of a read model lack.", ReadModelSkips),
         Some("read_model.state", null, "1 for the state that a read model is in at this node, 0 for the others.", ReadModelStates),
         Some("sagas", "{saga}", "Sagas by status.", Sagas),
+        Some("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.", StepFailures),
         Some("breaker.state", null, "1 for the state that a circuit breaker of this node is in, 0 for the others.", BreakerStates),
         Some("breaker.active_calls", "{call}", "Calls of a circuit breaker that are under way.", () => OfBreakers(breaker => breaker.Active)),
         Counts("breaker.calls", "{call}", "Calls of a circuit breaker by what became of them.", BreakerCalls),
@@ -128,6 +142,19 @@ internal sealed class NodeMetrics : IDisposable
     }
 
     private IEnumerable<Sample> JournalSize() => _node.Settings.Journal.IsFile ? [new Sample(_node.JournalBytes)] : [];
+
+    private IEnumerable<Sample> FreeDisk() => _node.Checkup.Last.FreeBytes is { } free ? [new Sample(free)] : [];
+
+    private IEnumerable<Sample> Expiries() =>
+        from found in _node.Checkup.Last.Certificates
+        where found.Expiry is not null
+        select new Sample(found.Expiry!.Value.ToUnixTimeSeconds(), new Tag("section", found.Section));
+
+    private IEnumerable<Sample> StepFailures() =>
+        FailingSteps.Select(step => new Sample(step.Failures, new("definition", step.Definition), new("step", step.Step)));
+
+    private IEnumerable<Sample> DeadLetters() => (_view.Counts?.GroupPositions() ?? [])
+        .Select(group => new Sample(group.DeadLetters, new("topic", group.Topic), new("group", group.Group)));
 
     private IEnumerable<Sample> GroupLags()
     {

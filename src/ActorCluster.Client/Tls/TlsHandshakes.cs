@@ -57,7 +57,7 @@ internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
         };
     }
 
-    private static X509ChainPolicy PolicyOf(PemContent content)
+    public static X509ChainPolicy PolicyOf(PemContent content)
     {
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
         if (content.Authorities is { } authorities)

@@ -16,6 +16,8 @@ internal static class StatusCommand
     private sealed record Row(string Name, string Client, string Role, ulong Term, string Leader, ulong Commit, ulong Applied, long Revision, ulong Base, ulong Snapshot, string? Error)
     {
         public IReadOnlyList<string> Warnings { get; init; } = [];
+
+        public string Release { get; init; } = "";
     }
 
     public static Command Create()
@@ -41,11 +43,7 @@ internal static class StatusCommand
             else
             {
                 Tables.Print(TableOf(rows));
-                foreach (var warning in rows.SelectMany(row => row.Warnings).Distinct())
-                {
-                    string[] those = [.. rows.Where(row => row.Warnings.Contains(warning)).Select(row => row.Name)];
-                    Console.WriteLine($"{string.Join(", ", those)} {(those.Length == 1 ? "warns" : "warn")}: {warning}");
-                }
+                PrintNotes(rows);
             }
 
             return rows.Any(row => row.Leader.Length > 0) ? ExitCodes.Ok : ExitCodes.Failed;
@@ -67,7 +65,7 @@ internal static class StatusCommand
             return new Row(
                 member.Name, endpoint, role, status.RaftTerm, names.GetValueOrDefault(status.Leader, ""),
                 status.RaftIndex, status.RaftAppliedIndex, status.Header.Revision, status.LogBase, status.Snapshot, null)
-            { Warnings = [.. status.Errors.Where(error => error != GrpcException.NoLeaderText)] };
+            { Warnings = [.. status.Errors.Where(error => error != GrpcException.NoLeaderText)], Release = status.Release };
         }
         catch (GrpcException e)
         {
@@ -76,6 +74,19 @@ internal static class StatusCommand
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, $"no answer within {Patience.TotalSeconds} s");
+        }
+    }
+
+    private static void PrintNotes(Row[] rows)
+    {
+        if (Releases.Difference(rows.Where(row => row.Error is null).Select(row => (row.Name, row.Release))) is { } difference)
+        {
+            Console.WriteLine(difference);
+        }
+
+        foreach (var names in from row in rows from warning in row.Warnings group row.Name by warning)
+        {
+            Console.WriteLine($"{string.Join(", ", names)} {(names.Count() == 1 ? "warns" : "warn")}: {names.Key}");
         }
     }
 

@@ -68,6 +68,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             Errors = { leaderless, status.Warnings },
             LogBase = (ulong)status.Base.Value,
             Snapshot = (ulong)status.Snapshot.Value,
+            Release = Releases.Own,
         };
     }
 

@@ -8,10 +8,16 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
     /// <summary>The latest format of commands that it can apply; 0 from releases that do not tell.</summary>
     public int LogFormat { get; init; }
 
+    /// <summary>Empty from releases that do not tell.</summary>
+    public string Release { get; init; } = "";
+
     /// <summary>Null until the member has been watched for a moment.</summary>
     public RecentActivity? Recent { get; init; }
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>What needs a person, but is no fault of the node.</summary>
+    public IReadOnlyList<Concern> Concerns { get; init; } = [];
 
     public IReadOnlyList<BreakerReport> Breakers { get; init; } = [];
 

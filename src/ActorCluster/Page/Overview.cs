@@ -40,6 +40,11 @@ internal sealed record Overview(
         }
 
         concerns.AddRange([.. OfMembers(members), .. OfSagas(sagas), .. OfGroups(groups), .. OfBreakers(reports), .. OfWarnings(reports)]);
+        if (Releases.Difference(reports.Select(report => (report.Name, report.Release))) is { } difference)
+        {
+            concerns.Add(new(difference));
+        }
+
         return new(node.Name, leader, concerns, members, Traffic.Of(reports), sagas);
 
         bool Answers(NodeId member) => reports.Any(report => report.Name == member.Name);
@@ -74,9 +79,9 @@ internal sealed record Overview(
 
     private static IEnumerable<Concern> OfWarnings(IEnumerable<MemberReport> reports) =>
         from report in reports
-        from warning in report.Warnings
-        group report.Name by warning into names
-        select new Concern($"{string.Join(", ", names)}: {names.Key}");
+        from concern in report.Warnings.Select(warning => new Concern(warning)).Concat(report.Concerns)
+        group report.Name by concern into names
+        select names.Key with { Text = $"{string.Join(", ", names)}: {names.Key.Text}" };
 
     private static List<Concern> FirstFew(IEnumerable<Concern> concerns, Func<int, Concern> rest)
     {

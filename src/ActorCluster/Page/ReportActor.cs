@@ -23,6 +23,8 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
     public const string Name = "report";
 
     private const int MaxBreakers = 200;
+    private const int MaxSteps = 5;
+    private const int MinFailuresShown = 3;
 
     private static readonly TimeSpan ReportWithin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MoveWithin = TimeSpan.FromSeconds(5);
@@ -80,13 +82,16 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
     private MemberReport Report(ClusterNode node, IEnumerable<BreakerStatus> breakers)
     {
         var status = node.Status();
-        var ofBreakers = node.Breakers.Warnings(withCauses: !node.View.Auth.Current.State.IsEnabled);
+        var withCauses = !node.View.Auth.Current.State.IsEnabled;
+        var ofBreakers = node.Breakers.Warnings(withCauses);
         var failed = Requests(node, RequestOutcome.Failed).Sum();
         var all = Requests(node, Enum.GetValues<RequestOutcome>());
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
         {
             Revision = status.Revision,
             LogFormat = ClusterNode.KnownLogFormat,
+            Release = Releases.Own,
+            Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node)],
             Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 
             // The overview has lines of its own for breakers and stuck sagas, with links.
@@ -95,6 +100,17 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
                 each.Dependency, $"{each.State}".ToLowerInvariant(), each.Reason, each.Active, each.Succeeded, each.Failed, each.Refused))],
         };
     }
+
+    private static IEnumerable<Concern> FailingSteps(ClusterNode node, bool withCauses) =>
+        from step in node.Metrics.FailingSteps
+        where step.Failures >= MinFailuresShown
+        orderby step.Failures descending
+        select new Concern(
+            $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{(withCauses ? $": {step.Error}" : "")}",
+            $"sagas?definition={Uri.EscapeDataString(step.Definition)}");
+
+    private static IEnumerable<Concern> PausedModels(ClusterNode node) =>
+        node.Metrics.PausedModels.Select(name => new Concern($"read model {name} is paused", "models"));
 
     private static long[] Requests(ClusterNode node, params RequestOutcome[] outcomes) => outcomes
         .SelectMany(outcome => new[] { node.Metrics.Grpc[outcome].Counts(), node.Metrics.Http[outcome].Counts() })

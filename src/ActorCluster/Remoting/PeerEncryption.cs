@@ -41,7 +41,10 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
             if (!stopping.IsCancellationRequested && Stopwatch.GetElapsedTime(Volatile.Read(ref _warnedAt)) > WarnEvery)
             {
                 Volatile.Write(ref _warnedAt, Stopwatch.GetTimestamp());
-                log.Warning("TLS with {0} has failed; compare actorcluster.tls.peers of both nodes: {1}", host, cause.Message);
+                var reason = cause is OperationCanceledException
+                    ? $"it has not answered within {timeout.TotalSeconds} s"
+                    : $"compare actorcluster.tls.peers of both nodes: {cause.Message}";
+                log.Warning("TLS with {0} has failed; {1}", host, reason);
             }
 
             return null;

@@ -168,6 +168,7 @@ internal sealed class SagaActor(
         if (failure is null)
         {
             SagaLog.Write(log, committed.After, commit.Move);
+            leader.Registry.Failing.Record(committed.After, commit.Move, leader.NowUnixMs);
         }
 
         if (_run.Answered(commit, committed.After, failure))

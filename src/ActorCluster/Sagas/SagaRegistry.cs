@@ -24,6 +24,9 @@ public sealed class SagaRegistry
         this.http = http;
     }
 
+    /// <summary>The steps that keep failing at this node.</summary>
+    internal Telemetry.FailingSteps Failing { get; } = new();
+
     /// <summary>The highest version of each definition, ordered by name.</summary>
     public IReadOnlyList<SagaDefinition> All => [.. newest.Values.OrderBy(definition => definition.Name, StringComparer.Ordinal)];
 

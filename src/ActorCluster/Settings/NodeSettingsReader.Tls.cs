@@ -12,7 +12,10 @@ internal static partial class NodeSettingsReader
 {
     private static TlsSettings ReadTls(SettingsReader reader, NodeId name, Config deployment)
     {
-        var settings = new TlsSettings(ReadClientTls(reader.Section("clients"), name), ReadPeerTls(reader.Section("peers"), name));
+        var settings = new TlsSettings(ReadClientTls(reader.Section("clients"), name), ReadPeerTls(reader.Section("peers"), name))
+        {
+            WarnBefore = reader.Duration("warn-before", TimeSpan.Zero, TimeSpan.FromDays(3650)),
+        };
         if (settings.Peers is not null && TcpSettings.NeedDotNetty(deployment))
         {
             reader.Refuse("peers", "{ … }", "needs the built-in transport, but the settings under akka.remote choose DotNetty");

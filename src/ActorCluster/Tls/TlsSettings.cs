@@ -7,9 +7,26 @@ namespace ActorCluster.Tls;
 /// <summary>What a node encrypts. A part is null if it is off.</summary>
 internal sealed record TlsSettings(ClientTls? Clients = null, PeerTls? Peers = null)
 {
+    /// <summary>How long before a certificate expires the node warns.</summary>
+    public TimeSpan WarnBefore { get; init; }
+
     public string ClientScheme => Clients is null ? "http" : "https";
 
     public string PeerScheme => Peers is null ? "http" : "https";
+
+    /// <summary>A check for each part that is on.</summary>
+    public IEnumerable<CertificateCheck> Checks(string remotingHost)
+    {
+        if (Clients is not null)
+        {
+            yield return new("clients", Clients.Files, WarnBefore);
+        }
+
+        if (Peers is not null)
+        {
+            yield return new("peers", Peers.Files, WarnBefore, (Peers, remotingHost));
+        }
+    }
 }
 
 /// <summary>TLS at the client address and the HTTP address.</summary>
@@ -27,6 +44,8 @@ internal sealed class PeerTls(PemFiles files, IReadOnlyList<string> allowedNames
 {
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+
+    public PemFiles Files => files;
 
     public TlsHandshakes Handshakes(Action<string> warn) => new(files, warn) { Check = ProblemOf };
 

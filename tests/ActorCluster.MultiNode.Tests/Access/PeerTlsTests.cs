@@ -60,6 +60,23 @@ public sealed class PeerTlsTests : IDisposable
         Assert.StartsWith("CN=n1", tls?.RemoteCertificate?.Subject);
     }
 
+    [Fact]
+    public async Task A_silent_peer_is_not_blamed_on_the_settings()
+    {
+        using var system = ActorSystem.Create("spec");
+        var warned = new TaskCompletionSource<Warning>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reader = system.ActorOf(actor => actor.Receive<Warning>((warning, _) => warned.TrySetResult(warning)));
+        system.EventStream.Subscribe(reader, typeof(Warning));
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        using var client = new TcpClient("127.0.0.1", ((IPEndPoint)silent.LocalEndpoint).Port);
+        var encryption = new PeerEncryption(new PeerTls(_authority.Issue("n1"), []), TimeSpan.FromMilliseconds(1), system.Log);
+
+        await encryption.ConnectAsync(client.Client, "127.0.0.1", default);
+
+        Assert.Contains("has not answered", $"{await warned.Task.WaitAsync(ServedNode.Patience)}");
+    }
+
     public void Dispose() => _authority.Dispose();
 
     private static PeerEncryption EncryptionOf(PemFiles files) =>

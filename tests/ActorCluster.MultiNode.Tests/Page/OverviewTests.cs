@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
@@ -34,6 +35,15 @@ public sealed class OverviewTests
         var concerns = Of([Leader, Follower("b"), Follower("c")], groups).Concerns;
         Assert.Equal("Group g100 of t has 100 dead letters", concerns[0].Text);
         Assert.Equal("95 more groups have dead letters", Assert.Single(concerns.Skip(5)).Text);
+    }
+
+    [Fact]
+    public void Members_of_different_releases_are_named()
+    {
+        var upgraded = JsonSerializer.Deserialize<MemberReport>("""{"Name": "c", "Applied": 9000, "Release": "0.2.0"}""")!;
+        Assert.Equal(
+            "The members run different releases: an earlier one at a, b; 0.2.0 at c",
+            Assert.Single(Of([Leader, Follower("b"), upgraded]).Concerns).Text);
     }
 
     [Fact]

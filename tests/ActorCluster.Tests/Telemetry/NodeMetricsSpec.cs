@@ -111,7 +111,10 @@ public sealed partial class NodeMetricsSpec
 
         Assert.InRange(after[Series(node, "raft_last_commit_age_seconds")]!.Value, 0, 60);
         Assert.True(after[Series(node, "journal_size_bytes")] > 0);
-        Assert.All(after.Types.Where(type => type.Value != "histogram"), type => Assert.NotEmpty(after.Of(type.Key)));
+
+        // This cluster has no TLS and repeats no step; IncidentTests reads those two.
+        string[] idle = ["actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures"];
+        Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());
 
         var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src/ActorCluster/Telemetry/README.md"));
         Assert.Equal(after.Types.Keys.Order(), Row().Matches(page).Select(row => row.Groups["name"].Value).Order());

@@ -1,0 +1,73 @@
+using ActorCluster.Settings;
+using ActorCluster.Tls;
+using Akka.Event;
+
+namespace ActorCluster;
+
+/// <summary>
+/// Watches what can go wrong around a running node without an error: its folder, its disk and its certificates. Requests read the last
+/// findings, so that a disk that hangs does not hold them up.
+/// </summary>
+internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
+{
+    private const long LowDiskMiB = 256;
+
+    private static readonly TimeSpan Every = TimeSpan.FromSeconds(2);
+
+    private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
+    private volatile Findings _last = new([], null, []);
+
+    public Findings Last => _last;
+
+    /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
+    public async Task RunAsync(Task ended)
+    {
+        do
+        {
+            var found = Check();
+            foreach (var warning in found.Warnings.Except(_last.Warnings))
+            {
+                log.Warning("{0}", warning);
+            }
+
+            _last = found;
+        }
+        while (await Task.WhenAny(ended, Task.Delay(Every)).ConfigureAwait(false) != ended);
+    }
+
+    private Findings Check()
+    {
+        var certificates = Array.ConvertAll(_certificates, check => check.Run(DateTimeOffset.UtcNow));
+        List<string> warnings = [.. certificates.SelectMany(found => found.Warnings)];
+
+        // SQLite goes on writing to a deleted file. The node is not stopped, because it may hold the last copy of the data.
+        if (settings.Journal.IsFile && !File.Exists(DataDirectory.JournalFile(settings.DataDirectory)))
+        {
+            warnings.Add("journal.db is gone from the node's folder, and its data will be lost when it stops: "
+                + "make a backup now, then stop and repair one such member at a time");
+        }
+
+        var free = FreeBytes();
+        if (free < LowDiskMiB << 20)
+        {
+            warnings.Add($"less than {LowDiskMiB} MiB are free on the disk of the data directory");
+        }
+
+        return new(warnings, free, certificates);
+    }
+
+    /// <summary>Null if the folder is gone, or on a network share that has no drive.</summary>
+    private long? FreeBytes()
+    {
+        try
+        {
+            return new DriveInfo(settings.DataDirectory).AvailableFreeSpace;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    internal sealed record Findings(IReadOnlyList<string> Warnings, long? FreeBytes, IReadOnlyList<CertificateFindings> Certificates);
+}
