@@ -50,13 +50,17 @@ internal sealed class CertificateCheck(string section, PemFiles files, TimeSpan 
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         chain.ChainPolicy.ExtraStore.AddRange(content.Own.IntermediateCertificates.ToArray());
         var isTrusted = chain.Build(own);
+        var links = chain.ChainElements.Select(element => element.Certificate).ToList();
         if (peer is var (rules, host))
         {
             Note(own, isTrusted ? rules.ProblemOf(own) : "is not trusted by ca-file");
             Note(own, own.MatchesHostname(host) ? null : $"is not issued for {host}");
+            foreach (var issuer in links.Skip(1))
+            {
+                Note(issuer, PeerTls.UsageProblemOf(issuer));
+            }
         }
 
-        var links = chain.ChainElements.Select(element => element.Certificate).ToList();
         var first = links.Prepend(own).MinBy(certificate => certificate.NotAfter)!;
         var (start, end) = (new DateTimeOffset(own.NotBefore.ToUniversalTime()), new DateTimeOffset(first.NotAfter.ToUniversalTime()));
         Note(own, start > now ? $"is not valid before {start:u}" : null);

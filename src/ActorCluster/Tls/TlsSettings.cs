@@ -50,16 +50,15 @@ internal sealed class PeerTls(PemFiles files, IReadOnlyList<string> allowedNames
     public TlsHandshakes Handshakes(Action<string> warn) => new(files, warn) { Check = ProblemOf };
 
     /// <summary>Why a certificate is not one of a member; null if it may be.</summary>
-    public string? ProblemOf(X509Certificate2 certificate)
-    {
-        var usages = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages;
-        if (usages is not null && (usages[ServerAuth] is null || usages[ClientAuth] is null))
-        {
-            return "must allow both serverAuth and clientAuth";
-        }
-
-        return allowedNames.Count == 0 || allowedNames.Contains(TlsHandshakes.CommonNameOf(certificate))
+    public string? ProblemOf(X509Certificate2 certificate) => UsageProblemOf(certificate)
+        ?? (allowedNames.Count == 0 || allowedNames.Contains(TlsHandshakes.CommonNameOf(certificate))
             ? null
-            : "must have one of actorcluster.tls.peers.allowed-names as its common name";
-    }
+            : "must have one of actorcluster.tls.peers.allowed-names as its common name");
+
+    /// <summary>Members are both servers and clients. The usages of an issuer restrict all that it issues.</summary>
+    public static string? UsageProblemOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages is { } usages
+        && (usages[ServerAuth] is null || usages[ClientAuth] is null)
+            ? "must allow both serverAuth and clientAuth"
+            : null;
 }

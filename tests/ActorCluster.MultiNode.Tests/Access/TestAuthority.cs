@@ -14,11 +14,17 @@ internal sealed class TestAuthority : IDisposable
     private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
     private readonly X509Certificate2 _intermediate;
 
-    public TestAuthority()
+    public TestAuthority(string? onlyFor = null)
     {
         using var root = AuthorityRequest("root", NewKey()).CreateSelfSigned(_now.AddDays(-9), _now.AddDays(9));
         var key = NewKey();
-        _intermediate = AuthorityRequest("intermediate", key).Create(root, _now.AddDays(-8), _now.AddDays(8), [1]).CopyWithPrivateKey(key);
+        var request = AuthorityRequest("intermediate", key);
+        if (onlyFor is not null)
+        {
+            request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(onlyFor)], critical: false));
+        }
+
+        _intermediate = request.Create(root, _now.AddDays(-8), _now.AddDays(8), [1]).CopyWithPrivateKey(key);
         File.WriteAllText(CaFile, root.ExportCertificatePem());
     }
 

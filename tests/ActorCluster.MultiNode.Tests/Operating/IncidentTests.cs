@@ -28,6 +28,14 @@ public sealed class IncidentTests
     }
 
     [Fact]
+    public void An_issuer_that_allows_only_servers_is_noticed()
+    {
+        using var authority = new TestAuthority(TestAuthority.ServerAuth);
+        var check = new TlsSettings(Peers: new(authority.Issue("n1"), [])).Checks("127.0.0.1").Single();
+        Assert.Contains("serverAuth and clientAuth", Assert.Single(check.Run(DateTimeOffset.UtcNow).Warnings));
+    }
+
+    [Fact]
     public async Task Files_that_vanish_under_a_running_node_are_noticed()
     {
         using var authority = new TestAuthority();
