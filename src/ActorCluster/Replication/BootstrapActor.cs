@@ -42,7 +42,16 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     {
         (_parts, _member) = (parts, member);
         var settings = parts.Settings;
-        _restore = BackupRestore.Find(settings);
+        try
+        {
+            _restore = BackupRestore.Find(settings);
+        }
+        catch (Exception cause) when (cause is FormatException or IOException or UnauthorizedAccessException)
+        {
+            var advice = $"{cause.Message.TrimEnd('.')}. Restore it again into an empty data directory, as the user who runs the node";
+            Take(new BootstrapOutcome.Refused(settings.Name, $"the backup cannot be used: {advice}"));
+        }
+
         _bootstrap = new ClusterBootstrap(
             _restore?.ClusterName ?? settings.ClusterName,
             settings.Self.Info with { DataId = dataId },
@@ -54,6 +63,11 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
+        if (!_isMeeting)
+        {
+            return;
+        }
+
         if (_parts.Settings.Join.Count > 0)
         {
             Ask(_parts.Settings);

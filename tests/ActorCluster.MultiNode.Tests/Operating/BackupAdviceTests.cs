@@ -1,4 +1,5 @@
 using ActorCluster.Backups;
+using ActorCluster.Hocon;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
@@ -45,6 +46,19 @@ public sealed class BackupAdviceTests : IDisposable
     {
         File.WriteAllBytes(Backup, [0x1f, 0x8b, 8, 0]);
         Assert.Contains("is compressed", Assert.Throws<FormatException>(() => new BackupFile(Backup)).Message);
+    }
+
+    [Fact]
+    public async Task A_node_that_cannot_use_the_restored_backup_names_it()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, BackupFile.RestoreName), "ACSTATE");
+        var config = HoconFile.Parse($"{ServedNode.Member("n1")}actorcluster.data-directory = {ConfigFile.Quote(_folder)}");
+
+        var node = ClusterNode.Start(config, new("n1"));
+        await node.WhenTerminated.WaitAsync(ServedNode.Patience);
+
+        Assert.Contains("restore.backup is cut short", node.Failed!.What);
+        Assert.Equal(NodeFailureKind.NotAdmitted, node.Failed.Kind);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
