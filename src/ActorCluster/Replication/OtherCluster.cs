@@ -82,7 +82,7 @@ internal sealed class OtherCluster(RoleParts parts)
 
     private void Stop(string reason)
     {
-        DataDirectory.Refuse(parts.Settings, reason);
+        reason = DataDirectory.Refuse(parts.Settings, reason);
         parts.Requests.Close(Failures.Refused(parts.Settings.Name));
         parts.Fault.Report(reason, null, NodeFailureKind.Refused);
     }

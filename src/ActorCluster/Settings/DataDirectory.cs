@@ -68,15 +68,17 @@ internal static class DataDirectory
         Path.Combine(settings.DataDirectory, RefusalFile) is var file && File.Exists(file) ? $"{File.ReadAllText(file).Trim()}. Then delete {file}" : null;
 
     /// <summary>Keeps this node from using its data at later starts, until a person has decided.</summary>
-    public static void Refuse(NodeSettings settings, string reason)
+    /// <returns>The reason, and a warning if it could not be saved.</returns>
+    public static string Refuse(NodeSettings settings, string reason)
     {
         try
         {
             File.WriteAllText(Path.Combine(settings.DataDirectory, RefusalFile), reason + Environment.NewLine);
+            return reason;
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            // The node stops for now; the next start only warns.
+            return $"{reason}. Do not start it before: the next start would not be refused ({cause.Message})";
         }
     }
 

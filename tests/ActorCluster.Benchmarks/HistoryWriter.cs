@@ -1,10 +1,11 @@
 using System.Buffers;
 using ActorCluster.Core.Histories;
+using ActorCluster.Server.Histories;
 
-namespace ActorCluster.Server.Histories;
+namespace ActorCluster.Benchmarks;
 
 /// <summary>Writes operations to a file as they end, a line each. Safe for use by many threads at once.</summary>
-public sealed class HistoryWriter : IDisposable
+internal sealed class HistoryWriter : IDisposable
 {
     private const int FlushBytes = 64 * 1024;
 
