@@ -241,7 +241,7 @@ public sealed partial class ClusterNode : IReplica
             system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
             node = new ClusterNode(settings, features, system, PeerAccess.ByRemoting(system), Random.Shared, new DiskFolder(DataDirectory.SnapshotsFolder(settings)), lookup, claim, InFlightRequests.WakeAfterQueuedWork);
             _ = node.Checkup.RunAsync(system.WhenTerminated);
-            _ = node.RehearseAsync();
+            _ = node.WarmUpAsync();
             _ = node.PublishMetricsAsync();
             return node;
         }
@@ -320,7 +320,7 @@ public sealed partial class ClusterNode : IReplica
     }
 
     /// <summary>Once this node serves: at its start it has better things to do.</summary>
-    private async Task RehearseAsync()
+    private async Task WarmUpAsync()
     {
         await Task.WhenAny(WhenServing, WhenTerminated);
         if (!WhenServing.IsCompletedSuccessfully)

@@ -34,7 +34,7 @@ internal sealed class NodeView(NodeId name)
     public NodeId Name => name;
 
     /// <summary>Wakes the live queries of persistent actors.</summary>
-    public ActorStores.ActorNews ActorNews { get; } = new();
+    public ActorStores.QuerySignals QuerySignals { get; } = new();
 
     /// <summary>What can be proved of the age of this node's state; null before the journal is read. Another one with each start of the rules.</summary>
     public StalenessTracker? Ages { get => _ages; set => _ages = value; }

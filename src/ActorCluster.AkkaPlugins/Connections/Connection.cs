@@ -53,22 +53,22 @@ internal sealed class Connection : IDisposable
 
     public Task<PageReply> ReadAsync(PageRequest request)
     {
-        WholeText.Checked(request.HasId ? request.Id : request.Tag);
+        SurrogateCheck.Checked(request.HasId ? request.Id : request.Tag);
         request.Store = Settings.Store;
         return CallAsync(Read, () => request, Settings.Timeout, request.Waits ? ActorCalls.LongestWait : default);
     }
 
     public Task<SnapshotReply> ReadSnapshotAsync(string id, SnapshotBounds bounds, int part)
     {
-        var request = new SnapshotRequest { Store = Settings.Store, Id = WholeText.Checked(id), Bounds = bounds, Part = part };
+        var request = new SnapshotRequest { Store = Settings.Store, Id = SurrogateCheck.Checked(id), Bounds = bounds, Part = part };
         return CallAsync(ReadSnapshot, () => request, Settings.Timeout);
     }
 
     /// <returns>The reply, and the moment before the attempt that got it.</returns>
     public async Task<(LeaseReply Reply, Moment AskedAt)> LeaseAsync(LeaseRequest request, TimeSpan limit)
     {
-        WholeText.Checked(request.Name);
-        WholeText.Checked(request.Owner);
+        SurrogateCheck.Checked(request.Name);
+        SurrogateCheck.Checked(request.Owner);
         var askedAt = new Moment(Clock);
         request.Store = Settings.Store;
         var reply = await CallAsync(Lease, Stamped, limit);

@@ -20,7 +20,7 @@ internal sealed class WriteQueue(ConnectionSettings settings, Func<Changes, Task
     /// <exception cref="ActorClusterException">The change was refused, or got no answer.</exception>
     public Task WriteAsync(Change change)
     {
-        WholeText.Checked(change.Id);
+        SurrogateCheck.Checked(change.Id);
         var waiting = new Waiting(change, change.CalculateSize(), new(TaskCreationOptions.RunContinuationsAsynchronously));
         lock (_waiting)
         {

@@ -28,7 +28,7 @@ internal sealed class Bodies(ExtendedActorSystem system)
         var (stored, payload) = (new StoredEvent { SequenceNr = each.SequenceNr }, each.Payload);
         for (; payload is Tagged tagged; payload = tagged.Payload)
         {
-            stored.Tags.AddRange(tagged.Tags.Select(WholeText.Checked));
+            stored.Tags.AddRange(tagged.Tags.Select(SurrogateCheck.Checked));
         }
 
         var body = Write(payload);

@@ -38,7 +38,7 @@ public static class HistoryCheck
                 case Linearizability.Holds:
                     break;
                 case Linearizability.Broken:
-                    violations.Add(new Violation($"the operations on {key.Key} are not linearizable", SmallestPart.Of(all)));
+                    violations.Add(new Violation($"the operations on {key.Key} are not linearizable", HistoryShrinker.Of(all)));
                     break;
                 case Linearizability.Undecided:
                     undecided.Add(key.Key);

@@ -50,7 +50,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
             var level = message switch
             {
                 RangeRequest range => AccessRule.LevelOfRead(context, range.Serializable ? Consistency.Local : Consistency.Linearizable),
-                TxnRequest txn when EtcdServices.IsSerializable(txn) => Consistency.Local,
+                TxnRequest txn when KvService.IsSerializable(txn) => Consistency.Local,
                 _ => rule.IsLocal ? Consistency.Local : Consistency.Linearizable,
             };
             var certificate = context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;

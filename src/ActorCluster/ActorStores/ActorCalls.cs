@@ -33,7 +33,7 @@ internal sealed class ActorCalls(ClusterNode node)
     {
         var query = ActorTranslation.ToCore(request);
         var name = request.HasId ? request.Id : request.HasTag ? request.Tag : null;
-        using var news = request.Waits ? node.View.ActorNews.Next(request.Store, name) : null;
+        using var news = request.Waits ? node.View.QuerySignals.Next(request.Store, name) : null;
         var page = (ActorPage)(await node.ReadAsync(query, Consistency.Linearizable, cancellation)).Result!;
         if (news is not null && page is { Events.Count: 0, Ids.Count: 0 } && page.Next >= page.End && page.Next < request.Through)
         {

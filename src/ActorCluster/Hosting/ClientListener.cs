@@ -76,7 +76,7 @@ public sealed class ClientListener : IAsyncDisposable
         });
         var web = builder.Build();
         var largest = settings.Requests.MaxBytes + OverheadBytes;
-        var grpc = new GrpcEndpoint(EtcdServices.Of(node), EtcdServices.ReadsOf(node), largest, node.System.Log, node.Metrics.Grpc);
+        var grpc = new GrpcEndpoint(KvService.Of(node), KvService.ReadsOf(node), largest, node.System.Log, node.Metrics.Grpc);
         web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
         web.Use(JsonGateway.AnswerAsync);
         web.Use(new GrpcGuard(node, largest).PassAsync);

@@ -56,7 +56,7 @@ internal sealed class QueryApi(ClusterNode node)
         JsonValueKind.String => JsonBodies.TextOf(value, name),
         JsonValueKind.True or JsonValueKind.False => value.GetBoolean(),
         JsonValueKind.Number when value.TryGetInt64(out var whole) => whole,
-        JsonValueKind.Number when value.TryGetDecimal(out var exact) && ReadModelDatabase.Nearest(exact) == value.GetDouble() =>
+        JsonValueKind.Number when value.TryGetDecimal(out var exact) && SqliteDatabase.Nearest(exact) == value.GetDouble() =>
             new ExactNumber(exact),
         JsonValueKind.Number => value.GetDouble(),
         _ => value.GetRawText(),

@@ -72,8 +72,8 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         foreach (var (shape, rows) in request.BuiltIn)
         {
             Rows($"CREATE TEMP TABLE {shape.Name} ({string.Join(", ", shape.Columns.Select(column => $"{column.Name} {column.Type}"))})");
-            ReadModelDatabase.ForEach(
-                _connection, $"INSERT INTO {shape.Name} VALUES ({ReadModelDatabase.Places(shape.All)})", shape.All, rows);
+            SqliteDatabase.ForEach(
+                _connection, $"INSERT INTO {shape.Name} VALUES ({SqliteDatabase.Places(shape.All)})", shape.All, rows);
         }
 
         Rows("PRAGMA query_only = 1");
@@ -171,9 +171,9 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
     /// <summary>A decimal is bound as it was stored: a class's as the driver's text, that of a declared table as a number.</summary>
     private object Bound(object? value) => value switch
     {
-        ExactNumber number => ReadModelDatabase.Nearest(number.Value),
+        ExactNumber number => SqliteDatabase.Nearest(number.Value),
         decimal exact when _records?.Exists(record => record.Declaration.Json == "" && record.Tables.Any(_tables!.Contains)) == false =>
-            ReadModelDatabase.Nearest(exact),
+            SqliteDatabase.Nearest(exact),
         _ => value ?? DBNull.Value,
     };
 

@@ -5,7 +5,7 @@ namespace ActorCluster.ReadModels;
 /// <summary>Read models in a node's own file. A rebuild fills a second file, where a class can use the same names for its tables.</summary>
 internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models) : IModelStore
 {
-    private readonly ReadModelDatabase _live = new(file, models);
+    private readonly SqliteDatabase _live = new(file, models);
 
     public bool IsShared => false;
 
@@ -13,7 +13,7 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
 
     public ModelDatabase TryClaim(string model, Lane lane) => lane == Lane.Live
         ? _live
-        : new ReadModelDatabase(ReadModelDatabase.NextFile(file, model), models) { LiveFile = file };
+        : new SqliteDatabase(SqliteDatabase.NextFile(file, model), models) { LiveFile = file };
 
     public void Release(ModelDatabase claimed)
     {
@@ -26,7 +26,7 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
     public void Swap(ModelDatabase next, ModelRecord built)
     {
         next.Dispose();
-        _live.WriteBeside(ReadModelDatabase.NextFile(file, built.Name), () =>
+        _live.WriteBeside(SqliteDatabase.NextFile(file, built.Name), () =>
         {
             ModelControl.RequireWanted(_live, built);
             _live.DropReplacedBy(built);
@@ -61,7 +61,7 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
         });
     }
 
-    public void ClearNext(string model) => ReadModelDatabase.DeleteFiles(ReadModelDatabase.NextFile(file, model));
+    public void ClearNext(string model) => SqliteDatabase.DeleteFiles(SqliteDatabase.NextFile(file, model));
 
     public IQuerySession Query(SqlRequest request) => new SqliteQuery(file, request);
 

@@ -20,7 +20,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     private readonly List<SnapshotId> _whole = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private (SnapshotId Id, Configuration At, long EventBytes, SnapshotPart Part)? _writing;
-    private (SnapshotInfo Info, SnapshotReceipt Part)? _receiving;
+    private (SnapshotInfo Info, SnapshotReceiver Part)? _receiving;
 
     public static Props Props(ISnapshotFolder folder) =>
         Akka.Actor.Props.Create(() => new SnapshotActor(folder)).WithDispatcher(Dispatcher);
@@ -187,7 +187,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             if (chunk.Offset == 0)
             {
                 GiveUpReceiving();
-                _receiving = (chunk.Snapshot, new SnapshotReceipt(folder, chunk.Snapshot));
+                _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot));
             }
 
             if (_receiving is { } receiving && receiving.Info.IsSameFile(chunk.Snapshot))

@@ -26,7 +26,7 @@ internal sealed class StateMachineActor(
     private readonly SnapshotPump _pump = new(settings, Context.System.Scheduler, Context.Self, files);
     private readonly WaitingReads _reads = new(view);
     private readonly LeaseExpiry _leases = new(view, requests, Context.System.Scheduler, Context.Self);
-    private readonly NewsOfBatch _news = new(Context.System.EventStream);
+    private readonly BatchNotifier _news = new(Context.System.EventStream);
     private readonly Queue<object> _waiting = [];
     private readonly ITimeProvider _clock = Context.System.Scheduler;
     private ReplicatedState _state = new();
@@ -166,7 +166,7 @@ internal sealed class StateMachineActor(
                 view.Auth.Show(_state.Auth);
                 _news.Note(result.Changes, entry.Id.Term);
                 _leases.Applied(result);
-                view.ActorNews.Applied(command);
+                view.QuerySignals.Applied(command);
                 if (requests.Applied(command.Request) is { } pending)
                 {
                     pending.TryComplete(AnswerTranslation.ToWire(entry.Id, _state.Revision, result));

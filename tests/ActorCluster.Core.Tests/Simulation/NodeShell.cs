@@ -10,9 +10,9 @@ namespace ActorCluster.Core.Tests.Simulation;
 internal sealed partial class NodeShell(World world, IProtocol protocol)
 {
     private readonly List<(NodeId Id, IMember Member)> up = [];
-    private ReadDesk? desk;
+    private PendingReads? desk;
 
-    private ReadDesk Desk => desk ??= new ReadDesk(world, (node, happening) => Step(node, happening), Answer);
+    private PendingReads Desk => desk ??= new PendingReads(world, (node, happening) => Step(node, happening), Answer);
 
     public void Happen(in Event what)
     {

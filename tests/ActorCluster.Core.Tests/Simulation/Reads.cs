@@ -26,7 +26,7 @@ internal readonly record struct WaitingRead(Attempt Attempt, ReadWish Wish, LogI
 internal sealed record ReadResult(ReadWish Wish, LogIndex Position, long? AgeTicks, ReadProof? Proof);
 
 /// <summary>Answers reads at a node as the actors do: by the rules' decision, by what the node can prove of its age, or from what it has.</summary>
-internal sealed class ReadDesk(World world, Action<SimulatedNode, Happening> step, Action<SimulatedNode, Attempt, object?> answer)
+internal sealed class PendingReads(World world, Action<SimulatedNode, Happening> step, Action<SimulatedNode, Attempt, object?> answer)
 {
     private TimeOptions Time => world.Profile.Options.Time;
 

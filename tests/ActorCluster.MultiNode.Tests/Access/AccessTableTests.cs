@@ -36,7 +36,7 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
             let pattern = route.RoutePattern.RawText!
             from method in route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["ANY"]
             select GrpcServices.Has(pattern) ? pattern : $"{method} {pattern}";
-        string[] served = [.. routes, .. EtcdServices.Of(_node).Keys, .. EtcdServices.ReadsOf(_node).Keys];
+        string[] served = [.. routes, .. KvService.Of(_node).Keys, .. KvService.ReadsOf(_node).Keys];
         string[] tried = [.. AccessCase.All.Select(one => one.Way.Split('?')[0])];
 
         Assert.True(!served.Except(tried).Any(), $"AccessCase.All lacks:\n{string.Join('\n', served.Except(tried))}");

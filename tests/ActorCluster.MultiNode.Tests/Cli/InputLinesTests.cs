@@ -97,7 +97,7 @@ public sealed class InputLinesTests
     private static async Task<List<string>> ReadAsync(byte[] input)
     {
         List<string> lines = [];
-        await foreach (var line in SpreadJson.JoinAsync(InputLines.ReadAsync(new MemoryStream(input), default), default))
+        await foreach (var line in MultilineJson.JoinAsync(InputLines.ReadAsync(new MemoryStream(input), default), default))
         {
             lines.Add(line);
         }

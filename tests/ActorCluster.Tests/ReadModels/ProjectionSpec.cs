@@ -83,7 +83,7 @@ public sealed class ProjectionSpec : TestKit
         var queries = new ReadModelQueries(Database, Patience, Parts(late), Sys);
         var missing = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select 1", null, 1, default));
         Assert.StartsWith("read model orders has no table yet", missing.Message);
-        using var database = new ReadModelDatabase(Database, [Orders]);
+        using var database = new SqliteDatabase(Database, [Orders]);
         var table = ReadModelTable.Create(database, Orders, 0, 0);
         table.Apply(new ChangeBatch([], new Checkpoint(2), HasMore: true));
         late.Models[0].Live.Record = table.Record;

@@ -24,7 +24,7 @@ public sealed class ReadModelTests : IDisposable
 
     private readonly string folder = Directory.CreateTempSubdirectory("read-models-").FullName;
     private readonly ReadModelQueries queries;
-    private readonly List<ReadModelDatabase> databases = [];
+    private readonly List<SqliteDatabase> databases = [];
 
     public ReadModelTests()
     {
@@ -200,7 +200,7 @@ public sealed class ReadModelTests : IDisposable
     /// <summary>As a node does that declares this read model and no other.</summary>
     private ReadModelTable Open(ReadModelSettings model)
     {
-        databases.Add(new ReadModelDatabase(File("read-models.db"), [model]));
+        databases.Add(new SqliteDatabase(File("read-models.db"), [model]));
         return ReadModelTable.Create(databases[^1], model, 0, 0);
     }
 

@@ -197,7 +197,7 @@ public sealed class EventFilesTests
     {
         var info = new SnapshotFiles(_folder).Load(id).Info;
         using var source = new SnapshotSource(_folder, id, _damaged.Add);
-        using var receipt = new SnapshotReceipt(_other, info);
+        using var receipt = new SnapshotReceiver(_other, info);
         while (receipt.Length < info.Size)
         {
             // Each piece overlaps what is there, as one does that was on its way during a skip.

@@ -4,7 +4,7 @@ using ActorCluster.Client;
 namespace ActorCluster.AkkaPlugins;
 
 /// <summary>Names are stored as UTF-8, which turns every lone surrogate into U+FFFD: two names would become one.</summary>
-internal static class WholeText
+internal static class SurrogateCheck
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

@@ -12,10 +12,10 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's services KV and Cluster. The others are <see cref="GrpcServices"/>.</summary>
-internal sealed class EtcdServices
+internal sealed class KvService
 {
     private readonly ClusterNode node;
-    private EtcdServices(ClusterNode node)
+    private KvService(ClusterNode node)
     {
         this.node = node;
     }
@@ -23,7 +23,7 @@ internal sealed class EtcdServices
     /// <summary>The methods by their path.</summary>
     public static IReadOnlyDictionary<string, GrpcMethod> Of(ClusterNode node)
     {
-        var services = new EtcdServices(node);
+        var services = new KvService(node);
         return new Dictionary<string, GrpcMethod>(new ClusterService(node).Methods, StringComparer.Ordinal)
         {
             ["/etcdserverpb.KV/Put"] = services.PutAsync,
@@ -35,7 +35,7 @@ internal sealed class EtcdServices
 
     /// <summary>The methods that read, by their path.</summary>
     public static IReadOnlyDictionary<string, GrpcRead> ReadsOf(ClusterNode node) =>
-        new Dictionary<string, GrpcRead>(StringComparer.Ordinal) { ["/etcdserverpb.KV/Range"] = new EtcdServices(node).RangeAsync };
+        new Dictionary<string, GrpcRead>(StringComparer.Ordinal) { ["/etcdserverpb.KV/Range"] = new KvService(node).RangeAsync };
 
     /// <summary>Etcd's serializable is local; the metadata of <see cref="ReadHeaders"/> may ask for something else.</summary>
     private async ValueTask<IMessage> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)

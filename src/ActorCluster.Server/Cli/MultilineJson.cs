@@ -14,7 +14,7 @@ namespace ActorCluster.Server.Cli;
 /// [INFO] ready  → [INFO] ready
 /// </code>
 /// </summary>
-internal static class SpreadJson
+internal static class MultilineJson
 {
     private const int LongestShown = 40;
 

@@ -6,7 +6,7 @@ using Akka.Event;
 namespace ActorCluster.StateMachine;
 
 /// <summary>Gathers which topics and sagas have moved, and says it on the event stream once for each batch.</summary>
-internal sealed class NewsOfBatch(EventStream stream)
+internal sealed class BatchNotifier(EventStream stream)
 {
     private readonly Dictionary<string, long> _topics = [];
     private readonly Dictionary<string, Term> _sagas = [];

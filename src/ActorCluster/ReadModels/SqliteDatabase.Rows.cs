@@ -6,7 +6,7 @@ using SQLitePCL;
 namespace ActorCluster.ReadModels;
 
 /// <content>Reads and writes many rows with one statement. It binds values itself, which spares a command and a reader for each.</content>
-internal sealed partial class ReadModelDatabase
+internal sealed partial class SqliteDatabase
 {
     public override List<object?[]> Find(TableShape table, List<object?[]> keys)
     {

@@ -11,7 +11,7 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 /// <param name="file">The database; its folder exists.</param>
 /// <param name="declared">The read models that there are to be.</param>
-internal sealed partial class ReadModelDatabase(string file, IReadOnlyList<IReadModel> declared) : ModelDatabase
+internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadModel> declared) : ModelDatabase
 {
     /// <summary>More are those of an application that writes values into the texts of its statements.</summary>
     private const int MaxPrepared = 1000;

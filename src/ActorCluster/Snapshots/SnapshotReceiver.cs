@@ -5,7 +5,7 @@ namespace ActorCluster.Snapshots;
 /// <summary>
 /// Splits what a leader sends into the snapshot's file and its event files. The snapshot gets its name last, when all are on the disk.
 /// </summary>
-internal sealed class SnapshotReceipt(ISnapshotFolder folder, SnapshotInfo info) : IDisposable
+internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info) : IDisposable
 {
     /// <summary>Skipped files are read for their hash, and the leader waits for the answer meanwhile.</summary>
     private const long MaxSkippedAtOnce = 256 << 20;

@@ -4,7 +4,7 @@ using ActorCluster.Core.Machine;
 namespace ActorCluster.ActorStores;
 
 /// <summary>Wakes the live queries of a persistence ID, a tag or a whole store.</summary>
-internal sealed class ActorNews
+internal sealed class QuerySignals
 {
     private readonly Signals _signals = new();
     private volatile bool _hasHadQueries;

@@ -5,7 +5,7 @@ namespace ActorCluster.Core.Histories;
 /// without: what came later; reads; writes together with the reads of what they wrote, while what replaced it is taken for a write that need not have found it. So
 /// what is left is a fault of the whole.
 /// </summary>
-internal static class SmallestPart
+internal static class HistoryShrinker
 {
     public static IReadOnlyList<RecordedOperation> Of(IReadOnlyList<RecordedOperation> operations)
     {
