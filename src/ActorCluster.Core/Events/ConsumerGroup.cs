@@ -109,7 +109,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         name, Position.Value, Lag, DeadLetters.Count, Missed,
         [.. Members.All.Select(member => new GroupMemberStatus(member.Name, member.Generation, member.Held.Count))],
         Delivery,
-        Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook is { } hook ? hook with { Secret = "" } : null });
+        Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook?.WithoutSecret() });
 
     private void EndExclusiveIfPassed() => Exclusive = Exclusive?.Last > Position ? Exclusive : null;
 

@@ -35,7 +35,10 @@ public sealed record GroupOptions
 
 /// <summary>A service that is sent each event of a group as an HTTP POST.</summary>
 /// <param name="Url">An http or https URL.</param>
-/// <param name="Secret">Signs the requests: any text, or <c>whsec_</c> and base64. Empty where a group is shown.</param>
+/// <param name="Secret">
+/// Signs the requests: any text, <c>whsec_</c> and base64, or <c>{secrets.NAME}</c> for a secret in the settings of the nodes.
+/// Where a group is shown, it is empty unless it is such a name.
+/// </param>
 /// <param name="CloudEvents">Whether the body is a structured CloudEvent.</param>
 public sealed record Webhook(string Url, string Secret, bool CloudEvents = false)
 {
@@ -44,6 +47,14 @@ public sealed record Webhook(string Url, string Secret, bool CloudEvents = false
 
     /// <summary>Stands before a secret that is base64.</summary>
     public const string SecretPrefix = "whsec_";
+
+    private const string NamePrefix = "{secrets.";
+
+    /// <summary>NAME if the secret is <c>{secrets.NAME}</c>; otherwise null.</summary>
+    public string? SecretName() =>
+        Secret.StartsWith(NamePrefix, StringComparison.Ordinal) && Secret.EndsWith('}') ? Secret[NamePrefix.Length..^1] : null;
+
+    internal Webhook WithoutSecret() => SecretName() is null ? this with { Secret = "" } : this;
 
     /// <summary>The URL, without the secret.</summary>
     public override string ToString() => Url;

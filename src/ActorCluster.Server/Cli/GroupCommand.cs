@@ -45,7 +45,7 @@ internal static class GroupCommand
         var dead = Text("--dead-letter-topic", "Default: TOPIC.GROUP.dead");
         var block = new Option<bool>("--block-key") { Description = "Later events of a dead letter's key wait for it" };
         var url = Text("--webhook", "Push the events to this URL");
-        var secret = Text("--secret", $"Signs the web hook's requests; default: ${SecretVariable}");
+        var secret = Text("--secret", $"Signs the requests: a text, or {{secrets.NAME}} of the nodes; default: ${SecretVariable}");
         var cloud = new Option<bool>("--cloud-events") { Description = "Push structured CloudEvents" };
         var command = new Command("create", "Creates a group, or replaces all its options")
         {

@@ -15,6 +15,8 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
 
     public TimeProvider Time => time;
 
+    public WebhookSecrets Secrets { get; } = new(settings.Secrets);
+
     public WaitingMembers Waiting { get; } = new(replica, time);
 
     /// <summary>Whether the same call can succeed later: a leader was lost, or the cluster is overloaded.</summary>
@@ -116,11 +118,11 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
         }
     }
 
-    private static T Checked<T>(T change)
+    private T Checked<T>(T change)
         where T : TopicChange
     {
         var rejection = TopicChangeRules.Check(change)
-            ?? (change is ConfigureGroup { Options.Webhook: { } webhook } ? WebhookRequests.Check(webhook.Url) : null);
+            ?? (change is ConfigureGroup { Options.Webhook: { } hook } ? WebhookRequests.Check(hook.Url) ?? Secrets.Check(hook) : null);
         return rejection is null ? change : throw new CommandFailedException(Failures.Of(rejection));
     }
 }

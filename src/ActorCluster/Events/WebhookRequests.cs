@@ -16,7 +16,7 @@ internal static class WebhookRequests
         ? null
         : new(RejectionReason.Invalid, "a web hook's URL must begin with http:// or https:// and a host, without a user or password");
 
-    public static HttpRequestMessage Of(WebhookGroup group, DeliveredEvent each, DateTimeOffset now)
+    public static HttpRequestMessage Of(WebhookGroup group, DeliveredEvent each, byte[] key, DateTimeOffset now)
     {
         var body = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(body, EventJson.Writing))
@@ -36,9 +36,10 @@ internal static class WebhookRequests
         var request = new HttpRequestMessage(HttpMethod.Post, group.Webhook.Url);
         request.Content = new ReadOnlyMemoryContent(body.WrittenMemory);
         request.Content.Headers.ContentType = new(group.Webhook.CloudEvents ? CloudEventJson.MediaType : "application/json");
+        request.Headers.Add("User-Agent", "ActorCluster"); // Firewalls often refuse a request without one.
         request.Headers.Add("webhook-id", id);
         request.Headers.Add("webhook-timestamp", timestamp);
-        request.Headers.Add("webhook-signature", Sign(group.Webhook.Secret, $"{id}.{timestamp}.", body.WrittenSpan));
+        request.Headers.Add("webhook-signature", Sign(key, $"{id}.{timestamp}.", body.WrittenSpan));
         if (each.Event.Trace is { } trace)
         {
             request.Headers.Add("traceparent", trace.Parent);
@@ -52,11 +53,8 @@ internal static class WebhookRequests
         return request;
     }
 
-    private static string Sign(string secret, string prefix, ReadOnlySpan<byte> body)
+    private static string Sign(byte[] key, string prefix, ReadOnlySpan<byte> body)
     {
-        var key = secret.StartsWith(Webhook.SecretPrefix, StringComparison.Ordinal)
-            ? Convert.FromBase64String(secret[Webhook.SecretPrefix.Length..])
-            : Encoding.UTF8.GetBytes(secret);
         using var hmac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, key);
         hmac.AppendData(Encoding.UTF8.GetBytes(prefix));
         hmac.AppendData(body);

@@ -5,7 +5,7 @@ namespace ActorCluster.Events;
 
 /// <summary>
 /// The member of a group with a web hook: it posts each event, and settles it by the answer. Events of different keys are posted at the
-/// same time. An event that the open breaker does not let through has not used an attempt.
+/// same time. An event that is not sent, because the breaker is open or the secret is missing, has not used an attempt.
 /// </summary>
 internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuard guard, WebhookGroup group)
 {
@@ -64,7 +64,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             var delayMs = (long)Math.Min(down.RetryAfter?.TotalMilliseconds ?? 0, EventRules.MaxRedeliverAfterMs);
             settle = settle with { Reason = down.Message, DelayMs = delayMs > 0 ? delayMs : null };
         }
-        catch (BreakerOpenException)
+        catch (Exception cause) when (cause is BreakerOpenException or WebhookSecrets.UnavailableException)
         {
             // The event keeps its place meanwhile, so the sender does not run through the whole topic.
             await Task.Delay(BreakerPause, calls.Time, cancellationToken);
@@ -85,7 +85,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
 
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(group.TimeoutMs), calls.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        using var request = WebhookRequests.Of(group, each, calls.Time.GetUtcNow());
+        using var request = WebhookRequests.Of(group, each, calls.Secrets.KeyOf(group.Webhook), calls.Time.GetUtcNow());
         try
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);

@@ -116,7 +116,7 @@ internal sealed class GroupsApi(ClusterNode node)
 
     private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) => GroupReply.Of(
         group.Options.Webhook is { } hook && node.Gate.HidesDetails(context)
-            ? group with { Options = group.Options with { Webhook = hook with { Url = "" } } }
+            ? group with { Options = group.Options with { Webhook = hook with { Url = "", Secret = "" } } }
             : group,
         last);
 

@@ -248,7 +248,7 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
             }
 
             var kept = Headers.Where(header => (target.Host == Url.Host || !IsSecret(header.Name))
-                && Secrets.All(used => used.Header != header.Name || SagaSecrets.Allows(used.Secret, target)));
+                && Secrets.All(used => used.Header != header.Name || used.Secret.Allows(target)));
             return this with { Url = target, Headers = [.. kept] };
         }
 

@@ -8,9 +8,9 @@ namespace ActorCluster.Sagas;
 /// Fills <c>{secrets.NAME}</c> in the headers of calls. Only the node's settings say where a secret is read and to which URLs it may be
 /// sent: whoever sends a definition can neither name a file or a variable, nor have a secret sent to a server of their own.
 /// </summary>
-internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SagaSecret> secrets)
+internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SecretSource> secrets)
 {
-    public static readonly SagaSecrets None = new(new Dictionary<string, SagaSecret>());
+    public static readonly SagaSecrets None = new(new Dictionary<string, SecretSource>());
 
     [GeneratedRegex(@"\{secrets\.([^{}]+)\}")]
     public static partial Regex Placeholder();
@@ -21,11 +21,6 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SagaSecret
         .SelectMany(value => new[] { value, JsonEncodedText.Encode(value).Value, value.Replace("/", @"\/"), Uri.EscapeDataString(value) })
         .OrderByDescending(form => form.Length)
         .Aggregate(text, (hidden, form) => hidden.Replace(form, "***", StringComparison.Ordinal));
-
-    public static bool Allows(SagaSecret secret, Uri url) =>
-        !Uri.UnescapeDataString(url.AbsolutePath).Split('/', '\\', ';').Contains("..")
-        && secret.Urls.Any(allowed => (allowed.Scheme, allowed.IdnHost, allowed.Port) == (url.Scheme, url.IdnHost, url.Port)
-            && $"{url.AbsolutePath}/".StartsWith($"{allowed.AbsolutePath.TrimEnd('/')}/", StringComparison.Ordinal));
 
     /// <summary>Why a call cannot have its secrets, as far as that is known before the first step; null if it can.</summary>
     public string? Problem(HttpStepCall call, string? input)
@@ -68,14 +63,11 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SagaSecret
         }
     }
 
-    private static string Read(string name, SagaSecret secret)
+    private static string Read(string name, SecretSource secret)
     {
         try
         {
-            var value = secret.File is { } file
-                ? TextBytes.Decode(File.ReadAllBytes(file))
-                : Environment.GetEnvironmentVariable(secret.Variable!);
-            return value?.Trim() is { Length: > 0 } text && HttpStepHeader.ValueProblem(text) is null
+            return secret.Read() is { Length: > 0 } text && HttpStepHeader.ValueProblem(text) is null
                 ? text
                 : throw new SecretUnavailableException($"secret '{name}' is not set at this node, or is not one line of text");
         }
@@ -90,17 +82,17 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SagaSecret
         null => $"there is no secret '{name}' under actorcluster.sagas.secrets",
         _ when request.Method == HttpMethod.Trace || request.Headers.Keys.Contains("Host", StringComparer.OrdinalIgnoreCase) =>
             $"secret '{name}' cannot be sent with TRACE or with a Host header",
-        var secret when url is not null && !Allows(secret, url) => $"secret '{name}' may be sent only to {string.Join(", ", secret.Urls)}",
+        var secret when url is not null && !secret.Allows(url) => $"secret '{name}' may be sent only to {string.Join(", ", secret.Urls)}",
         _ => null,
     };
 }
 
 /// <summary>A secret in a header of one call.</summary>
-internal sealed class UsedSecret(string header, SagaSecret secret, string value)
+internal sealed class UsedSecret(string header, SecretSource secret, string value)
 {
     public string Header => header;
 
-    public SagaSecret Secret => secret;
+    public SecretSource Secret => secret;
 
     public string Value => value;
 }

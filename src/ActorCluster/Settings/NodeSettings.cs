@@ -164,7 +164,11 @@ public sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWait
 /// <param name="RedeliverAfter">Events handed to a group's member and not acknowledged for this long are handed out again.</param>
 /// <param name="MaxFetchEvents">One fetch hands out at most this many events.</param>
 /// <param name="MaxFetchBytes">And at most this many bytes of them, or one event.</param>
-public sealed record EventSettings(TimeSpan RedeliverAfter, int MaxFetchEvents, int MaxFetchBytes);
+public sealed record EventSettings(TimeSpan RedeliverAfter, int MaxFetchEvents, int MaxFetchBytes)
+{
+    /// <summary>The secrets that web hooks can name.</summary>
+    internal IReadOnlyDictionary<string, SecretSource> Secrets { get; init; } = new Dictionary<string, SecretSource>();
+}
 
 /// <summary>Sagas.</summary>
 /// <param name="Definitions">JSON files with the definitions of sagas whose steps are HTTP calls; absolute.</param>
@@ -181,7 +185,7 @@ public sealed record SagaSettings(
     /// <summary>Completed and compensated sagas are deleted after this time; zero: never.</summary>
     public TimeSpan KeepEnded { get; init; }
 
-    internal IReadOnlyDictionary<string, SagaSecret> Secrets { get; init; } = new Dictionary<string, SagaSecret>();
+    internal IReadOnlyDictionary<string, SecretSource> Secrets { get; init; } = new Dictionary<string, SecretSource>();
 }
 
 /// <summary>Keys and their history.</summary>

@@ -195,7 +195,10 @@ internal static partial class NodeSettingsReader
         var settings = new EventSettings(
             reader.Duration("redeliver-after", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(24)),
             reader.Integer("max-fetch-events", 1, 100_000),
-            (int)reader.Size("max-fetch-bytes", 1, 64 << 20));
+            (int)reader.Size("max-fetch-bytes", 1, 64 << 20))
+        {
+            Secrets = ReadSecrets(reader.Section("secrets")),
+        };
         reader.RefuseUnknown();
         return settings;
     }
@@ -211,7 +214,7 @@ internal static partial class NodeSettingsReader
             reader.Duration("step-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)))
         {
             KeepEnded = reader.Duration("keep-ended", TimeSpan.Zero, TimeSpan.FromDays(3650)),
-            Secrets = ReadSagaSecrets(reader.Section("secrets")),
+            Secrets = ReadSecrets(reader.Section("secrets")),
             CompensateFor = reader.Duration("compensate-for", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(365)),
         };
         if (settings.BackoffMax < settings.BackoffMin)

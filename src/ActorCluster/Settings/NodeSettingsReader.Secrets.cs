@@ -1,17 +1,11 @@
 namespace ActorCluster.Settings;
 
-/// <summary>A secret for the calls of sagas.</summary>
-/// <param name="File">The file that holds it; or null.</param>
-/// <param name="Variable">The environment variable that holds it; or null.</param>
-/// <param name="Urls">It may be sent to these URLs and to those below them.</param>
-internal sealed record SagaSecret(string? File, string? Variable, IReadOnlyList<Uri> Urls);
-
 internal static partial class NodeSettingsReader
 {
-    private static Dictionary<string, SagaSecret> ReadSagaSecrets(SettingsReader secrets) =>
-        secrets.Sections().ToDictionary(section => section.Name, section => ReadSagaSecret(section.Reader));
+    private static Dictionary<string, SecretSource> ReadSecrets(SettingsReader secrets) =>
+        secrets.Sections().ToDictionary(section => section.Name, section => ReadSecret(section.Reader));
 
-    private static SagaSecret ReadSagaSecret(SettingsReader reader)
+    private static SecretSource ReadSecret(SettingsReader reader)
     {
         var (file, variable) = (reader.OptionalText("file") is null ? null : reader.FullPath("file"), reader.OptionalText("env"));
         if ((file is null) == (variable is null))
@@ -27,7 +21,7 @@ internal static partial class NodeSettingsReader
         }
 
         reader.RefuseUnknown();
-        return new SagaSecret(file, variable, urls);
+        return new SecretSource(file, variable, urls);
 
         static Uri? HttpUrl(string text) =>
             Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", Query: "" } ? url : null;
