@@ -32,6 +32,9 @@ internal static class Json
     /// <summary>The JSON of a part, byte for byte.</summary>
     public static Bytes Raw(JsonElement part) => JsonMarshal.GetRawUtf8Value(part).ToArray();
 
+    /// <summary>JSON without the byte order mark that a saved file can begin with.</summary>
+    public static ReadOnlySpan<byte> WithoutMark(Bytes json) => json.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : json.Span;
+
     /// <summary>Writes a body.</summary>
     public static ReadOnlyMemory<byte> Write(Action<Utf8JsonWriter> write)
     {
@@ -70,7 +73,7 @@ internal static class Json
         writer.WritePropertyName(name);
         try
         {
-            writer.WriteRawValue(json.Span);
+            writer.WriteRawValue(WithoutMark(json));
         }
         catch (Exception e) when (e is JsonException or ArgumentException)
         {

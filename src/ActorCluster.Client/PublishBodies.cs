@@ -58,8 +58,14 @@ internal static class PublishBodies
             batch.Topic,
             batch.ExpectedLastOffset,
             when = "TXN_SUCCEEDED",
-            events = batch.Events
-                .Select(each => new { each.Type, each.Key, data = each.Data.Span.ToArray(), each.MessageId, each.Headers }),
+            events = batch.Events.Select(each => new
+            {
+                each.Type,
+                each.Key,
+                data = Json.WithoutMark(each.Data).ToArray(),
+                each.MessageId,
+                headers = HeadersOf(each)?.ToDictionary(),
+            }),
         });
         return new { operations = publishes.Select(publish => (object)new { publish }).Prepend(new { txn }) };
     }
@@ -67,6 +73,9 @@ internal static class PublishBodies
     /// <summary>Whether the comparison of a <see cref="Transaction"/> held. That form leaves out what is false.</summary>
     public static bool HasSucceeded(JsonElement answer) =>
         answer.GetProperty("results")[0].GetProperty("txn").TryGetProperty("succeeded", out var succeeded) && succeeded.GetBoolean();
+
+    private static IEnumerable<KeyValuePair<string, string>>? HeadersOf(NewEvent each) =>
+        each.Headers?.Where(header => header.Value is not null);
 
     private static void Write(Utf8JsonWriter writer, EventBatch batch)
     {
@@ -79,15 +88,15 @@ internal static class PublishBodies
         foreach (var each in batch.Events)
         {
             writer.WriteStartObject();
-            writer.WriteText("type", each.Type);
-            writer.WriteText("key", each.Key);
+            writer.WriteText("type", each.Type ?? "");
+            writer.WriteText("key", each.Key ?? "");
             writer.WriteJson("data", each.Data);
             if (each.MessageId is { } id)
             {
                 writer.WriteText("messageId", id);
             }
 
-            if (each.Headers is { } headers)
+            if (HeadersOf(each) is { } headers)
             {
                 writer.WriteStartObject("headers");
                 foreach (var (name, value) in headers)

@@ -74,7 +74,7 @@ internal sealed class HttpGuard(ClusterNode node)
     }
 
     private static bool IsStream(HttpContext context, AccessRule rule) =>
-        rule.IsStream && !context.Request.Headers.Accept.ToString().Contains("application/json", StringComparison.Ordinal);
+        rule.IsStream && EventView.IsStream(context.Request);
 
     private static Task RefuseAsync(HttpContext context, AccessRefusedException refusal)
     {

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using Microsoft.AspNetCore.Http;
@@ -14,6 +15,13 @@ internal static class CloudEventBodies
     private const string BatchType = "application/cloudevents-batch+json";
 
     private static readonly string[] Required = ["specversion", "id", "source", "type"];
+
+    /// <summary>
+    /// How the server is to read a header; null: as always. Attributes should be percent-encoded, but the SDK for JavaScript sends
+    /// "Müller" in Latin-1, which the server would refuse without a reason.
+    /// </summary>
+    public static Encoding? EncodingOf(string header) =>
+        header.StartsWith(CloudEventJson.Prefix, StringComparison.OrdinalIgnoreCase) ? Encoding.Latin1 : null;
 
     public static bool Takes(HttpRequest request) => IsStructured(request) || request.Headers.ContainsKey("ce-specversion");
 
@@ -48,7 +56,7 @@ internal static class CloudEventBodies
         }
 
         var attributes = request.Headers.Where(header => header.Key.StartsWith(CloudEventJson.Prefix, StringComparison.OrdinalIgnoreCase))
-            .ToDictionary(each => each.Key[CloudEventJson.Prefix.Length..].ToLowerInvariant(), each => Decode(each.Value.ToString()));
+            .ToDictionary(each => each.Key[CloudEventJson.Prefix.Length..].ToLowerInvariant(), each => Decode(AsSent($"{each.Value}")));
         using var body = new MemoryStream();
         await request.Body.CopyToAsync(body, context.RequestAborted);
         if (request.ContentType is not { Length: > 0 } type)
@@ -61,6 +69,12 @@ internal static class CloudEventBodies
         (request.Body, body.Position) = (body, 0);
         return EventOf(attributes, isJson ? JsonMarshal.GetRawUtf8Value(await JsonBodies.ReadAsync(context)).ToArray() : body.ToArray());
     }
+
+    /// <summary>Reads a header as UTF-8 if its bytes are that.</summary>
+    private static string AsSent(string header) =>
+        header.All(letter => letter <= byte.MaxValue) && Encoding.Latin1.GetBytes(header) is var bytes && Utf8.IsValid(bytes)
+            ? Encoding.UTF8.GetString(bytes)
+            : header;
 
     private static string Decode(string header) =>
         Uri.UnescapeDataString(HeaderUtilities.IsQuoted(header) ? HeaderUtilities.UnescapeAsQuotedString(header).ToString() : header);

@@ -30,11 +30,7 @@ internal static class EventBodies
             ? new Publish(topic, [Described(body)]) { ExpectedLast = ExpectedOf(body) }
         : new Publish(topic, [new NewEvent("", "", Raw(body))]);
 
-    public static bool IsEnvelope(HttpRequest request) =>
-        request.QueryString.HasValue && request.Query.TryGetValue(Envelope, out var text)
-        && (bool.TryParse(text, out var isEnvelope)
-            ? isEnvelope
-            : throw new BadRequestException($"the query parameter {Envelope} is '{text}'; it must be true or false"));
+    public static bool IsEnvelope(HttpRequest request) => QueryParameters.Flag(request, Envelope) ?? false;
 
     /// <summary>{"batches": [list, …]}, each list with its "topic".</summary>
     public static async Task<IReadOnlyList<Publish>> ReadBatchesAsync(HttpContext context) =>
@@ -43,7 +39,7 @@ internal static class EventBodies
             : throw new BadRequestException("the body needs \"batches\", an array");
 
     private static Publish ReadBatch(JsonElement batch) => Is(batch, "events", BatchFields)
-        ? List(JsonBodies.Text(batch, "topic"), batch, EventFields)
+        ? List(EventRequests.Addressable(JsonBodies.Text(batch, "topic")), batch, EventFields)
         : throw new BadRequestException($"a batch must be an object with \"topic\", \"events\" and nothing else but \"{Expected}\"");
 
     private static Publish List(string topic, JsonElement body, string[] fields) =>
@@ -61,7 +57,7 @@ internal static class EventBodies
     {
         var described = new NewEvent(TextAt(json, "type"), TextAt(json, "key"), Raw(json.GetProperty("data")))
         {
-            MessageId = JsonBodies.Optional(json, "messageId") is { } id ? TextOf(id, "messageId") : "",
+            MessageId = TextAt(json, "messageId"),
         };
         if (JsonBodies.Optional(json, "headers") is not { } given)
         {
@@ -74,7 +70,7 @@ internal static class EventBodies
         }
 
         Dictionary<string, string> headers = [];
-        foreach (var header in given.EnumerateObject())
+        foreach (var header in given.EnumerateObject().Where(header => header.Value.ValueKind != JsonValueKind.Null))
         {
             headers[JsonBodies.NameOf(header)] = TextOf(header.Value, $"headers.{header.Name}");
         }
@@ -84,7 +80,7 @@ internal static class EventBodies
 
     private static byte[] Raw(JsonElement json) => JsonMarshal.GetRawUtf8Value(json).ToArray();
 
-    private static string TextAt(JsonElement json, string name) => json.TryGetProperty(name, out var value) ? TextOf(value, name) : "";
+    private static string TextAt(JsonElement json, string name) => JsonBodies.Optional(json, name) is { } value ? TextOf(value, name) : "";
 
     private static string TextOf(JsonElement value, string name) => value.ValueKind == JsonValueKind.String
         ? JsonBodies.TextOf(value, name)

@@ -44,7 +44,7 @@ internal sealed record PublishedReply(
 
 internal sealed record BatchesReply(IEnumerable<PublishedReply> Batches);
 
-internal sealed record PageReply(IEnumerable<EventReply> Events, long LastOffset, long FirstOffset);
+internal sealed record PageReply(IEnumerable<EventReply> Events, long LastOffset, long FirstOffset, long NextOffset);
 
 internal sealed record OffsetReply(long Offset);
 

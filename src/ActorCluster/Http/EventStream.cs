@@ -16,13 +16,14 @@ internal static class EventStream
     /// <param name="context">The request.</param>
     /// <param name="pages">The events.</param>
     /// <param name="lastId">Where a client goes on that loses the connection before its first event; null: where it began.</param>
-    /// <param name="cloudEventsOf">Their topic, if they go out as CloudEvents.</param>
+    /// <param name="view">Which of them go out, and how.</param>
     public static async Task WriteAsync(
-        HttpContext context, IAsyncEnumerable<IReadOnlyList<Event>> pages, long? lastId, string? cloudEventsOf)
+        HttpContext context, IAsyncEnumerable<IReadOnlyList<Event>> pages, long? lastId, EventView view)
     {
         var (gone, body) = (context.RequestAborted, context.Response.BodyWriter);
         context.Response.ContentType = "text/event-stream";
         context.Response.Headers.CacheControl = "no-store";
+        context.Response.Headers["X-Accel-Buffering"] = "no"; // Otherwise nginx holds events back until its buffer is full.
         await context.Response.StartAsync(gone);
         if (lastId is not null)
         {
@@ -36,9 +37,15 @@ internal static class EventStream
         {
             while (await KeepAliveUntilAsync(reader.MoveNextAsync().AsTask(), body))
             {
-                foreach (var each in reader.Current)
+                foreach (var each in view.Of(reader.Current))
                 {
-                    WriteFrame(body, json, new EventReply(each, CloudEventOf: cloudEventsOf));
+                    WriteFrame(body, json, each, view.IsNamed);
+                }
+
+                // This also shows a proxy that the stream lives while all events are left out.
+                if (reader.Current is [.., var last] && !view.Includes(last))
+                {
+                    Encoding.UTF8.GetBytes($"id: {last.Offset.Value}\n\n", body);
                 }
 
                 await body.FlushAsync(gone);
@@ -52,10 +59,10 @@ internal static class EventStream
     }
 
     /// <summary>An event in the stream. A line break would end its field and begin another: in the type it becomes its escape.</summary>
-    internal static void WriteFrame(IBufferWriter<byte> body, Utf8JsonWriter json, EventReply reply)
+    internal static void WriteFrame(IBufferWriter<byte> body, Utf8JsonWriter json, EventReply reply, bool isNamed = true)
     {
         var type = reply.Event.Type.Replace("\r", "\\r", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
-        Encoding.UTF8.GetBytes($"id: {reply.Event.Offset.Value}\n{(type.Length > 0 ? $"event: {type}\n" : "")}data: ", body);
+        Encoding.UTF8.GetBytes($"id: {reply.Event.Offset.Value}\n{(isNamed && type.Length > 0 ? $"event: {type}\n" : "")}data: ", body);
         reply.WriteTo(json);
         json.Flush();
         json.Reset();

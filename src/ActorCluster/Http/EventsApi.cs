@@ -77,15 +77,15 @@ internal sealed class EventsApi(ClusterNode node)
             start = StartAt.Offset(Math.Max(start.Kind == StartKind.Offset ? start.Value : 0, seen + 1));
         }
 
-        var cloudEventsOf = context.Request.Query["format"] == "cloudevents" ? topic : null;
+        var view = new EventView(context);
         var isMoving = start.Kind is not (StartKind.First or StartKind.Offset);
         var from = isMoving
             ? ((OffsetResult)(await node.ReadAsync(context, new OffsetQuery(topic, start))).Result!).Offset
             : new Offset(Math.Max(1, start.Value));
         var isExact = start.Kind == StartKind.Offset;
-        if (context.Request.Headers.Accept.ToString().Contains("application/json", StringComparison.Ordinal))
+        if (!EventView.IsStream(context.Request))
         {
-            await PageAsync(context, from, isExact, cloudEventsOf);
+            await PageAsync(context, from, isExact, view);
             return;
         }
 
@@ -105,13 +105,14 @@ internal sealed class EventsApi(ClusterNode node)
         await node.ReadAsync(firstPage, Consistency.Local, context.RequestAborted);
 
         var pages = node.Topics.PagesAsync(topic, from, skipsRemoved: !isExact, context.RequestAborted);
-        await EventStream.WriteAsync(context, pages, isMoving ? from.Value - 1 : null, cloudEventsOf);
+        await EventStream.WriteAsync(context, pages, isMoving ? from.Value - 1 : null, view);
     }
 
-    private async Task PageAsync(HttpContext context, Offset from, bool isExact, string? cloudEventsOf)
+    private async Task PageAsync(HttpContext context, Offset from, bool isExact, EventView view)
     {
         var max = (int)Math.Clamp(context.QueryNumber("max") ?? EventRequests.DefaultPage, 1, node.Settings.Events.MaxFetchEvents);
-        var query = new EventsQuery(context.Topic(), from, max, node.Settings.Events.MaxFetchBytes) { SkipsRemoved = true };
+        var scanned = view.IsFiltered ? node.Settings.Events.MaxFetchEvents : max;
+        var query = new EventsQuery(context.Topic(), from, scanned, node.Settings.Events.MaxFetchBytes) { SkipsRemoved = true };
         var answer = await node.ReadAsync(context, query);
         var page = (EventsResult)answer.Result!;
         if (isExact && from < page.First)
@@ -119,7 +120,10 @@ internal sealed class EventsApi(ClusterNode node)
             throw new EventsRemovedException(query.Topic, from, page.First);
         }
 
-        var events = page.Events.Select(each => new EventReply(each, CloudEventOf: cloudEventsOf));
-        await HttpReads.WriteAsync(context, answer, new PageReply(events, page.Last.Value, page.First.Value));
+        EventReply[] events = [.. view.Of(page.Events).Take(max)];
+        var next = events.Length == max ? events[^1].Event.Offset.Next.Value
+            : page.Events is [.., var last] ? last.Offset.Next.Value
+            : Math.Max(from.Value, page.First.Value);
+        await HttpReads.WriteAsync(context, answer, new PageReply(events, page.Last.Value, page.First.Value, next));
     }
 }

@@ -27,6 +27,7 @@ internal sealed class GroupsApi(ClusterNode node)
     public async Task ConfigureAsync(HttpContext context)
     {
         var configure = new ConfigureGroup(context.Topic(), context.Group(), await context.BodyAsync<GroupOptions>(), context.From());
+        EventRequests.Addressable(configure.Options.DeadLetterTopic ?? "");
         var isNew = (await ChangeAsync(context, configure)).IsNew;
         await HttpReplies.WriteAsync(context, new ConfiguredReply(isNew), isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }

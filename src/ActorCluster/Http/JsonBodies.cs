@@ -68,7 +68,7 @@ internal static class JsonBodies
     {
         var value = Optional(body, name);
         if (value is null && otherwise is not null) return otherwise.Value;
-        return value is { ValueKind: JsonValueKind.Number } number && number.TryGetInt64(out var whole)
+        return value is { } number && WholeOf(number) is { } whole
             ? whole
             : throw new BadRequestException($"the body needs \"{name}\", a whole number");
     }
@@ -79,9 +79,17 @@ internal static class JsonBodies
             ? number
             : throw new BadRequestException($"\"{name}\" is {number}; it must be from {min} to {max}");
 
+    /// <summary>Null unless it is a whole number. 500.0 and 5e2 are: languages that compute with floats write them.</summary>
+    public static long? WholeOf(JsonElement value) => value.ValueKind != JsonValueKind.Number ? null
+        : value.TryGetInt64(out var whole) ? whole
+        : value.TryGetDecimal(out var exact) && decimal.IsInteger(exact) && Math.Abs(exact) <= long.MaxValue ? (long)exact
+        : null;
+
     /// <summary>What stands under <paramref name="name"/>; null where nothing does.</summary>
     public static JsonElement? Optional(JsonElement body, string name) =>
-        body.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
+        body.ValueKind != JsonValueKind.Object ? throw new BadRequestException("the body must be a JSON object")
+        : body.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value
+        : null;
 
     /// <summary>A field's name.</summary>
     /// <exception cref="BadRequestException">It is no text.</exception>

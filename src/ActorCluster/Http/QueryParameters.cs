@@ -25,6 +25,13 @@ internal static partial class QueryParameters
                     $"the query parameter {name} is '{PlainText.OneLine(text)}'; it must be a duration of up to {longest.TotalMinutes}m, such as 500ms, 30s or 2m");
     }
 
+    /// <summary>True or false; null where there is none.</summary>
+    /// <exception cref="BadRequestException">It is another word.</exception>
+    public static bool? Flag(HttpRequest request, string name) =>
+        !request.QueryString.HasValue || !request.Query.TryGetValue(name, out var text) ? null
+        : bool.TryParse(text, out var flag) ? flag
+        : throw new BadRequestException($"the query parameter {name} is '{text}'; it must be true or false");
+
     /// <summary>A mistyped condition must not become a write without one.</summary>
     /// <exception cref="BadRequestException">The request has a query parameter that is not <paramref name="known"/>.</exception>
     public static void AllowOnly(HttpContext context, params string[] known)

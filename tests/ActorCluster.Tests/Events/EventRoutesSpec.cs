@@ -8,7 +8,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
-public sealed class EventRoutesSpec(EventNode node) : IClassFixture<EventNode>
+public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<EventNode>
 {
     private const string Structured = "Content-Type: application/cloudevents+json";
 
