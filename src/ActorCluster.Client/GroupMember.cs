@@ -24,7 +24,13 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
     public async Task<(IReadOnlyList<ConsumedEvent> Events, bool IsBusy)> FetchAsync(CancellationToken cancellation)
     {
         var request = Fetch(options.MaxEvents, options.RedeliverAfter, WaitMs);
+        var turn = calls.Turn;
         var answer = await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+        if (answer.TryGetProperty("noLeader", out _))
+        {
+            calls.MoveOn(turn);
+        }
+
         ConsumedEvent[] events = [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this))];
         _fetched = events is [.., var last] ? last.Offset : _fetched;
         return (events, answer.GetProperty("busyWith").ValueKind == JsonValueKind.String);

@@ -65,7 +65,7 @@ public sealed partial class TopicsClient
         var attempts = new Attempts(_calls, Repetition.Read);
         while (true)
         {
-            var request = new ApiRequest(HttpMethod.Get, $"{PathOf(topic)}/events?from={from}");
+            var request = new ApiRequest(HttpMethod.Get, $"{PathOf(topic)}/events?from={from}") { NeedsLeader = true };
             await using var stream = await attempts
                 .RunAsync(node => EventStream.OpenAsync(node, request, cancellationToken), cancellationToken).ConfigureAwait(false);
             while (await stream.NextAsync().ConfigureAwait(false) is { } next)

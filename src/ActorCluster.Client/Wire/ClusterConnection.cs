@@ -81,6 +81,9 @@ internal class ClusterConnection : IDisposable
         where TResponse : IMessage<TResponse> =>
         AtFirstAsync(index => Channels[index].CallAsync(method, request, parser, cancellation, metadata), cancellation);
 
+    /// <inheritdoc cref="EndpointChoice.MoveOn"/>
+    public void MoveOn() => _choice.MoveOn();
+
     public void Dispose()
     {
         _http.Dispose();

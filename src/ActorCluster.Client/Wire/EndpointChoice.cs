@@ -21,6 +21,15 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
 
     public void Lost(int index) => _last = new Choice((index + 1) % count, AnsweredAt: null);
 
+    /// <summary>Leaves the endpoint that answered last, unless it was lost since: it lives, but cannot serve.</summary>
+    public void MoveOn()
+    {
+        if (_last is { AnsweredAt: not null } last)
+        {
+            Lost(last.Index);
+        }
+    }
+
     /// <returns>The index of the endpoint.</returns>
     /// <exception cref="UnreachableException">No endpoint shows a sign of life.</exception>
     public ValueTask<int> ChooseAsync(CancellationToken cancellation)

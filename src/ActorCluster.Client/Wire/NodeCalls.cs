@@ -126,7 +126,7 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, ReadOnlyMemory
     /// <summary>What the body is.</summary>
     public string BodyType { get; init; } = "application/json";
 
-    /// <summary>Whether a long gRPC call is to fail when its node has lost the leader.</summary>
+    /// <summary>Whether a stream or a long gRPC call is to end when its node has lost the leader.</summary>
     public bool NeedsLeader { get; init; }
 
     /// <summary>Whether 404 and 409 are answers as well, if they have a proof: they say what is there instead.</summary>

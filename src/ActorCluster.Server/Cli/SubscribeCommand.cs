@@ -182,7 +182,8 @@ internal static class SubscribeCommand
         {
             try
             {
-                using var response = await client.SendAsync(HttpMethod.Get, $"/v1/topics/{topic}/events?from={printer.Next}", null, cancellation);
+                using var response = await client.SendAsync(
+                    HttpMethod.Get, $"/v1/topics/{topic}/events?from={printer.Next}", null, cancellation, new(("hasleader", "true")));
                 await ApiCalls.ThrowUnlessOkAsync(response, cancellation);
                 await using var body = await response.Content.ReadAsStreamAsync(cancellation);
                 await foreach (var item in SseParser.Create(body).EnumerateAsync(cancellation))
@@ -190,10 +191,12 @@ internal static class SubscribeCommand
                     await printer.PrintAsync(item.Data, long.Parse(item.EventId!), cancellation);
                     if (printer.IsDone) return;
                 }
+
+                await MoveOnAsync(client, "the node has ended the stream", cancellation);
             }
             catch (Exception e) when (e is IOException or HttpRequestException)
             {
-                await PauseAsync(e, cancellation);
+                await MoveOnAsync(client, e.Message, cancellation);
             }
         }
     }
@@ -211,6 +214,11 @@ internal static class SubscribeCommand
                 var waitMs = Math.Min(WaitMs, (client.AnswersWithin / 2)?.TotalMilliseconds ?? WaitMs);
                 var fetch = JsonSerializer.Serialize(new { member, max = printer.Left, waitMs = (int)waitMs });
                 var fetched = await client.CallAsync(HttpMethod.Post, path + "/fetch", fetch, ending);
+                if (fetched.TryGetProperty("noLeader", out _))
+                {
+                    await MoveOnAsync(client, "the node knows no leader", ending);
+                }
+
                 var began = Stopwatch.GetTimestamp();
                 var (seen, last) = (0L, 0L);
                 foreach (var e in fetched.GetProperty("events").EnumerateArray())
@@ -226,7 +234,7 @@ internal static class SubscribeCommand
             }
             catch (Exception e) when (e is IOException or HttpRequestException)
             {
-                await PauseAsync(e, ending);
+                await MoveOnAsync(client, e.Message, ending);
             }
         }
     }
@@ -235,9 +243,10 @@ internal static class SubscribeCommand
     private static Task ReleaseAsync(ClusterClient client, string path, string member, CancellationToken cancellation) =>
         client.CallAsync(HttpMethod.Post, path + "/fetch", JsonSerializer.Serialize(new { member, max = 1, redeliverAfterMs = 1 }), cancellation);
 
-    internal static async Task PauseAsync(Exception e, CancellationToken cancellation)
+    internal static async Task MoveOnAsync(ClusterClient client, string cause, CancellationToken cancellation)
     {
-        await Console.Error.WriteLineAsync($"connection lost ({e.Message}); going on");
+        client.MoveOn();
+        await Console.Error.WriteLineAsync($"connection lost ({cause}); going on");
         await Task.Delay(Pause, cancellation);
     }
 }

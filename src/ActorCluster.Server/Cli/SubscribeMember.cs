@@ -76,7 +76,7 @@ internal sealed class SubscribeMember(ClusterClient client, string path, string 
                 catch (Exception e) when (e is IOException or HttpRequestException)
                 {
                     rejoin = true;
-                    await SubscribeCommand.PauseAsync(e, ending);
+                    await SubscribeCommand.MoveOnAsync(client, e.Message, ending);
                 }
             }
         }

@@ -9,11 +9,8 @@ namespace ActorCluster.Grpc;
 /// </summary>
 internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifetime)
 {
-    /// <summary>Longer than an election takes.</summary>
-    private const int SecondsWithoutLeader = 3;
-
     /// <summary>Whether the call has the metadata of etcd's <c>WithRequireLeader</c>.</summary>
-    public static bool NeedsLeader(ServerCallContext context) => context.GetHttpContext().Request.Headers["hasleader"] == "true";
+    public static bool NeedsLeader(ServerCallContext context) => LeaderLoss.EndsCall(context.GetHttpContext().Request);
 
     /// <summary>Ends the call when the node stops, or has lost a leader that the call needs.</summary>
     /// <param name="context">The call.</param>
@@ -51,12 +48,7 @@ internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifet
 
     private async Task RequireLeaderAsync(CancellationToken cancellationToken)
     {
-        using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        for (var without = 0; without < SecondsWithoutLeader; without = node.View.Member.Leader is null ? without + 1 : 0)
-        {
-            await seconds.WaitForNextTickAsync(cancellationToken);
-        }
-
+        await LeaderLoss.WaitAsync(node, cancellationToken);
         throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText);
     }
 }

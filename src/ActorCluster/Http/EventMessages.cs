@@ -58,7 +58,9 @@ internal sealed record RedrivenReply(int Count);
 
 internal sealed record SettledReply(long Position, int Count, IReadOnlyList<long> NotHeld);
 
-internal sealed record FetchedReply(IEnumerable<EventReply> Events, long Position, string? BusyWith, DateTimeOffset? BusyUntil);
+internal sealed record FetchedReply(
+    IEnumerable<EventReply> Events, long Position, string? BusyWith, DateTimeOffset? BusyUntil,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool NoLeader = false);
 
 internal sealed record ReceivedReply(long Generation, long RedeliverAfterMs, IEnumerable<EventReply> Events);
 

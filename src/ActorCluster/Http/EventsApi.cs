@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using ActorCluster.Grpc;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
@@ -104,8 +105,29 @@ internal sealed class EventsApi(ClusterNode node)
         var firstPage = new EventsQuery(topic, from, limits.MaxFetchEvents, limits.MaxFetchBytes) { SkipsRemoved = true };
         await node.ReadAsync(firstPage, Consistency.Local, context.RequestAborted);
 
-        var pages = node.Topics.PagesAsync(topic, from, skipsRemoved: !isExact, context.RequestAborted);
-        await EventStream.WriteAsync(context, pages, isMoving ? from.Value - 1 : null, view);
+        await StreamAsync(context, from, isExact, isMoving ? from.Value - 1 : null, view);
+    }
+
+    /// <summary>A client that sends <c>hasleader</c> knows other nodes: its stream ends when this one can get no new events.</summary>
+    private async Task StreamAsync(HttpContext context, Offset from, bool isExact, long? lastId, EventView view)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        var pages = node.Topics.PagesAsync(context.Topic(), from, skipsRemoved: !isExact, ended.Token);
+        var writing = EventStream.WriteAsync(context, pages, lastId, view);
+        if (LeaderLoss.EndsCall(context.Request))
+        {
+            await Task.WhenAny(writing, LeaderLoss.WaitAsync(node, ended.Token));
+            await ended.CancelAsync();
+        }
+
+        try
+        {
+            await writing;
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
+        {
+            await context.Response.WriteAsync(": this node knows no leader\n\n", context.RequestAborted);
+        }
     }
 
     private async Task PageAsync(HttpContext context, Offset from, bool isExact, EventView view)

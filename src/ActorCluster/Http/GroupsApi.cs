@@ -104,7 +104,8 @@ internal sealed class GroupsApi(ClusterNode node)
             fetched.Events.Select(each => new EventReply(EventsTranslation.ToCore(each))),
             fetched.Position,
             isBusy ? fetched.BusyWith : null,
-            isBusy ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : null));
+            isBusy ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : null,
+            NoLeader: fetched.Events.Count == 0 && node.View.Member.Leader is null));
     }
 
     public async Task AcknowledgeAsync(HttpContext context)
