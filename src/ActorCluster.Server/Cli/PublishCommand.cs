@@ -33,6 +33,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
 
     private readonly string _path = $"{parsed.TopicPath()}/events?envelope=true";
     private readonly Dictionary<string, string> _headers = [];
+    private readonly StrayText _stray = new();
     private long? _expected = parsed.GetValue(Expected);
     private long _count;
 
@@ -94,8 +95,13 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     private NewEvent EventOf(string text)
     {
         text = text.TrimStart('\uFEFF');
-        var json = JsonText.OneLine(Encoding.UTF8.GetBytes(text)) is null ? JsonSerializer.Serialize(text) : text;
-        _count++;
+        var isJson = JsonText.OneLine(Encoding.UTF8.GetBytes(text)) is not null;
+        if (_stray.Add(++_count, text, isJson) is { } warning)
+        {
+            Console.Error.WriteLine(warning);
+        }
+
+        var json = isJson ? text : JsonSerializer.Serialize(text);
         return new NewEvent(parsed.GetValue(Type) ?? "", parsed.GetValue(Key) ?? "", json)
         {
             MessageId = parsed.GetValue(Id) is not { Length: > 0 } id ? null : _count == 1 ? id : $"{id}#{_count}",

@@ -1,0 +1,39 @@
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
+using ActorCluster.Tests.Client;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Cli;
+
+/// <summary><c>publish</c> and <c>subscribe</c> against nodes with scripted answers.</summary>
+public sealed class EventCommandsTests
+{
+    private const string Handed = """{"events": [{"offset":1}], "busyWith": null, "generation": 1, "redeliverAfterMs": 30000}""";
+
+    [Theory]
+    [InlineData("", 200, "", "id: 1\ndata: {\"offset\":1}\n\n")]
+    [InlineData(" --group g --shared", 503, "{}", Handed)]
+    [InlineData(" --group g --exclusive", 200, """{"events": [], "busyWith": null, "noLeader": true}""", Handed)]
+    public async Task A_subscriber_leaves_a_node_that_cannot_serve_it(string options, int status, string useless, string useful)
+    {
+        var asked = 0;
+        await using var cut = await ScriptedNode.StartAsync(context => context.Request.Path == "/livez"
+            ? Task.CompletedTask
+            : ScriptedNode.Json(Interlocked.Increment(ref asked) == 1 ? status : 400, useless)(context));
+        await using var well = await ScriptedNode.StartAsync(ScriptedNode.Json(200, useful));
+        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --count 1 -e {cut.Address},{well.Address}{options}".Split(' ')));
+        Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
+    }
+
+    [Theory]
+    [InlineData("{\"a\": NaN}\n{\"a\": 1,}\n", "warning: event 1 of the input is published as text, because it is not JSON: 'NaN'")]
+    [InlineData("// exported\n{\"a\": 1}\n", "warning: event 1 of the input is published as text, because it is not JSON: JSON has no")]
+    [InlineData("[INFO] ready\n7\n{braces}\n", null)]
+    public async Task Publish_warns_once_of_text_that_was_meant_as_JSON(string input, string? warning)
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
+        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "-e", node.Address), input);
+        Assert.Equal((0, warning is null ? 0 : 1), (run.ExitCode, run.Error.Count('\n')));
+        Assert.StartsWith(warning ?? "", run.Error);
+    }
+}
