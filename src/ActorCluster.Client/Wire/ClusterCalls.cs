@@ -8,6 +8,7 @@ namespace ActorCluster.Client.Wire;
 internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
 {
     private readonly HttpMessageInvoker _http;
+    private readonly OpenConnections _connections;
     private readonly NodeCalls[] _nodes;
     private int _turn;
 
@@ -15,6 +16,7 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
     {
         var handler = Patience.Watch(GrpcClient.HandlerOf(open));
         handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
+        _connections = new OpenConnections(handler);
         _http = new HttpMessageInvoker(credentials.Apply(handler));
         _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http))];
         RetryFor = retryFor;
@@ -52,5 +54,9 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
     public Task<JsonElement> SendAsync(ApiRequest request, Repetition repetition, CancellationToken cancellation) =>
         new Attempts(this, repetition).RunAsync(node => node.SendAsync(request, cancellation), cancellation);
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        _connections.Dispose();
+    }
 }
