@@ -6,8 +6,10 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <summary>A member that shares a group's events.</summary>
-internal sealed class GroupReceiver(ClusterCalls calls, string path, string member)
+internal sealed class GroupReceiver(ClusterCalls calls, string path, string member, int max)
 {
+    public const int DefaultMaxEvents = 100;
+
     private const int WaitMs = 20_000;
 
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
@@ -45,7 +47,7 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             {
                 var rejoin = attempts++ > 0 || isFirst;
                 return node.SendAsync(
-                    Post("receive", new { member, rejoin, create = isFirst, waitMs = rejoin ? 0 : WaitMs }), cancellation);
+                    Post("receive", new { member, max, rejoin, create = isFirst, waitMs = rejoin ? 0 : WaitMs }), cancellation);
             },
             cancellation);
     }

@@ -61,7 +61,16 @@ public sealed partial class TopicsClient
     /// <param name="cancellationToken">Leaves the group.</param>
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
-        new GroupReceiver(_calls, PathOf(topic, group), member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}")
+        ReceiveAsync(topic, group, GroupReceiver.DefaultMaxEvents, member, cancellationToken);
+
+    /// <summary>
+    /// Joins a consumer group as a member that holds at most <paramref name="maxEvents"/> events, not 100. Give 1 for long jobs: then no
+    /// event without a key waits at a busy member while another one is idle.
+    /// </summary>
+    [OverloadResolutionPriority(-1)]
+    public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
+        new GroupReceiver(_calls, PathOf(topic, group), member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}", maxEvents)
             .ReceiveAsync(cancellationToken);
 
     /// <summary>Creates a topic, or replaces its settings. What they do not keep is removed at once.</summary>

@@ -5,16 +5,16 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Events;
 
 /// <summary>A member that shares a group's events, in a program that runs a node.</summary>
-internal sealed class GroupReceiver(GroupCalls calls, string topic, string group, string member)
+internal sealed class GroupReceiver(GroupCalls calls, string topic, string group, string member, int maxEvents)
 {
-    private const int MaxEvents = 100;
+    public const int DefaultMaxEvents = 100;
 
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var request = new ReceiveEvents(topic, group, member, MaxEvents) { Rejoin = true };
+        var request = new ReceiveEvents(topic, group, member, maxEvents) { Rejoin = true };
         ReceivedEvent? current = null;
         try
         {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
 using ActorCluster.Machine.Wire;
 
@@ -37,9 +38,15 @@ public interface ITopics
     IAsyncEnumerable<Event> SubscribeFromAsync(string topic, StartAt from, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <inheritdoc cref="Topics.ReceiveAsync"/>
+    /// <inheritdoc cref="Topics.ReceiveAsync(string, string, string, CancellationToken)"/>
     IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <inheritdoc cref="Topics.ReceiveAsync(string, string, int, string, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <inheritdoc cref="Topics.ConfigureAsync"/>

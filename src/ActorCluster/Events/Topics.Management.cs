@@ -65,7 +65,17 @@ public sealed partial class Topics
     /// <exception cref="CommandFailedException">A name is wrong, or the group was deleted.</exception>
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
-        new GroupReceiver(Calls, topic, group, member ?? $"{replica.Name.Name}-{Guid.NewGuid():N}").ReceiveAsync(cancellationToken);
+        ReceiveAsync(topic, group, GroupReceiver.DefaultMaxEvents, member, cancellationToken);
+
+    /// <summary>
+    /// Joins a consumer group as a member that holds at most <paramref name="maxEvents"/> events, not 100. Give 1 for long jobs: then no
+    /// event without a key waits at a busy member while another one is idle.
+    /// </summary>
+    [OverloadResolutionPriority(-1)]
+    public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
+        new GroupReceiver(Calls, topic, group, member ?? $"{replica.Name.Name}-{Guid.NewGuid():N}", maxEvents)
+            .ReceiveAsync(cancellationToken);
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>
     public Task ConfigureAsync(string topic, TopicOptions options, CancellationToken cancellationToken = default) =>

@@ -70,6 +70,17 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
     }
 
     [Fact]
+    public async Task Members_that_take_one_event_at_a_time_leave_the_others_to_idle_members()
+    {
+        ITopics topics = node.Node.Topics;
+        await node.CallAsync(201, "POST jobs/events", """{"events": [1, 2, 3]}""");
+        await using var embedded = topics.ReceiveAsync("jobs", "g", maxEvents: 1).GetAsyncEnumerator(_patience.Token);
+        await using var remote = node.Client.Topics.ReceiveAsync("jobs", "g", maxEvents: 1).GetAsyncEnumerator(_patience.Token);
+        Assert.True(await embedded.MoveNextAsync() && await remote.MoveNextAsync());
+        Assert.True(await topics.ListGroupsAsync("jobs") is [{ Members: [{ Held: 1 }, { Held: 1 }] }]);
+    }
+
+    [Fact]
     public async Task A_put_and_its_events_happen_together_or_not_at_all()
     {
         Publish[] embedded = [new("p", [new("", "embedded", "1"u8.ToArray())])];
