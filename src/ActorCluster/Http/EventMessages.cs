@@ -95,11 +95,6 @@ internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEv
         }
     }
 
-    /// <summary>What <see cref="EventJson"/> writes.</summary>
-    internal sealed record Shape(
-        long Offset, DateTimeOffset At, string Type, string Key, JsonElement Data, string? MessageId = null,
-        Dictionary<string, string>? Headers = null, string? Traceparent = null, string? Tracestate = null, int? Delivery = null);
-
     internal sealed class Converter : JsonConverter<EventReply>
     {
         public override EventReply Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>

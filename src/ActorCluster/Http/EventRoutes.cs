@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Machine.Wire;
@@ -22,6 +23,26 @@ internal static class EventRoutes
         ("release", Settlement.Release, "Gives received events back without using an attempt"),
     ];
 
+    private static readonly QueryParameter From = new("from", typeof(string)) { Description = "first, last, now, an offset or a time" };
+
+    // The node does without "envelope" and "stream". A generated client that left them out would lose message IDs, or wait for ever.
+    private static readonly QueryParameter Envelope = new(EventBodies.Envelope, typeof(bool))
+    {
+        IsRequired = true,
+        Description = "Give true. Otherwise an object with messageId, headers or expectedLastOffset is stored whole as an event's data",
+    };
+
+    private static readonly QueryParameter[] Reading =
+    [
+        new("stream", typeof(bool)) { IsRequired = true, Description = "false: a page; true: server-sent events without an end" },
+        From,
+        new("max", typeof(int)),
+        new("type", typeof(string[])),
+        new("key", typeof(string[])),
+        new("named", typeof(bool)) { Description = "false: a stream leaves out the field 'event'" },
+        new("format", typeof(string)) { Description = "cloudevents: structured CloudEvents" },
+    ];
+
     public static void Map(IEndpointRouteBuilder web, ClusterNode node)
     {
         MapTopics(web, new EventsApi(node));
@@ -30,53 +51,70 @@ internal static class EventRoutes
 
     private static void MapTopics(IEndpointRouteBuilder web, EventsApi api)
     {
-        web.Route("GET", "/v1/topics", api.TopicsAsync, new("Lists the topics", typeof(TopicStatuses)) { HasPlainErrors = true });
-        web.Route("GET", Topic, api.TopicAsync, new("Shows a topic", typeof(TopicStatus)));
-        web.Route("PUT", Topic, api.ConfigureAsync,
-            new("Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions)) { Creates = true });
-        web.Route("DELETE", Topic, api.DeleteAsync, new("Deletes a topic with its events and groups", typeof(DeletedReply)));
-        web.Route("GET", Topic + "/offset", api.OffsetAsync, new("Finds the offset of a start", typeof(OffsetReply), null, "from"));
-        web.Route("POST", Topic + "/events", api.PublishAsync,
-            new("Publishes a list of events, one event, or CloudEvents. "
-                + "Without envelope=true, an object with messageId, headers or expectedLastOffset is stored whole as an event's data",
-                typeof(PublishedReply), typeof(PublishBody), EventBodies.Expected, EventBodies.Envelope)
+        web.Route("GET", "/v1/topics", api.TopicsAsync, new("listTopics", "Lists the topics", typeof(TopicStatuses)) { IsRead = true });
+        web.Strict("GET", Topic, api.TopicAsync, new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
+        web.Strict("PUT", Topic, api.ConfigureAsync,
+            new("configureTopic", "Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions))
             {
-                HasPlainErrors = true,
-                Creates = true,
+                Statuses = [200, 201],
+            });
+        web.Strict("DELETE", Topic, api.DeleteAsync,
+            new("deleteTopic", "Deletes a topic with its events and groups", typeof(DeletedReply)));
+        web.Strict("GET", Topic + "/offset", api.OffsetAsync,
+            new("findOffset", "Finds the offset of a start", typeof(OffsetReply)) { Query = [From], IsRead = true });
+        web.Route("POST", Topic + "/events", api.PublishAsync,
+            new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
+            {
+                Query = [Envelope, new(EventBodies.Expected, typeof(long))],
+                Statuses = [201],
             });
         web.Route("GET", Topic + "/events", api.ReadAsync,
-            new("Reads a page with Accept: application/json, else server-sent events", typeof(PageReply), null, "from", "max", "format")
+            new("readEvents", "Reads a page or a stream of events", typeof(RouteShapes.Either<PageReply, RouteShapes.CloudEventPage>))
             {
-                HasPlainErrors = true,
+                Query = Reading,
+                AlsoAs = "text/event-stream",
+                IsRead = true,
             });
-        web.Route("POST", "/v1/events", api.PublishAllAsync,
-            new("Publishes to several topics: all events or none", typeof(BatchesReply), typeof(BatchesBody)) { Creates = true });
+        web.Strict("POST", "/v1/events", api.PublishAllAsync,
+            new("publishAll", "Publishes to several topics: all events or none", typeof(BatchesReply), typeof(BatchesBody))
+            {
+                Statuses = [201],
+            });
     }
 
     private static void MapGroups(IEndpointRouteBuilder web, GroupsApi api)
     {
-        web.Route("GET", Topic + "/groups", api.ListAsync, new("Lists a topic's consumer groups", typeof(GroupsReply)));
-        web.Route("GET", Group, api.ShowAsync, new("Shows a consumer group", typeof(GroupReply)) { HasPlainErrors = true });
-        web.Route("PUT", Group, api.ConfigureAsync,
-            new("Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions), "from") { Creates = true });
-        web.Route("DELETE", Group, api.DeleteAsync, new("Deletes a consumer group", typeof(DeletedReply)));
-        web.Route("POST", Group + "/receive", api.ReceiveAsync,
-            new("Hands a member the next events of its keys", typeof(ReceivedReply), typeof(ReceiveBody)));
+        web.Strict("GET", Topic + "/groups", api.ListAsync,
+            new("listGroups", "Lists a topic's consumer groups", typeof(GroupsReply)) { IsRead = true });
+        web.Route("GET", Group, api.ShowAsync, new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
+        web.Strict("PUT", Group, api.ConfigureAsync,
+            new("configureGroup", "Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions))
+            {
+                Query = [From],
+                Statuses = [200, 201],
+            });
+        web.Strict("DELETE", Group, api.DeleteAsync, new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
+        web.Strict("POST", Group + "/receive", api.ReceiveAsync,
+            new("receive", "Hands a member the next events of its keys", typeof(ReceivedReply), typeof(ReceiveBody)));
         foreach (var (verb, outcome, summary) in Settlements)
         {
-            web.Route("POST", $"{Group}/{verb}", context => api.SettleAsync(context, outcome),
-                new(summary, typeof(SettledReply), typeof(SettleBody)));
+            web.Strict("POST", $"{Group}/{verb}", context => api.SettleAsync(context, outcome),
+                new(JsonNamingPolicy.CamelCase.ConvertName($"{outcome}"), summary, typeof(SettledReply), typeof(SettleBody)));
         }
 
-        web.Route("POST", Group + "/leave", api.LeaveAsync, new("Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
-        web.Route("POST", Group + "/seek", api.SeekAsync, new("Moves a group", typeof(PositionReply), typeof(SeekBody)));
-        web.Route("POST", Group + "/redrive", api.RedriveAsync,
-            new("Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody)));
+        web.Strict("POST", Group + "/leave", api.LeaveAsync,
+            new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
+        web.Strict("POST", Group + "/seek", api.SeekAsync, new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
+        web.Strict("POST", Group + "/redrive", api.RedriveAsync,
+            new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody)));
         web.Route("POST", Group + "/fetch", api.FetchAsync,
-            new("Hands the next events to one member alone", typeof(FetchedReply), typeof(FetchBody)) { HasPlainErrors = true });
+            new("fetchExclusive", "Hands the next events to one member alone", typeof(FetchedReply), typeof(FetchBody)));
         web.Route("POST", Group + "/ack", api.AcknowledgeAsync,
-            new("Acknowledges all fetched events up to an offset", typeof(PositionReply), typeof(AckBody)) { HasPlainErrors = true });
+            new("acknowledgeExclusive", "Acknowledges all fetched events up to an offset", typeof(PositionReply), typeof(AckBody)));
     }
+
+    private static void Strict(this IEndpointRouteBuilder web, string verb, string path, RequestDelegate answer, RouteDescription about) =>
+        web.Route(verb, path, answer, about with { IsStrict = true });
 
     private static void Route(this IEndpointRouteBuilder web, string method, string path, RequestDelegate answer, RouteDescription about) =>
         web.MapMethods(path, [method], context => AnswerAsync(context, answer, about)).WithMetadata(about);
@@ -85,9 +123,9 @@ internal static class EventRoutes
     {
         try
         {
-            if (!about.HasPlainErrors)
+            if (about.IsStrict && context.Request.QueryString.HasValue)
             {
-                QueryParameters.AllowOnly(context, about.Query);
+                QueryParameters.AllowOnly(context, [.. about.Query.Select(parameter => parameter.Name)]);
             }
 
             await answer(context);

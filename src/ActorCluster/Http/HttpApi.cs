@@ -19,6 +19,7 @@ internal static class HttpApi
             ? next(context)
             : AnswerFailuresAsync(context, next, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http));
         MapRoutes(web, node);
+        OpenApiDocument.Map(web, hasGateway: true);
 
         // Not under an application's path: it may have routes of these names.
         web.MapGet("/health", new HealthApi(node).HealthAsync);
@@ -30,6 +31,7 @@ internal static class HttpApi
     {
         var routes = application.MapGroup(prefix);
         MapRoutes(routes, node);
+        OpenApiDocument.Map(routes, hasGateway: false);
         ((IEndpointConventionBuilder)routes).Finally(endpoint =>
         {
             var answer = endpoint.RequestDelegate!;
@@ -47,7 +49,6 @@ internal static class HttpApi
         web.MapGet("/status", health.StatusAsync);
         web.MapGet("/metrics", new MetricsApi(node).ReadAsync);
         EventRoutes.Map(web, node);
-        OpenApiDocument.Map(web);
         new SagasApi(node).Map(web);
         var registers = new RegistersApi(node);
         web.MapGet("/v1/registers/{key}", registers.GetAsync);

@@ -51,13 +51,9 @@ internal static class HttpReads
         await body.FlushAsync(context.RequestAborted);
     }
 
-    private static object ProofOf(ReadAnswer answer) => new
-    {
-        level = ReadHeaders.Word(answer.Level),
-        term = answer.Term.Value,
-        leader = answer.Leader?.Name,
-        revision = answer.Revision,
-        applied = answer.Applied.Value,
-        ageMs = answer.Age is { } age ? (long)Math.Ceiling(age.TotalMilliseconds) : (long?)null,
-    };
+    private static ReadProof ProofOf(ReadAnswer answer) => new(
+        ReadHeaders.Word(answer.Level), answer.Term.Value, answer.Leader?.Name, answer.Revision, answer.Applied.Value,
+        answer.Age is { } age ? (long)Math.Ceiling(age.TotalMilliseconds) : null);
 }
+
+internal sealed record ReadProof(string Level, long Term, string? Leader, long Revision, long Applied, long? AgeMs);

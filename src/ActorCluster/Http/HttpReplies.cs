@@ -32,7 +32,7 @@ internal static class HttpReplies
             context.Response.Headers.RetryAfter = "1";
         }
 
-        var isNamed = context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is { HasPlainErrors: false }
+        var isNamed = context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is { IsStrict: true }
             || context.Request.Headers.Accept.ToString().Contains(Problem.MediaType, StringComparison.OrdinalIgnoreCase);
         return isNamed || problem.FirstOffset is not null
             ? WriteAsync(context, problem, problem.Status, Problem.MediaType)

@@ -1,124 +1,127 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Schema;
-using System.Text.Json.Serialization.Metadata;
+using System.Text.Json.Serialization;
+using ActorCluster.Grpc;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace ActorCluster.Http;
-
-/// <summary>What the OpenAPI document says of a route, as metadata of its endpoint.</summary>
-/// <param name="Summary">What it does.</param>
-/// <param name="Reply">The body of its answer.</param>
-/// <param name="Body">The body of its request, if it has one.</param>
-/// <param name="Query">Its query parameters.</param>
-internal sealed record RouteDescription(string Summary, Type Reply, Type? Body = null, params string[] Query)
-{
-    /// <summary>It may answer 201.</summary>
-    public bool Creates { get; init; }
-
-    /// <summary>Older clients call it: its failures are <c>application/json</c>, and it ignores unknown parameters.</summary>
-    public bool HasPlainErrors { get; init; }
-}
 
 /// <summary>
 /// <c>GET /v1/openapi.json</c>: OpenAPI 3.1, made from the routes that are mapped. ASP.NET's own generator passes over plain request
 /// delegates, and would need its services in every application that maps these routes.
 /// </summary>
-internal static class OpenApiDocument
+internal sealed class OpenApiDocument
 {
     private const string Path = "/v1/openapi.json";
+    private const string Json = "application/json";
 
-    public static void Map(IEndpointRouteBuilder web) => web.MapGet(Path, context =>
+    private static readonly string[] LevelHeaders = [ReadHeaders.Consistency, ReadHeaders.MaxAge, ReadHeaders.MinRevision];
+    private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
+    private readonly OpenApiSchemas _schemas = new();
+
+    /// <param name="web">Has the routes.</param>
+    /// <param name="hasGateway">Whether etcd's JSON gateway is served beside them.</param>
+    public static void Map(IEndpointRouteBuilder web, bool hasGateway) => web.MapGet(Path, context =>
     {
         var own = (context.Request.PathBase + context.Request.Path).ToString();
         var prefix = own[..own.LastIndexOf(Path, StringComparison.OrdinalIgnoreCase)];
-        return HttpReplies.WriteAsync(context, Of(web.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>(), prefix));
+        var endpoints = web.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>();
+        var document = new OpenApiDocument().Of(endpoints, prefix, hasGateway);
+        return HttpReplies.WriteAsync(context, JsonSerializer.SerializeToElement(document, WithoutNulls));
     });
 
-    private static object Of(IEnumerable<RouteEndpoint> endpoints, string prefix)
+    /// <summary>The page's routes are its own. The path of a gRPC method begins with PACKAGE.SERVICE, or with a placeholder.</summary>
+    private static bool IsForClients(string path) =>
+        path.TrimStart('/').Split('/')[0] is not ("" or "ui") and var first && !first.AsSpan().ContainsAny('.', '{');
+
+    private static string MediaTypeOf(Type type) =>
+        type == typeof(string) ? "text/plain" : type == typeof(byte[]) ? "application/octet-stream" : Json;
+
+    /// <summary>The body of a request or an answer. Forms without a media type are left out.</summary>
+    private static object Content(string description, params (string? MediaType, JsonNode Schema)[] forms) => new
     {
-        var schemas = new Schemas();
-        var served = endpoints.Where(endpoint => !IsGrpc(endpoint.RoutePattern.RawText!));
-        var paths = served.GroupBy(endpoint => endpoint.RoutePattern.RawText!.Replace("*", "", StringComparison.Ordinal)).ToDictionary(
-            path => path.Key,
-            path => (from endpoint in path
-                     from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
-                     select (method.ToLowerInvariant(), OperationOf(endpoint, schemas))).ToDictionary());
+        description,
+        content = forms.Where(form => form.MediaType is not null)
+            .ToDictionary(form => form.MediaType!, form => new { schema = form.Schema }),
+    };
+
+    private object Of(IEnumerable<RouteEndpoint> endpoints, string prefix, bool hasGateway)
+    {
+        var mapped =
+            from endpoint in endpoints
+            let path = endpoint.RoutePattern.RawText!.Replace("*", "", StringComparison.Ordinal)
+            where IsForClients(path)
+            from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
+            let about = endpoint.Metadata.GetMetadata<RouteDescription>() ?? RouteCatalog.All.GetValueOrDefault($"{method} {path}")
+            select (Path: path, Method: method.ToLowerInvariant(), Operation: about is null ? new object() : OperationOf(endpoint, about));
+        var gateway = GatewayRoutes.All.OrderBy(route => route.Key, StringComparer.Ordinal)
+            .Select(route => (Path: $"/v3/{route.Key}", Method: "post", Operation: OperationOf(route.Key, route.Value)));
         return new
         {
             openapi = "3.1.0",
             info = new { title = "ActorCluster", version = typeof(OpenApiDocument).Assembly.GetName().Version!.ToString(3) },
             servers = new[] { new { url = prefix.Length > 0 ? prefix : "/" } },
-            paths,
-            components = new { schemas = schemas.ByName },
-        };
-    }
-
-    private static Dictionary<string, object> OperationOf(RouteEndpoint endpoint, Schemas schemas)
-    {
-        var about = endpoint.Metadata.GetMetadata<RouteDescription>();
-        var failure = about is { HasPlainErrors: false }
-            ? schemas.Content("A failure", typeof(Problem), Problem.MediaType)
-            : schemas.Content($"A failure; problem details if Accept names {Problem.MediaType}", typeof(PlainError));
-        Dictionary<string, object> responses = new() { ["default"] = failure };
-        Dictionary<string, object> operation = new()
-        {
-            ["parameters"] = endpoint.RoutePattern.Parameters.Select(each => Parameter(each.Name, "path"))
-                .Concat((about?.Query ?? []).Select(name => Parameter(name, "query"))),
-            ["responses"] = responses,
-        };
-        if (about is null)
-        {
-            responses["2XX"] = new { description = "Done" };
-            return operation;
-        }
-
-        operation["summary"] = about.Summary;
-        responses["200"] = schemas.Content("Done", about.Reply);
-        if (about.Creates)
-        {
-            responses["201"] = schemas.Content("Created", about.Reply);
-        }
-
-        if (about.Body is { } body)
-        {
-            operation["requestBody"] = schemas.Content("JSON", body);
-        }
-
-        return operation;
-    }
-
-    /// <summary>The path of a gRPC method begins with PACKAGE.SERVICE, or with a placeholder for unknown services.</summary>
-    private static bool IsGrpc(string path) => path.TrimStart('/').Split('/')[0].AsSpan().ContainsAny('.', '{');
-
-    private static object Parameter(string name, string place) =>
-        new { name, @in = place, required = place == "path", schema = new { type = "string" } };
-
-    private sealed class Schemas
-    {
-        private readonly JsonSerializerOptions _json = new()
-        {
-            PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
-        };
-
-        public Dictionary<string, JsonNode> ByName { get; } = [];
-
-        public object Content(string description, Type type, string mediaType = "application/json") =>
-            new { description, content = new Dictionary<string, object> { [mediaType] = new { schema = Reference(type.Name, type) } } };
-
-        private JsonObject Reference(string name, Type type)
-        {
-            ByName[name] = ByName.GetValueOrDefault(name) ?? _json.GetJsonSchemaAsNode(type, new JsonSchemaExporterOptions
+            security = JsonNode.Parse("""[{}, {"password": []}, {"token": []}]"""),
+            paths = (hasGateway ? mapped.Concat(gateway) : mapped).GroupBy(route => route.Path)
+                .ToDictionary(path => path.Key, path => path.ToDictionary(route => route.Method, route => route.Operation)),
+            components = new
             {
-                TreatNullObliviousAsNonNullable = true,
-                TransformSchemaNode = (at, schema) =>
-                    at.TypeInfo.Type == typeof(EventReply) ? Reference("Event", typeof(EventReply.Shape))
-                    : schema is JsonValue ? new JsonObject() // "true" means any value too, but many generators refuse it.
-                    : schema,
-            });
-            return new JsonObject { ["$ref"] = $"#/components/schemas/{name}" };
-        }
+                schemas = _schemas.ByName,
+                securitySchemes = new
+                {
+                    password = new { type = "http", scheme = "basic" },
+                    token = new { type = "http", scheme = "bearer" },
+                },
+            },
+        };
     }
+
+    private object OperationOf(RouteEndpoint endpoint, RouteDescription about)
+    {
+        var reply = about.IsRead ? _schemas.WithProof(about.Reply) : _schemas.Of(about.Reply);
+        (string?, JsonNode)[] forms = [(about.MediaType ?? MediaTypeOf(about.Reply), reply), (about.AlsoAs, _schemas.Of(typeof(string)))];
+        var responses = about.Statuses.ToDictionary(status => $"{status}", status => Content(ReasonPhrases.GetReasonPhrase(status), forms));
+        responses["default"] = Content(
+            "A failure", (about.IsStrict ? null : Json, _schemas.Of(about.Failure)), (Problem.MediaType, _schemas.Of(typeof(Problem))));
+        object[] parameters =
+        [
+            .. endpoint.RoutePattern.Parameters.Select(each => ParameterOf(each.Name, "path")),
+            .. about.Query.Select(each => ParameterOf(each, "query")),
+            .. (about.IsRead ? LevelHeaders : []).Select(name => ParameterOf(name, "header")),
+        ];
+        var requestBody = about.Body is { } body ? Content("The request", (MediaTypeOf(body), _schemas.Of(body))) : null;
+        return new { operationId = about.Id, summary = about.Summary, parameters, requestBody, responses };
+    }
+
+    private object OperationOf(string path, GatewayRoute route)
+    {
+        var (response, failure) = (_schemas.Of(route.Response, isGateway: true), _schemas.Of(typeof(RouteShapes.GatewayError)));
+        return new
+        {
+            operationId = $"etcd{string.Concat(path.Split('/', '-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]))}",
+            summary = $"Calls {route.Method}",
+            tags = new[] { "etcd" },
+            parameters = Array.Empty<object>(),
+            requestBody = Content("The request", (Json, _schemas.Of(route.Request, isGateway: true))),
+            responses = new Dictionary<string, object>
+            {
+                ["200"] = route.GivesMany
+                    ? Content("A stream with one such object on each line", (Json, OpenApiSchemas.ObjectOf([("result", response)])))
+                    : Content("OK", (Json, response)),
+                ["default"] = Content("A failure", (Json, failure)),
+            },
+        };
+    }
+
+    private object ParameterOf(QueryParameter parameter, string place) => new
+    {
+        name = parameter.Name,
+        @in = place,
+        required = parameter.IsRequired || place == "path",
+        description = parameter.Description,
+        schema = _schemas.Of(parameter.Type),
+    };
 }

@@ -1,0 +1,101 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Registers;
+
+namespace ActorCluster.Http;
+
+/// <summary>
+/// For the OpenAPI document: the bodies that routes read or write field by field. A parameter with a default is an optional field.
+/// <c>OpenApiSpec</c> holds them against real answers.
+/// </summary>
+internal static class RouteShapes
+{
+    /// <summary>A value of one of two types.</summary>
+    internal sealed record Either<TFirst, TSecond>;
+
+    /// <summary>Stands for saga.schema.json.</summary>
+    internal sealed record SagaDefinition;
+
+    internal sealed record Event(
+        long Offset, DateTimeOffset At, string Type, string Key, JsonElement Data, string? MessageId = null,
+        Dictionary<string, string>? Headers = null, string? Traceparent = null, string? Tracestate = null, int? Delivery = null);
+
+    internal sealed record CloudEventPage(CloudEvent[] Events, long LastOffset, long FirstOffset, long NextOffset);
+
+    internal sealed record StatusReply(
+        string Name, string Role, long Term, string? Leader, long Last, long Commit, long Applied, long Revision, long Base, long Snapshot,
+        string[] Voters, string[] Outgoing, string[] Learners, string ClusterId, string MemberId, string[] Warnings, Breaker[] Breakers,
+        ReadModelPosition[] ReadModels);
+
+    internal sealed record ReadModelPosition(string Name, string Topic, long Position, long Skipped, string? LastSkipped, string? Problem);
+
+    internal sealed record HealthReply(string Health, string Reason);
+
+    internal sealed record VersionReply(string Etcdserver, string Etcdcluster);
+
+    internal sealed record GatewayError(string Error, int Code, string Message);
+
+    internal sealed record BreakersReply(string Node, Breaker[] Breakers);
+
+    internal sealed record Breaker(
+        string Name, string State, string? Reason, long? RetryAtUnixMs, long Openings, long Active, long Succeeded, long Failed, long Slow,
+        long Refused);
+
+    internal sealed record StartSagaBody(
+        string? Id = null, Either<string, SagaDefinition>? Definition = null, string? Like = null, JsonElement? Input = null,
+        int? Version = null, string? Delay = null, DateTimeOffset? StartAt = null);
+
+    internal sealed record MendSagaBody(string? Step = null, string? Url = null, JsonElement? Input = null);
+
+    internal sealed record SagaStarted(string Id, string[]? Warnings = null);
+
+    internal sealed record SagaMoved(string Id, string Status, string[]? Warnings = null);
+
+    internal sealed record SagaPage(Saga[] Sagas, string? Next, string[]? Warnings = null);
+
+    internal sealed record Saga(
+        string Id, string Definition, string Status, JsonElement Input, Dictionary<string, JsonElement> Outputs, string? Error,
+        string[] Steps, string Step, int Attempt, long DueUnixMs, long StartedUnixMs, long ChangedUnixMs, SagaAttempt[] History,
+        int? Version = null, string? Parent = null, string? Stuck = null, SagaOpenStep[]? Next = null, string[]? Children = null,
+        string[]? Warnings = null);
+
+    internal sealed record SagaAttempt(long AtUnixMs, string Step, int Attempt, bool Compensating, string Outcome, string? Error);
+
+    internal sealed record SagaOpenStep(string Step, int Attempt, bool Compensating, long DueUnixMs, string? Waiting, string? Subject);
+
+    internal sealed record QueryBody(string Sql, Dictionary<string, JsonElement>? Parameters = null, int? MaxRows = null);
+
+    internal sealed record QueryReply(string[] Columns, JsonElement[][] Rows, bool Truncated, string[]? Stale = null);
+
+    internal sealed record RegisterReply(string Key, long Version, RegisterProof Proof, string? Value = null, string? Base64 = null);
+
+    internal sealed record RegisterError(
+        string Error, string Code, string? Key = null, long? Version = null, string? Value = null, string? Base64 = null,
+        RegisterProof? Proof = null);
+
+    internal sealed record SharedNames(SharedName[] Names);
+
+    internal sealed record SharedName(string Kind, string Name);
+
+    internal sealed record SharedProof(string Level, string Reached, string[] Nodes, int Members);
+
+    internal sealed record CounterBody(long Add);
+
+    internal sealed record SetBody(string[]? Add = null, string[]? Remove = null);
+
+    internal sealed record MapBody(Dictionary<string, string>? Set = null, string[]? Remove = null);
+
+    internal sealed record CounterReply(long Value, SharedProof Proof, string? Note = null);
+
+    internal sealed record FlagReply(bool Value, SharedProof Proof, string? Note = null);
+
+    internal sealed record SetReply(string[] Value, SharedProof Proof, string? Note = null);
+
+    internal sealed record MapReply(Dictionary<string, string> Value, SharedProof Proof, string? Note = null);
+
+    internal sealed record CloudEvent(string Specversion, string Id, string Source, string Type, string Time, JsonElement? Data = null)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement> Attributes { get; set; } = [];
+    }
+}
