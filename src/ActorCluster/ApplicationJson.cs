@@ -15,11 +15,17 @@ internal static class ApplicationJson
     {
         IncludeFields = true,
         AllowOutOfOrderMetadataProperties = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { AddSetters } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { type => AddSetters(type, privateToo: true) } },
     };
 
     /// <summary>Also takes the names of enums. They are written as numbers, which is all that earlier releases read.</summary>
     public static readonly JsonSerializerOptions Reading = new(Writing) { Converters = { new EnumNames() } };
+
+    /// <summary>For what callers send: it must not reach a private setter, such as that of <c>IsApproved</c>.</summary>
+    public static readonly JsonSerializerOptions ReadingInput = new(Reading)
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { type => AddSetters(type, privateToo: false) } },
+    };
 
     private static readonly Type[] s_collections =
     [
@@ -50,14 +56,16 @@ internal static class ApplicationJson
             }
         }
 
-        static bool IsOfJson(Exception cause) => cause is JsonException or NotSupportedException or InvalidOperationException;
+        static bool IsOfJson(Exception cause) =>
+            cause is JsonException or NotSupportedException or InvalidOperationException or ArgumentException or TargetInvocationException;
     }
 
-    private static void AddSetters(JsonTypeInfo type)
+    private static void AddSetters(JsonTypeInfo type, bool privateToo)
     {
         foreach (var property in type.Properties)
         {
             if (property is { Get: not null, Set: null, AttributeProvider: PropertyInfo member }
+                && (privateToo || !member.CanWrite)
                 && !member.IsDefined(typeof(JsonIgnoreAttribute))
                 && (property.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling) is null)
             {
@@ -70,8 +78,14 @@ internal static class ApplicationJson
     private static Action<object, object?>? CollectionSetter(PropertyInfo member) =>
         member.PropertyType.IsGenericType && s_collections.Contains(member.PropertyType.GetGenericTypeDefinition())
         && member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } stored
-            ? (owner, items) => stored.SetValue(owner, items ?? stored.GetValue(owner))
+            ? (owner, items) => stored.SetValue(owner, Replacement(stored.GetValue(owner), items))
             : null;
+
+    private static object? Replacement(object? present, object? items) =>
+        items is not null && present?.GetType() is { Namespace: "System.Collections.Generic" } type
+        && type.GetProperty(nameof(HashSet<>.Comparer))?.GetValue(present) is { } comparer
+            ? Activator.CreateInstance(type, items, comparer)
+            : items ?? present;
 
     /// <summary>Leaves an enum with a converter of its own alone.</summary>
     private sealed class EnumNames : JsonConverterFactory

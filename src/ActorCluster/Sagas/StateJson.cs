@@ -20,7 +20,8 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
 
     public string TextOf(object value) => Writing(json => JsonSerializer.Serialize(value, json));
 
-    public T Read<T>(string text) => Reading(json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json))
+    public T Read<T>(string text) =>
+        Reading(ApplicationJson.ReadingInput, json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json))
         ?? throw new JsonException($"a {typeof(T).Name} is needed");
 
     public TState Merge(TState state, string output)
@@ -59,10 +60,10 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
         }
     }
 
-    private TState StateOf(JsonObject fields) => Reading(json => fields.Deserialize<TState>(json))!;
+    private TState StateOf(JsonObject fields) => Reading(ApplicationJson.Reading, json => fields.Deserialize<TState>(json))!;
 
-    private T Reading<T>(Func<JsonSerializerOptions, T> read) =>
-        options is null ? ApplicationJson.Convert(read, ApplicationJson.Reading, JsonSerializerOptions.Web) : read(options);
+    private T Reading<T>(JsonSerializerOptions standard, Func<JsonSerializerOptions, T> read) =>
+        options is null ? ApplicationJson.Convert(read, standard, JsonSerializerOptions.Web) : read(options);
 
     private T Writing<T>(Func<JsonSerializerOptions, T> write) =>
         options is null ? ApplicationJson.Convert(write, ApplicationJson.Writing, JsonSerializerOptions.Web) : write(options);

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Core.Sagas;
 
@@ -178,7 +179,7 @@ public sealed class SagaDefinition<TState>
             _ = input is null ? null : _json.Read<TState>(input);
             return null;
         }
-        catch (Exception cause) when (cause is JsonException or ArgumentException or NotSupportedException)
+        catch (Exception cause) when (cause is JsonException or ArgumentException or NotSupportedException or TargetInvocationException)
         {
             return $"the input is no {typeof(TState).Name}: {cause.Message}";
         }

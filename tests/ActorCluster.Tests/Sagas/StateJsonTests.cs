@@ -1,0 +1,46 @@
+using ActorCluster.Sagas;
+using Xunit;
+
+namespace ActorCluster.Tests.Sagas;
+
+public sealed class StateJsonTests
+{
+    private readonly StateJson<Order> _json = new("order", null);
+
+    [Fact]
+    public void Only_steps_reach_a_private_setter()
+    {
+        const string Approved = """{"isApproved": true}""";
+        Assert.False(_json.Read<Order>(Approved).IsApproved);
+        Assert.True(_json.Merge(new Order(), Approved).IsApproved);
+    }
+
+    [Fact]
+    public void Get_only_collections_keep_their_comparers()
+    {
+        var order = _json.Merge(new Order(), """{"rates": {"EUR": 2}, "tags": ["GIFT"]}""");
+        Assert.Equal((2, true), (order.Rates["eur"], order.Tags.Contains("gift")));
+    }
+
+    [Fact]
+    public void Members_that_earlier_releases_ignored_stop_no_saga() =>
+        Assert.Equal(3, new StateJson<Auction>("auction", null).Merge(new Auction(), """{"bids": 3}""").Bids);
+
+    private sealed class Order
+    {
+        public bool IsApproved { get; private set; }
+
+        public Dictionary<string, int> Rates { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public HashSet<string> Tags { get; } = new(StringComparer.OrdinalIgnoreCase);
+    }
+
+    private sealed class Auction
+    {
+        public double Best = double.PositiveInfinity;
+
+        public int Bids { get; set; }
+
+        public string? Winner { get; private set => field = value ?? throw new FormatException("a winner needs a name"); }
+    }
+}
