@@ -13,6 +13,7 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
     private static readonly TimeSpan ReleaseWithin = TimeSpan.FromSeconds(2);
 
     private readonly string _name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
+    private readonly Attempts _fetches = new(calls, Repetition.Idempotent);
     private long _fetched;
     private long _acknowledged;
 
@@ -25,10 +26,11 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
     {
         var request = Fetch(options.MaxEvents, options.RedeliverAfter, WaitMs);
         var turn = calls.Turn;
-        var answer = await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+        var answer = await _fetches.RunAsync(node => node.SendAsync(request, cancellation), cancellation).ConfigureAwait(false);
         if (answer.TryGetProperty("noLeader", out _))
         {
             calls.MoveOn(turn);
+            _fetches.SpareOneRound();
         }
 
         ConsumedEvent[] events = [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this))];

@@ -74,6 +74,11 @@ public sealed partial class TopicsClient
                 yield return next;
             }
 
+            if (stream.IsEndedByNode)
+            {
+                attempts.SpareOneRound();
+            }
+
             await attempts.AfterAsync(stream.End!, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -32,6 +32,10 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     private int _turn;
     private TimeSpan? _pause;
     private bool _mayBeDone;
+    private int _spared;
+
+    /// <summary>A node that answers has sent this call away. The call comes back to it before it gives up.</summary>
+    public void SpareOneRound() => _spared = cluster.Count;
 
     /// <summary>Makes attempts until one succeeds.</summary>
     /// <exception cref="ActorClusterException">None did.</exception>
@@ -69,7 +73,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
 
         if (!failure.IsWorthRepeating
             || (_mayBeDone && repetition == Repetition.OnlyIfNotDone)
-            || Stopwatch.GetElapsedTime(_firstFailure.Value) >= cluster.RetryFor)
+            || (_spared-- <= 0 && Stopwatch.GetElapsedTime(_firstFailure.Value) >= cluster.RetryFor))
         {
             throw Explain(failure);
         }
@@ -90,7 +94,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
 
     private void Reset()
     {
-        (_firstFailure, _pause, _mayBeDone) = (null, null, false);
+        (_firstFailure, _pause, _mayBeDone, _spared) = (null, null, false, 0);
         _unreachable.Clear();
         _round.Clear();
     }

@@ -22,6 +22,9 @@ internal sealed class EventStream : IAsyncDisposable
     /// <summary>Why there are no more events.</summary>
     public CallFailedException? End { get; private set; }
 
+    /// <summary>The node has ended it in good order, for example because it knows no leader.</summary>
+    public bool IsEndedByNode { get; private set; }
+
     /// <summary>Asks a node for events.</summary>
     /// <exception cref="CallFailedException">It does not send any.</exception>
     public static async Task<EventStream> OpenAsync(NodeCalls node, ApiRequest request, CancellationToken cancellation)
@@ -40,6 +43,7 @@ internal sealed class EventStream : IAsyncDisposable
                 return _events.Current.Data;
             }
 
+            IsEndedByNode = true;
             End = CallFailedException.Lost("the node has ended the stream");
         }
         catch (Exception e) when (e is HttpRequestException or IOException)

@@ -33,6 +33,15 @@ public sealed class CutOffSubscriptionSpec
     }
 
     [Fact]
+    public async Task A_subscription_that_was_sent_away_comes_back_before_it_gives_up()
+    {
+        await using var cut = await ScriptedNode.StartAsync(ScriptedNode.Stream(""), ScriptedNode.Stream($"data: {Second}\n\n"));
+        await using var lost = await ScriptedNode.StartAsync(ScriptedNode.Lose);
+        await using var client = new ActorClusterClient($"{cut.Address},{lost.Address}", retryFor: TimeSpan.Zero);
+        Assert.Equal(2, (await client.Topics.SubscribeAsync("t").FirstAsync()).Offset);
+    }
+
+    [Fact]
     public async Task An_exclusive_member_leaves_a_node_that_knows_no_leader()
     {
         await using var cut = await ScriptedNode.StartAsync(
