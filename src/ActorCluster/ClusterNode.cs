@@ -289,10 +289,11 @@ public sealed partial class ClusterNode : IReplica
         var still = ReadModels.Status().Where(model => model.Problem is not null)
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(Sagas.Stranded.Warnings(withCauses));
+        var around = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
         string[] full = _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } problem ? [problem] : [];
         return status with
         {
-            Warnings = [.. status.Warnings, .. Checkup.Last.Warnings, .. full, .. still, .. Breakers.Warnings(withCauses)],
+            Warnings = [.. status.Warnings, .. around, .. full, .. still, .. Breakers.Warnings(withCauses)],
         };
     }
 

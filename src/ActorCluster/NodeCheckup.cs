@@ -69,5 +69,11 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         }
     }
 
-    internal sealed record Findings(IReadOnlyList<string> Warnings, long? FreeBytes, IReadOnlyList<CertificateFindings> Certificates);
+    internal sealed record Findings(IReadOnlyList<string> Warnings, long? FreeBytes, IReadOnlyList<CertificateFindings> Certificates)
+    {
+        /// <summary>For callers without a login: no paths of keys, and no names from certificates.</summary>
+        public IEnumerable<string> PublicWarnings => Certificates.Where(found => found.Warnings.Count > 0)
+            .Select(found => $"tls.{found.Section}: a certificate expires soon or cannot be used; the node's log says more")
+            .Concat(Warnings.Except(Certificates.SelectMany(found => found.Warnings)));
+    }
 }

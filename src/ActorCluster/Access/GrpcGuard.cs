@@ -46,6 +46,13 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
     {
         try
         {
+            var certificate = context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
+            if (rule.Parser is not null && context.Request.Headers.GrpcEncoding == "gzip")
+            {
+                // A few bytes can unpack to megabytes: only for a caller who is logged in.
+                await node.Gate.AdmitAsync(context, certificate, Consistency.Local, _ => default);
+            }
+
             var message = rule.Parser is null ? null : await PeekAsync(context, rule.Parser);
             var level = message switch
             {
@@ -53,7 +60,6 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
                 TxnRequest txn when KvService.IsSerializable(txn) => Consistency.Local,
                 _ => rule.IsLocal ? Consistency.Local : Consistency.Linearizable,
             };
-            var certificate = context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
             await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));
             return null;
         }

@@ -16,6 +16,9 @@ public sealed class CompressedCallTests
         Metadata metadata = [new("grpc-internal-encoding-request", "gzip")];
         await CheckAsync('a');
         await served.Node.EnableAuthAsync();
+        var bomb = new RangeRequest { Key = Bytes(new string('x', 3_000_000)) };
+        var unread = await Assert.ThrowsAsync<RpcException>(async () => await calls.Kv.RangeAsync(bomb, metadata));
+        Assert.Equal("etcdserver: user name is empty", unread.Status.Detail);
         metadata.Add("token", served.Node.TokenOf("root"));
         await CheckAsync('b');
 
