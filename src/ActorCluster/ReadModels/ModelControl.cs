@@ -17,6 +17,8 @@ internal sealed record ModelControl(Declaration Declaration, long Build, bool Is
     /// <summary>An operator has accepted that this build lacks what its source has lost.</summary>
     public bool IsForced => Skips.StartsWith(Forced, StringComparison.Ordinal);
 
+    public string SkippedIds => IsForced ? Skips[Forced.Length..] : Skips;
+
     public (string Hash, long Build) Identity => (Declaration.Hash, Build);
 
     public static ModelControl? Find(ModelDatabase database, string name, bool locks = false) => database.Rows(

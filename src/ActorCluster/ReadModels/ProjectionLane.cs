@@ -248,7 +248,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         var record = _table!.Record;
         try
         {
-            foreach (var (count, last, reason) in _table.Apply(batch, _control!.Skips).Take(MaxLoggedSkips))
+            foreach (var (count, last, reason) in _table.Apply(batch, _control!.SkippedIds).Take(MaxLoggedSkips))
             {
                 var which = count == 1 ? "the event at" : $"{count} events through";
                 log.Warning("Read model {0} skips {1} offset {2} of {3}: {4}", _name, which, last, _table.Record.Source, reason);

@@ -19,7 +19,7 @@ internal sealed class FailingSteps
     /// <summary>Takes a move that is in the log.</summary>
     public void Record(SagaState saga, AdvanceSaga move, long nowUnixMs)
     {
-        if (move.Outcome is StepOutcome.Retry || (!_steps.IsEmpty && move.Outcome is StepOutcome.Succeeded { IsSkipped: false }))
+        if (move.Outcome is StepOutcome.Retry || (move.Outcome is StepOutcome.Succeeded { IsSkipped: false } && HasStepOf(saga.Definition)))
         {
             var step = move.Compensating ? $"{saga.Steps[move.Step]} (compensation)" : saga.Steps[move.Step];
             Update(saga.Definition, step, (move.Outcome as StepOutcome.Retry)?.Error, nowUnixMs);
@@ -28,6 +28,8 @@ internal sealed class FailingSteps
 
     private static IEnumerable<FailingStep> Recent(IEnumerable<FailingStep> steps, long nowUnixMs) =>
         steps.Where(step => nowUnixMs - step.LastUnixMs < KeptMs);
+
+    private bool HasStepOf(string definition) => _steps.Any(step => step.Definition == definition);
 
     private void Update(string definition, string step, string? error, long nowUnixMs) => ImmutableInterlocked.Update(ref _steps, steps =>
     {
