@@ -10,6 +10,7 @@ public sealed class EarlierEventsTests
 {
     [Theory]
     [InlineData("3")]
+    [InlineData("5")]
     public async Task Topics_and_groups_of_an_earlier_release_are_there_and_go_on(string format)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
