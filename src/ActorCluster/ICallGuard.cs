@@ -19,6 +19,11 @@ public interface ICallGuard
     /// <exception cref="BreakerOpenException">As there.</exception>
     internal Task<T> CallUnlimitedAsync<T>(string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
         CallAsync(dependency, call, cancellationToken);
+
+    /// <summary>This node calls the dependency no more. Its breaker goes, unless a person has isolated it.</summary>
+    internal void Forget(string dependency)
+    {
+    }
 }
 
 /// <summary>A call was not made, because the dependency's breaker refuses calls.</summary>

@@ -12,15 +12,17 @@ internal sealed class BreakersActor : ReceiveActor
 
     private readonly Dictionary<Breaker, IActorRef> _dependencies = [];
 
-    public BreakersActor() => Receive<CallFailure>(failure =>
+    public BreakersActor()
     {
-        if (!_dependencies.TryGetValue(failure.Breaker, out var dependency))
+        Receive<CallFailure>(Pass);
+        Receive<Forget>(forget =>
         {
-            dependency = _dependencies[failure.Breaker] = Context.ActorOf(Props.Create(() => new DependencyActor()));
-        }
-
-        dependency.Tell(failure);
-    });
+            if (_dependencies.Remove(forget.Breaker, out var dependency))
+            {
+                dependency.Tell(PoisonPill.Instance);
+            }
+        });
+    }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decide, loggingEnabled: false);
 
@@ -35,6 +37,18 @@ internal sealed class BreakersActor : ReceiveActor
         failure.Counted.SetResult();
         return Directive.Resume;
     }
+
+    private void Pass(CallFailure failure)
+    {
+        if (!_dependencies.TryGetValue(failure.Breaker, out var dependency))
+        {
+            dependency = _dependencies[failure.Breaker] = Context.ActorOf(Props.Create(() => new DependencyActor()));
+        }
+
+        dependency.Tell(failure);
+    }
+
+    internal sealed record Forget(Breaker Breaker);
 
     /// <summary>A dependency as its supervisor sees it.</summary>
     private sealed class DependencyActor : ReceiveActor

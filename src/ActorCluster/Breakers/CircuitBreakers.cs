@@ -9,6 +9,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
 {
     private readonly ConcurrentDictionary<string, Breaker> _breakers = new(StringComparer.Ordinal);
     private Func<string, Breaker> _make = _ => throw new InvalidOperationException("the node is not started yet");
+    private IActorRef _supervisor = ActorRefs.Nobody;
     private volatile bool _isStopped;
 
     internal CircuitBreakers()
@@ -35,7 +36,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
     /// <summary>Starts /user/breakers; before that no call can be made.</summary>
     internal void Start(ActorSystem system, BreakerSettings settings)
     {
-        var supervisor = system.ActorOf(Props.Create(() => new BreakersActor()), BreakersActor.Name);
+        var supervisor = _supervisor = system.ActorOf(Props.Create(() => new BreakersActor()), BreakersActor.Name);
         Volatile.Write(ref _make, dependency => new Breaker(dependency, settings.For(dependency), system, supervisor));
         system.RegisterOnTermination(Stop);
     }
@@ -48,6 +49,16 @@ public sealed class CircuitBreakers : ICircuitBreakers
     Task<T> ICallGuard.CallUnlimitedAsync<T>(
         string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
         Of(dependency).CallAsync(call, isLimited: false, cancellationToken);
+
+    /// <inheritdoc/>
+    void ICallGuard.Forget(string dependency)
+    {
+        if (_breakers.TryGetValue(dependency, out var breaker) && breaker.Status().State != BreakerState.Isolated)
+        {
+            _breakers.TryRemove(dependency, out _);
+            _supervisor.Tell(new BreakersActor.Forget(breaker));
+        }
+    }
 
     /// <summary>Makes a call; where the breaker refuses it, the fallback stands in for it.</summary>
     public async Task<T> CallAsync<T>(

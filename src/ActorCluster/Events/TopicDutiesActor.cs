@@ -122,7 +122,11 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
     {
         using var stop = _senders[ended.Group];
         _senders.Remove(ended.Group);
-        if (!stop.IsCancellationRequested)
+        if (stop.IsCancellationRequested || ended.Cause is CommandFailedException { Code: Machine.Wire.Failure.Types.Code.NotFound })
+        {
+            _guard.Forget(WebhookSender.BreakerOf(ended.Group));
+        }
+        else
         {
             _log.Info("The web hook of group {0} of topic {1} has stopped: {2}", ended.Group.Group, ended.Group.Topic, ended.Cause.Message);
         }

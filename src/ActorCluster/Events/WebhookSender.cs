@@ -17,6 +17,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan BreakerPause = TimeSpan.FromSeconds(1);
 
+    public static string BreakerOf(WebhookGroup group) => $"webhook:{group.Topic}:{group.Group}";
+
     /// <summary>Ends only by an exception: when it is stopped, the group is deleted or moved, or the node stops.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -55,8 +57,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         var settle = new SettleEvents(group.Topic, group.Group, Webhook.Member, generation, Settlement.Refuse, [each.Event.Offset.Value]);
         try
         {
-            var refusal = await guard.CallUnlimitedAsync(
-                $"webhook:{group.Topic}:{group.Group}", token => PostAsync(each, token), cancellationToken);
+            var refusal = await guard.CallUnlimitedAsync(BreakerOf(group), token => PostAsync(each, token), cancellationToken);
             settle = refusal is null ? settle with { Outcome = Settlement.Acknowledge } : settle with { Reason = refusal };
         }
         catch (ServiceDownException down)

@@ -68,6 +68,10 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
         await leader.CallAsync(HttpMethod.Post, "/v1/breakers/webhook:away:hook/reset", null, default);
         await WhenAsync("away", group => group is { Lag: 0, DeadLetters: 0, Options.Webhook.Secret: "" });
         Assert.Equal([1, 2], hook.DataOf("k"));
+
+        await _client.Topics.DeleteGroupAsync("away", "hook");
+        await Eventually.HoldsAsync("the breaker goes with its group", async () =>
+            !$"{await leader.CallAsync(HttpMethod.Get, "/v1/breakers", null, default)}".Contains("away:hook", StringComparison.Ordinal));
     }
 
     [Fact]
