@@ -16,11 +16,11 @@ internal sealed class CodeCalls(ILoggingAdapter log)
 
     public async Task<string> RunAsync(SagaStepAction action, SagaStepContext step, CancellationToken cancellation)
     {
-        var call = Task.Run(() => action(step, cancellation), cancellation);
+        var call = CallAsync();
         _running[call] = true;
         try
         {
-            return await call.ConfigureAwait(false) ?? "";
+            return await call ?? "";
         }
         catch (Exception cause) when (
             step.Attempt == 1 && cause is not (SagaStepFailedException or BreakerOpenException) && !cancellation.IsCancellationRequested)
@@ -32,6 +32,14 @@ internal sealed class CodeCalls(ILoggingAdapter log)
         finally
         {
             _running.TryRemove(call, out _);
+        }
+
+        async Task<string> CallAsync()
+        {
+            // Unlike Task.Run, this stays in the context of a seeded run.
+            await Task.Yield();
+            cancellation.ThrowIfCancellationRequested();
+            return await action(step, cancellation);
         }
     }
 }
