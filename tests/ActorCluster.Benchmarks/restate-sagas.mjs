@@ -2,6 +2,7 @@
 //   npm install @restatedev/restate-server @restatedev/restate-sdk
 //   node restate-sagas.mjs node_modules/@restatedev/restate-server-linux-x64/bin/restate-server PARTITIONS COMMAND...
 // It runs COMMAND with `--peer URL` added, and then stops the nodes. Restate tries to reach GitHub when it starts, even without telemetry.
+// Run it in a network namespace with only loopback (`unshare -n`) to prevent that.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -57,7 +58,7 @@ const nodes = [0, 1, 2].map(n => {
 });
 const ended = Promise.all(nodes.map(node => once(node, "exit")));
 try {
-  await setTimeout(8000);
+  await setTimeout(15000);
   const body = JSON.stringify({ uri: `http://${endpoint}` });
   const answer = await fetch(`http://${at[3]}/deployments`, { method: "POST", headers: { "content-type": "application/json" }, body });
   if (!answer.ok) {
