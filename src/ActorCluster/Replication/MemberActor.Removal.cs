@@ -36,7 +36,10 @@ internal sealed partial class MemberActor
         _isRemoved = true;
         _parts.Requests.Close(Failures.Removed(_self));
         _parts.Fault.Report(
-            $"{_self} was removed from the cluster, {how}; its data in {_parts.Settings.DataDirectory} is of no use any more and can be deleted", null, NodeFailureKind.Removed);
+            $"{_self} was removed from the cluster, {how}; "
+            + $"its data in {_parts.Settings.DataDirectory} is of no use any more and can be deleted",
+            null,
+            NodeFailureKind.Removed);
     }
 
     /// <summary>
@@ -80,16 +83,23 @@ internal sealed partial class MemberActor
             return;
         }
 
-        _parts.Fault.Report($"{_self} was removed from the cluster, or so it seems: {answered.By} does not talk to this process any more; started again it will be told", answered.Cause, NodeFailureKind.ShutOut);
+        _parts.Fault.Report(
+            $"{_self} was removed from the cluster, or so it seems: {answered.By} does not talk to this process any more; "
+            + "started again it will be told",
+            answered.Cause,
+            NodeFailureKind.ShutOut);
     }
 
     private string TextOf(Refusal refusal)
     {
         var what = refusal.Reason switch
         {
-            RefusalReason.OtherCluster => $"are another cluster's: this one's id is {refusal.Known.ClusterId:x16}, theirs is {_identity.ClusterId:x16}",
-            RefusalReason.OtherData => $"are not those that {_self} voted with: those are {refusal.Known.DataId:n}, these {_identity.DataId:n}",
-            RefusalReason.OlderCopy => $"are an older copy: they were started again since, last as {refusal.Known.Boot}, and these are at {_identity.Boot}",
+            RefusalReason.OtherCluster =>
+                $"are another cluster's: this one's id is {refusal.Known.ClusterId:x16}, theirs is {_identity.ClusterId:x16}",
+            RefusalReason.OtherData =>
+                $"are not those that {_self} voted with: those are {refusal.Known.DataId:n}, these {_identity.DataId:n}",
+            RefusalReason.OlderCopy =>
+                $"are an older copy: they were started again since, last as {refusal.Known.Boot}, and these are at {_identity.Boot}",
             RefusalReason.LostEntries => "are an older copy: they lack entries that were acknowledged with them",
             _ => throw new ArgumentOutOfRangeException(nameof(refusal), refusal.Reason, "a reason that nobody knows"),
         };
