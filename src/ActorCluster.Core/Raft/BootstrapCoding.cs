@@ -20,6 +20,12 @@ public static class BootstrapCoding
                 writer.Bytes(new Configuration([greeting.Self]).Encode().Span);
                 writer.Number(greeting.Founders.Count);
                 foreach (var founder in greeting.Founders) writer.Text(founder.Name);
+                if (greeting.Backup.Length > 0)
+                {
+                    // Earlier releases stop reading before it.
+                    writer.Text(greeting.Backup);
+                }
+
                 break;
             case BootstrapMessage.Founded founded:
                 writer.Octet((byte)Kind.Founded);
@@ -33,7 +39,7 @@ public static class BootstrapCoding
         }
     }
 
-    /// <summary>Reads what <see cref="Write"/> wrote; what follows it is left where it is.</summary>
+    /// <summary>Reads what <see cref="Write"/> wrote. The message must be the last thing in the bytes.</summary>
     /// <exception cref="FormatException">The bytes are no message that this version knows.</exception>
     public static BootstrapMessage Read(ref CompactReader reader)
     {
@@ -43,7 +49,9 @@ public static class BootstrapCoding
                 var self = Configuration.Decode(reader.Bytes().Span).Members;
                 var founders = new NodeId[reader.Count()];
                 for (var i = 0; i < founders.Length; i++) founders[i] = new NodeId(reader.Text());
-                return self.Count == 1 ? new BootstrapMessage.Greeting(self[0], founders) : throw new FormatException($"a greeting of {self.Count} members");
+                return self.Count == 1
+                    ? new BootstrapMessage.Greeting(self[0], founders) { Backup = reader.IsAtEnd ? "" : reader.Text() }
+                    : throw new FormatException($"a greeting of {self.Count} members");
             case Kind.Founded:
                 return new BootstrapMessage.Founded(
                     new NodeId(reader.Text()), MemberIdentityCoding.ReadId(ref reader), Configuration.Decode(reader.Bytes().Span), reader.Flag());

@@ -10,7 +10,11 @@ public abstract record BootstrapMessage
     /// <summary>The sender is a founder with an empty journal.</summary>
     /// <param name="Self">Who it is, where it is found, and its data.</param>
     /// <param name="Founders">With whom its settings have it found the cluster, itself among them.</param>
-    public sealed record Greeting(MemberInfo Self, IReadOnlyList<NodeId> Founders) : BootstrapMessage;
+    public sealed record Greeting(MemberInfo Self, IReadOnlyList<NodeId> Founders) : BootstrapMessage
+    {
+        /// <summary>The checksum of the backup that the sender begins with; empty without one.</summary>
+        public string Backup { get; init; } = "";
+    }
 
     /// <summary>The answer to a greeting of one that has founded already, or was added later.</summary>
     /// <param name="From">The sender.</param>
@@ -67,9 +71,16 @@ public abstract record BootstrapOutcome
 public sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyList<NodeId> founders)
 {
     private readonly SortedDictionary<NodeId, MemberInfo> met = new() { [self.Name] = self };
+    private readonly SortedDictionary<NodeId, string> otherBackups = [];
+
+    /// <summary>The checksum of the backup that this founder begins with; empty without one.</summary>
+    public string Backup { get => Greeting.Backup; init => Greeting = Greeting with { Backup = value }; }
+
+    /// <summary>The founders whose last greeting named another <see cref="Backup"/>. They count as missing.</summary>
+    public IReadOnlyDictionary<NodeId, string> OtherBackups => otherBackups;
 
     /// <summary>What to say to the others, again and again while this one waits.</summary>
-    public BootstrapMessage.Greeting Greeting { get; } = new(self, [.. founders.Order()]);
+    public BootstrapMessage.Greeting Greeting { get; private init; } = new(self, [.. founders.Order()]);
 
     /// <summary>Who has not been met.</summary>
     public IReadOnlyList<NodeId> Missing => [.. founders.Where(founder => !met.ContainsKey(founder)).Order()];
@@ -116,6 +127,15 @@ public sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyL
                 $"{self.Name} is to found a cluster of {string.Join(", ", Greeting.Founders)}, but {from} one of {string.Join(", ", greeting.Founders)}: their settings name other members");
         }
 
+        if (greeting.Backup != Backup)
+        {
+            // No refusal: both may be repaired members of a running cluster, one with a forgotten backup. That cluster will answer.
+            met.Remove(from);
+            otherBackups[from] = greeting.Backup;
+            return BootstrapOutcome.Waiting.Instance;
+        }
+
+        otherBackups.Remove(from);
         met[from] = greeting.Self;
         return Begin();
     }

@@ -11,6 +11,18 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
     /// <summary>The cluster's ID is made of this. A founder with another backup, or none, gets another ID and is refused.</summary>
     public string ClusterName => $"{settings.ClusterName}/{backup.Checksum}";
 
+    public string Checksum => backup.Checksum;
+
+    /// <summary>Tells an operator which founders begin with other data, and what to do.</summary>
+    public static string Disagreement(ClusterBootstrap bootstrap)
+    {
+        var founders = bootstrap.OtherBackups.Prepend(new(bootstrap.Greeting.Self.Name, bootstrap.Backup))
+            .Select(each => $"{each.Key} has {(each.Value.Length == 0 ? "no backup" : $"the backup with checksum {each.Value}")}");
+        return $"No cluster is founded until all members begin with the same data: {string.Join(", ", founders)}. "
+            + "If this is a new cluster, stop all nodes. Where the right backup is missing, move the data directory aside and run: "
+            + $"actorcluster snapshot restore FILE --data DIRECTORY. For an empty cluster, remove {BackupFile.RestoreName} and restart";
+    }
+
     /// <summary>Null if the data directory has no backup.</summary>
     /// <exception cref="FormatException">It is damaged.</exception>
     public static BackupRestore? Find(NodeSettings settings) =>

@@ -55,7 +55,10 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         _bootstrap = new ClusterBootstrap(
             _restore?.ClusterName ?? settings.ClusterName,
             settings.Self.Info with { DataId = dataId },
-            [.. settings.Members.Select(founder => founder.Name)]);
+            [.. settings.Members.Select(founder => founder.Name)])
+        {
+            Backup = _restore?.Checksum ?? "",
+        };
         _peers = new PeerDirectory(settings, parts.Resolve);
     }
 
@@ -90,9 +93,10 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 Greet();
                 break;
             case BootstrapMessage.Greeting greeting when _isMeeting:
-                if (_bootstrap.Missing.Contains(greeting.Self.Name))
+                if (_bootstrap.Missing.Contains(greeting.Self.Name) && greeting.Backup == _bootstrap.Backup)
                 {
-                    // It has just started, and may have missed the earlier greetings.
+                    // It has just started, and may have missed the earlier greetings. Founders with different backups stay missing,
+                    // and would answer each other without end.
                     Sender.Tell(new FounderMessage(greeting.Self.Name, _bootstrap.Greeting), _member);
                 }
 
@@ -128,13 +132,20 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             _peers.RefOf(founder)?.Tell(new FounderMessage(founder, _bootstrap.Greeting), _member);
         }
 
-        if (++_greetings % GreetingsBetweenWords == GreetingsBeforeWord)
+        if (++_greetings % GreetingsBetweenWords != GreetingsBeforeWord)
         {
-            _log.Info(
-                "{0} has no cluster yet: it founds one once it has met {1}, whom its settings name too",
-                _parts.Settings.Name,
-                string.Join(", ", _bootstrap.Missing));
+            return;
         }
+
+        if (_bootstrap.OtherBackups.Count > 0)
+        {
+            _log.Warning("{0}", BackupRestore.Disagreement(_bootstrap));
+        }
+
+        _log.Info(
+            "{0} has no cluster yet: it founds one once it has met {1}, whom its settings name too",
+            _parts.Settings.Name,
+            string.Join(", ", _bootstrap.Missing));
     }
 
     private void Take(BootstrapOutcome outcome)

@@ -40,6 +40,30 @@ internal sealed class BootstrapRun
         Assert.True(founded.Count == 1 && nodes.All(node => node.Cluster is not null), "not all have founded one cluster");
     }
 
+    /// <summary>Some founders have a backup. The others get it later, one by one, in new data directories.</summary>
+    public void RunPartlyRestored()
+    {
+        var restored = rng.Between(1, nodes.Length - 1);
+        lost = nodes.Length; // No further disk is lost.
+        for (var at = 0; at < nodes.Length; at++)
+        {
+            for (var step = 0; at >= restored && step < 400; step++)
+            {
+                Step(isFaulty: true);
+            }
+
+            Assert.All(Clusters, cluster => Assert.Null(cluster));
+            nodes[at] = new Node { Backup = "monday" };
+        }
+
+        for (var step = 0; step < 20_000 && Clusters.Contains(null); step++)
+        {
+            Step(isFaulty: false);
+        }
+
+        Assert.NotNull(Assert.Single(Clusters.Distinct()));
+    }
+
     private void Step(bool isFaulty)
     {
         var at = rng.Between(0, nodes.Length - 1);
@@ -68,7 +92,10 @@ internal sealed class BootstrapRun
         var node = nodes[at];
         if (node.Cluster is not null || node.IsLost) return;
         if (node.Data == Guid.Empty) node.Data = new Guid(++drawn, 0, 0, new byte[8]);
-        node.ClusterBootstrap ??= new ClusterBootstrap("c", MemberInfo.Founder(names[at]) with { DataId = node.Data }, names);
+        node.ClusterBootstrap ??= new ClusterBootstrap("c", MemberInfo.Founder(names[at]) with { DataId = node.Data }, names)
+        {
+            Backup = node.Backup,
+        };
         for (var to = 0; to < nodes.Length; to++)
         {
             if (to != at) wire.Add((to, node.ClusterBootstrap.Greeting));
@@ -102,6 +129,8 @@ internal sealed class BootstrapRun
 
     private sealed class Node
     {
+        public string Backup { get; init; } = "";
+
         public Guid Data { get; set; }
 
         public ClusterBootstrap? ClusterBootstrap { get; set; }

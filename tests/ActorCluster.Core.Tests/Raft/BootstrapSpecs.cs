@@ -92,6 +92,28 @@ public sealed class BootstrapSpecs
         Assert.True(alike > 1000 && apart > 3, $"{alike} alike, {apart} apart");
     }
 
+    [Fact]
+    public void Under_faults_no_cluster_is_founded_until_all_have_the_backup() =>
+        Assert.All(Enumerable.Range(1, 100), seed => new BootstrapRun((ulong)seed).RunPartlyRestored());
+
+    [Fact]
+    public void A_founder_that_comes_back_with_a_backup_is_missing_again()
+    {
+        var (first, second) = (Founder("n1", 1, "n1", "n2", "n3"), Founder("n2", 2, "n1", "n2", "n3"));
+        first.Hear(second.Greeting);
+        first.Hear(second.Greeting with { Backup = "monday" });
+        Assert.IsType<BootstrapOutcome.Waiting>(first.Hear(Founder("n3", 3, "n1", "n2", "n3").Greeting));
+    }
+
+    [Fact]
+    public void A_forgotten_backup_does_not_keep_a_repaired_member_from_its_cluster()
+    {
+        var repaired = Founder("n1", 1, "n1", "n2", "n3");
+        Assert.IsType<BootstrapOutcome.Waiting>(repaired.Hear(Founder("n2", 2, "n1", "n2", "n3").Greeting with { Backup = "monday" }));
+        var running = new BootstrapMessage.Founded(new NodeId("n3"), 5, new Configuration([new NodeId("n3")]), IsFirst: false);
+        Assert.IsType<BootstrapOutcome.Exists>(repaired.Hear(running));
+    }
+
     private static ClusterBootstrap Founder(string name, ulong data, params string[] founders) => new(
         "c", MemberInfo.Founder(new NodeId(name)) with { Remoting = $"{name}:1", DataId = new Guid((int)data, 0, 0, new byte[8]) }, [.. founders.Select(one => new NodeId(one))]);
 

@@ -80,9 +80,32 @@ public sealed class BootstrapActorSpec : TestKit
 
         Start(settings).Tell(new BootstrapMessage.Founded(N2, id, members, IsFirst: false));
 
+        var greeting = (BootstrapMessage.Greeting)(await _n2.ExpectMsgAsync<FounderMessage>(TimeSpan.FromSeconds(30))).Message;
+        Assert.Equal(new BackupFile(Path.Combine(folder, BackupFile.RestoreName)).Checksum, greeting.Backup);
         var begun = await _journal.ExpectMsgAsync<JournalBegun>(TimeSpan.FromSeconds(30));
         Assert.Equal([N1, N2], PersistedState.Of(begun.Events).Log.Configuration.Voters);
         Directory.Delete(folder, recursive: true);
+    }
+
+    [Fact]
+    public void A_founder_without_the_backup_of_another_waits_and_names_both()
+    {
+        var (founding, others) = (Start(Given.Settings(N1, N2, N3)), CreateTestProbe());
+        founding.Tell(GreetingOf(N2) with { Backup = "c0ffee" }, others);
+        founding.Tell(GreetingOf(N3), others);
+        Assert.Equal(N3, others.ExpectMsg<FounderMessage>().To);
+
+        EventFilter.Warning(contains: "n1 has no backup, n2 has the backup with checksum c0ffee").ExpectOne(() =>
+        {
+            for (var greetings = 0; greetings < 10; greetings++)
+            {
+                _time.Advance(TimeSpan.FromMilliseconds(200));
+            }
+        });
+
+        Assert.False(_journal.HasMessages);
+        founding.Tell(GreetingOf(N2), others);
+        _journal.ExpectMsg<JournalBegun>();
     }
 
     [Fact]

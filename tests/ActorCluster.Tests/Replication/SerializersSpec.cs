@@ -78,6 +78,11 @@ public sealed class SerializersSpec : TestKit
         var greeting = Assert.IsType<BootstrapMessage.Greeting>(RoundTrip(serializer, new FounderMessage(N2, new BootstrapMessage.Greeting(self, [N1, N2]))).Message);
         Assert.Equal(self, greeting.Self);
         Assert.Equal([N1, N2], greeting.Founders);
+        Assert.Empty(greeting.Backup);
+
+        var restored = new FounderMessage(N2, greeting with { Backup = "ab" });
+        Assert.Equal("ab", Assert.IsType<BootstrapMessage.Greeting>(RoundTrip(serializer, restored).Message).Backup);
+        Assert.Equal([.. serializer.ToBinary(new FounderMessage(N2, greeting)), 2, .. "ab"u8], serializer.ToBinary(restored));
 
         var to = RoundTrip(serializer, new FounderMessage(N1, new BootstrapMessage.Founded(N2, ulong.MaxValue, new Configuration([self]), IsFirst: true)));
         var founded = Assert.IsType<BootstrapMessage.Founded>(to.Message);
