@@ -52,4 +52,7 @@ internal sealed record ConnectionSettings(
 
     public ActorClusterClientOptions ToClientOptions() =>
         new() { Endpoints = Endpoints, CaFile = CaFile, CertFile = CertFile, KeyFile = KeyFile, User = User, Password = Password };
+
+    /// <summary>Leaves out the password.</summary>
+    public override string ToString() => $"store {Store} at [{Endpoints}]";
 }

@@ -107,6 +107,9 @@ public sealed record JournalSettings(string Provider, string ConnectionString, s
 
     /// <summary>Whether the table's name needs quotes, which Akka.Persistence.Sql leaves out where it makes one.</summary>
     internal bool IsQuotedTable => Table.Any(letter => !char.IsAsciiLetterLower(letter) && !char.IsAsciiDigit(letter) && letter != '_');
+
+    /// <summary>Leaves out the connection string, which can hold a password.</summary>
+    public override string ToString() => $"{nameof(JournalSettings)} {{ Provider = {Provider}, Table = {Table} }}";
 }
 
 /// <summary>Consensus: timing in ticks, and the sizes that bound a batch.</summary>

@@ -20,7 +20,7 @@ internal static partial class NodeSettingsReader
             reader.Refuse("urls", string.Join(", ", texts), "must list the http or https URLs, without a query, that may get the secret");
         }
 
-        reader.RefuseUnknown();
+        reader.RefuseUnknown(showsValues: false);
         return new SecretSource(file, variable, urls);
 
         static Uri? HttpUrl(string text) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using ActorCluster.Hocon;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
@@ -9,7 +10,7 @@ namespace ActorCluster.Settings;
 /// Reads one section of the settings and remembers what it was asked for, so that <see cref="RefuseUnknown"/> can tell what is not known.
 /// It never throws for a bad value: the error is noted, and a harmless value stands in so that reading goes on.
 /// </summary>
-internal sealed class SettingsReader(Config config, string path, List<SettingsError> errors)
+internal sealed partial class SettingsReader(Config config, string path, List<SettingsError> errors)
 {
     private readonly SortedSet<string> _known = new(StringComparer.Ordinal);
 
@@ -20,7 +21,12 @@ internal sealed class SettingsReader(Config config, string path, List<SettingsEr
     /// <summary>The keys that stand in this section, sorted.</summary>
     public IEnumerable<string> Keys => config.AsEnumerable().Select(pair => pair.Key).Order(StringComparer.Ordinal);
 
-    public void Refuse(string key, string? value, string rule) => errors.Add(new SettingsError(Full(key), value, rule));
+    /// <summary>Notes an error. Errors end up in logs, so a value that may be a secret is left out.</summary>
+    public void Refuse(string key, string? value, string rule)
+    {
+        var isSecret = value is not null && (SecretKey().IsMatch(Full(key)) || SecretValue().IsMatch(value));
+        errors.Add(new SettingsError(Full(key), isSecret ? "…" : value, rule));
+    }
 
     /// <summary>A section of this section; an empty one where it is missing.</summary>
     public SettingsReader Section(string key)
@@ -173,6 +179,12 @@ internal sealed class SettingsReader(Config config, string path, List<SettingsEr
             Refuse(key, showsValues ? Shown(key) : "…", $"is not known; {path} has {string.Join(", ", _known)}");
         }
     }
+
+    [GeneratedRegex(@"(password|passphrase|connection.?string|secret|secrets(\.[^.]+)?)$", RegexOptions.IgnoreCase)]
+    private static partial Regex SecretKey();
+
+    [GeneratedRegex(@"(password|pwd)\s*=|://[^/]*@", RegexOptions.IgnoreCase)]
+    private static partial Regex SecretValue();
 
     private string? Shown(string key)
     {

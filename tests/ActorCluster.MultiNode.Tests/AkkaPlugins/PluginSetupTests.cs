@@ -13,6 +13,14 @@ namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
 
 public sealed class PluginSetupTests(PluginNode node) : IClassFixture<PluginNode>
 {
+    [Fact]
+    public void Printed_settings_have_no_password()
+    {
+        var type = typeof(ActorClusterPlugins).Assembly.GetType("ActorCluster.AkkaPlugins.ConnectionSettings")!;
+        var config = Akka.Configuration.ConfigurationFactory.ParseString("password = sesame");
+        Assert.DoesNotContain("sesame", type.GetMethod("Read")!.Invoke(null, [config, config])!.ToString());
+    }
+
     [Theory]
     [InlineData("", "akka.actorcluster.endpoints is not set")]
     [InlineData("endpoint = \"a:1\"", "akka.actorcluster.endpoint = …: the keys are endpoints")]
