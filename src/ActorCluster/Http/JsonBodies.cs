@@ -105,14 +105,19 @@ internal static class JsonBodies
         }
     }
 
-    /// <summary>The body in UTF-8.</summary>
-    private static async Task<ReadOnlyMemory<byte>> BytesAsync(HttpContext context)
+    /// <exception cref="BadRequestException">The body is compressed.</exception>
+    public static void RefusePacked(HttpRequest request)
     {
-        if (context.Request.Headers.ContentEncoding.ToString() is { Length: > 0 } packed && packed != "identity")
+        if (request.Headers.ContentEncoding.ToString().ToLowerInvariant() is not ("" or "identity") and var packed)
         {
             throw new BadRequestException($"the body is packed with {packed}; send it as it is", StatusCodes.Status415UnsupportedMediaType);
         }
+    }
 
+    /// <summary>The body in UTF-8.</summary>
+    private static async Task<ReadOnlyMemory<byte>> BytesAsync(HttpContext context)
+    {
+        RefusePacked(context.Request);
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
         var charset = MediaTypeHeaderValue.TryParse(context.Request.ContentType, out var type) ? type.Charset.Value : null;

@@ -20,6 +20,7 @@ internal sealed class RegistersApi(ClusterNode node)
     public async Task SetAsync(HttpContext context)
     {
         var (key, version) = (KeyOf(context), VersionOf(context));
+        JsonBodies.RefusePacked(context.Request);
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
         var value = body.ToArray();
