@@ -14,7 +14,11 @@ internal sealed class HealthApi(ClusterNode node)
     private static readonly Query Anything = new RangeQuery(KvTranslation.ToCore(new RangeRequest { Key = ByteString.CopyFrom(0), CountOnly = true }));
 
     /// <summary><c>GET /livez</c>: the process answers.</summary>
-    public Task LiveAsync(HttpContext context) => context.Response.WriteAsync("ok\n");
+    public Task LiveAsync(HttpContext context)
+    {
+        context.Response.ContentType = "text/plain; charset=utf-8";
+        return context.Response.WriteAsync("ok\n");
+    }
 
     /// <summary><c>GET /readyz</c>: a linearizable read works through this node; else 503 with the reason.</summary>
     public async Task ReadyAsync(HttpContext context)
@@ -25,7 +29,7 @@ internal sealed class HealthApi(ClusterNode node)
             return;
         }
 
-        await context.Response.WriteAsync("ok\n");
+        await LiveAsync(context);
     }
 
     /// <summary><c>GET /health</c>, as etcd has it: <c>?serializable=true</c> needs no majority, <c>?exclude=NOSPACE</c> no room.</summary>

@@ -22,8 +22,8 @@ internal static class HttpApi
         OpenApiDocument.Map(web, hasGateway: true);
 
         // Not under an application's path: it may have routes of these names.
-        web.MapGet("/health", new HealthApi(node).HealthAsync);
-        web.MapGet("/version", HealthApi.VersionAsync);
+        web.MapProbe("/health", new HealthApi(node).HealthAsync);
+        web.MapProbe("/version", HealthApi.VersionAsync);
     }
 
     /// <summary>The same under a path of an application's, which answers everything else in its own way.</summary>
@@ -44,10 +44,10 @@ internal static class HttpApi
     private static void MapRoutes(IEndpointRouteBuilder web, ClusterNode node)
     {
         var health = new HealthApi(node);
-        web.MapGet("/livez", health.LiveAsync);
-        web.MapGet("/readyz", health.ReadyAsync);
-        web.MapGet("/status", health.StatusAsync);
-        web.MapGet("/metrics", new MetricsApi(node).ReadAsync);
+        web.MapProbe("/livez", health.LiveAsync);
+        web.MapProbe("/readyz", health.ReadyAsync);
+        web.MapProbe("/status", health.StatusAsync);
+        web.MapProbe("/metrics", new MetricsApi(node).ReadAsync);
         EventRoutes.Map(web, node);
         new SagasApi(node).Map(web);
         var registers = new RegistersApi(node);
@@ -70,6 +70,13 @@ internal static class HttpApi
         web.MapPost("/v1/breakers/{name}/isolate", breakers.IsolateAsync);
         web.MapPost("/v1/breakers/{name}/reset", breakers.ResetAsync);
         web.MapPost("/v1/commands", new CommandsApi(node).ExecuteAsync);
+    }
+
+    /// <summary>Load balancers and monitors often ask with HEAD. Each method is an endpoint, with its own rule of access.</summary>
+    private static void MapProbe(this IEndpointRouteBuilder web, string path, RequestDelegate answer)
+    {
+        web.MapGet(path, answer);
+        web.MapMethods(path, [HttpMethods.Head], answer);
     }
 
     /// <summary>Failures that travel as exceptions to this edge become answers here: every one has its reason in JSON.</summary>

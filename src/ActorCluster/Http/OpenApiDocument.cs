@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ActorCluster.Grpc;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -55,6 +56,7 @@ internal sealed class OpenApiDocument
             let path = endpoint.RoutePattern.RawText!.Replace("*", "", StringComparison.Ordinal)
             where IsForClients(path)
             from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
+            where !HttpMethods.IsHead(method)
             let about = endpoint.Metadata.GetMetadata<RouteDescription>() ?? RouteCatalog.All.GetValueOrDefault($"{method} {path}")
             select (Path: path, Method: method.ToLowerInvariant(), Operation: about is null ? new object() : OperationOf(endpoint, about));
         var gateway = GatewayRoutes.All.OrderBy(route => route.Key, StringComparer.Ordinal)
