@@ -41,6 +41,11 @@ public sealed partial class ClusterNode
     public Task<MembershipAnswer> ChangeMembersAsync(ConfigurationChange change, CancellationToken cancellationToken)
     {
         MemberAddress.Check(change);
+        if (MemberAddress.TakenAlias(change, Members) is { } taken)
+        {
+            return Task.FromResult(new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.InUse, taken, Members));
+        }
+
         return change is ConfigurationChange.Remove ? RemoveAsync(change, cancellationToken) : ChangeAsync(change, cancellationToken);
     }
 

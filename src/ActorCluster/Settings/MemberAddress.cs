@@ -1,3 +1,4 @@
+using System.Net;
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 
@@ -17,12 +18,7 @@ internal static class MemberAddress
     /// <exception cref="ArgumentException">It would.</exception>
     public static void Check(ConfigurationChange change)
     {
-        var (name, addresses) = change switch
-        {
-            ConfigurationChange.AddLearner { Member: var member } => (member.Name.Name, new[] { member.Remoting, member.Client, member.Http }),
-            ConfigurationChange.ChangeAddress moved => (moved.Name.Name, new[] { moved.Remoting, moved.Client, moved.Http }),
-            _ => (null, []),
-        };
+        var (name, addresses) = PartsOf(change);
         if (name is not null && !NodeSettingsReader.IsName(name))
         {
             throw new ArgumentException($"'{name}' is no member's name: it must be letters, digits, '-' and '_'");
@@ -33,7 +29,7 @@ internal static class MemberAddress
             throw new ArgumentException($"'{wrong}' is no address: give host:port");
         }
 
-        if (Array.Find(addresses, address => address.Length > 0 && addresses.Count(other => other == address) > 1) is { } twice)
+        if (Array.Find(addresses, address => addresses.Count(other => AreSame(other, address)) > 1) is { } twice)
         {
             throw new ArgumentException($"'{twice}' is given twice: remoting, client and http each need an address of their own");
         }
@@ -43,4 +39,37 @@ internal static class MemberAddress
             throw new ArgumentException($"{name} needs an address at which the other members reach it");
         }
     }
+
+    /// <summary>Names another member that has one of the addresses in another spelling. The leader refuses equal spellings.</summary>
+    public static string? TakenAlias(ConfigurationChange change, Configuration members)
+    {
+        var (name, addresses) = PartsOf(change);
+        var taken =
+            from member in members.Members
+            where member.Name.Name != name
+            from known in new[] { member.Remoting, member.Client, member.Http }
+            from address in addresses
+            where address != known && AreSame(address, known)
+            select $"{member.Name} is at {known} already, which is the same as {address}";
+        return taken.FirstOrDefault();
+    }
+
+    private static (string? Name, string[] Addresses) PartsOf(ConfigurationChange change) => change switch
+    {
+        ConfigurationChange.AddLearner { Member: var member } => (member.Name.Name, [member.Remoting, member.Client, member.Http]),
+        ConfigurationChange.ChangeAddress moved => (moved.Name.Name, [moved.Remoting, moved.Client, moved.Http]),
+        _ => (null, []),
+    };
+
+    private static bool AreSame(string one, string other) =>
+        HostPort.TryParse(one, out var first) && HostPort.TryParse(other, out var second)
+        && first.Port == second.Port && Canonical(first.Host) == Canonical(second.Host);
+
+    /// <summary>Names are not looked up: that of a new member often has no address yet, or still that of its predecessor.</summary>
+    private static string Canonical(string host) => host.TrimEnd('.').ToLowerInvariant() switch
+    {
+        "localhost" => "127.0.0.1",
+        var text when IPAddress.TryParse(text, out var ip) => (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).ToString(),
+        var name => name,
+    };
 }

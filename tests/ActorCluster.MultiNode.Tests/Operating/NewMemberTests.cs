@@ -61,9 +61,26 @@ public sealed class NewMemberTests
         static string Member(int i) => $$"""actorcluster.members.n{{i}} { client = "a:{{i}}", http = "b:{{i}}", remoting = "c:{{i}}" }""";
     }
 
+    [Theory]
+    [InlineData("a:1", "a:1")]
+    [InlineData("a.example:1", "A.Example.:01")]
+    [InlineData("localhost:1", "[::ffff:127.0.0.1]:1")]
+    [InlineData("[::1]:1", "[0:0:0:0:0:0:0:1]:1")]
+    public void One_address_for_two_uses_is_refused(string one, string other) => Assert.Contains(
+        $"'{one}' is given twice", Assert.Throws<ArgumentException>(() => MemberAddress.Check(Add(one, other))).Message);
+
     [Fact]
-    public void One_address_for_two_uses_is_refused() =>
-        Assert.Contains("a:1", Assert.Throws<ArgumentException>(() => MemberAddress.Check(Add("a:1", "a:1"))).Message);
+    public async Task Another_spelling_of_a_members_address_is_refused()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        var taken = node.Node.Settings.Self.Remoting;
+
+        var answer = await node.Node.ChangeMembersAsync(Add($"localhost:{taken.Port}", ""), default);
+
+        Assert.Equal(ChangeRefusal.InUse, answer.Refusal);
+        Assert.Contains($"n1 is at {taken} already", answer.Text);
+        Assert.Single(node.Node.Members.Members);
+    }
 
     private static ConfigurationChange.AddLearner Add(string remoting, string client) => new(new(new NodeId("n2"), 7, remoting, client));
 }
