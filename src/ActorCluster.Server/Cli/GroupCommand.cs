@@ -37,7 +37,7 @@ internal static class GroupCommand
     private static Command Configure()
     {
         var from = Text("--from", $"Where a new group begins: {Starts}; default: first");
-        var hold = Text("--redeliver-after", "How long a member may hold an event; default: 30s");
+        var hold = Text("--redeliver-after", "How long a member may hold an event; default: the node's setting, or 30s for a web hook");
         var session = Text("--session-timeout", "A silent member loses its keys after this time; default: 10s");
         var attempts = new Option<long?>("--max-attempts") { Description = "Failures that make a dead letter; 0: never; default: 10" };
         var backoff = Text("--backoff", "The pause after an event's first failure, which then doubles; default: 1s");

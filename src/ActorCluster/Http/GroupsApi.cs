@@ -26,7 +26,7 @@ internal sealed class GroupsApi(ClusterNode node)
 
     public async Task ConfigureAsync(HttpContext context)
     {
-        var configure = new ConfigureGroup(context.Topic(), context.Group(), await context.BodyAsync<GroupOptions>(), context.From());
+        var configure = new ConfigureGroup(context.Topic(), context.Group(), await OptionsAsync(context), context.From());
         EventRequests.Addressable(configure.Options.DeadLetterTopic ?? "");
         var isNew = (await ChangeAsync(context, configure)).IsNew;
         await HttpReplies.WriteAsync(context, new ConfiguredReply(isNew), isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
@@ -114,6 +114,19 @@ internal sealed class GroupsApi(ClusterNode node)
         var (member, offset) = (JsonBodies.Text(body, "member"), new Offset(JsonBodies.Number(body, "offset", null)));
         var answer = await node.Topics.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
+    }
+
+    /// <summary>
+    /// The rules give the nodes' hold time only to a group without any option, so other groups get it here. For a web hook the field is
+    /// the time limit of a request, which that setting is not about.
+    /// </summary>
+    private async Task<GroupOptions> OptionsAsync(HttpContext context)
+    {
+        var body = await context.JsonOrEmptyAsync();
+        var options = TypedBodies.Read<GroupOptions>(body);
+        return JsonBodies.Optional(body, "redeliverAfterMs") is null && options.Webhook is null && options != new GroupOptions()
+            ? options with { RedeliverAfterMs = (long)node.Settings.Events.RedeliverAfter.TotalMilliseconds }
+            : options;
     }
 
     private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) => GroupReply.Of(

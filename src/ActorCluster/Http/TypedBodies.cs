@@ -23,10 +23,16 @@ internal static class TypedBodies
     private static readonly JsonElement Empty = JsonElement.Parse("{}");
 
     /// <summary>A request without a body has an empty object.</summary>
-    public static async Task<T> BodyAsync<T>(this HttpContext context)
+    public static async Task<T> BodyAsync<T>(this HttpContext context) => Read<T>(await context.JsonOrEmptyAsync());
+
+    public static async ValueTask<JsonElement> JsonOrEmptyAsync(this HttpContext context)
     {
         var isEmpty = context.Request.ContentLength == 0 || context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == false;
-        var body = isEmpty ? Empty : await JsonBodies.ReadAsync(context);
+        return isEmpty ? Empty : await JsonBodies.ReadAsync(context);
+    }
+
+    public static T Read<T>(JsonElement body)
+    {
         try
         {
             return body.Deserialize<T>(Strict) ?? throw new JsonException();
