@@ -18,6 +18,7 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
     private const string Remoting = "remoting";
     private const string Terminator = "remoting-terminator";
     private const string ConnectionActors = "/system/endpointManager/";
+    private const string ProtocolActors = "/system/transports/";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -27,6 +28,13 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
 
     public override LogFilterDecision ShouldKeepMessage(LogEvent content, string? expandedMessage = null)
     {
+        // This error does not say which peer is silent. Gossip's warning does, and so does that of the next attempt to connect.
+        if (content.LogSource.Contains(ProtocolActors, StringComparison.Ordinal)
+            && TextOf(content.Message).StartsWith("No response from remote", StringComparison.Ordinal))
+        {
+            return LogFilterDecision.Drop;
+        }
+
         var isOfConnection = content.LogSource.Contains(ConnectionActors, StringComparison.Ordinal);
         if (!isOfConnection && !content.LogSource.Contains(Remoting, StringComparison.Ordinal))
         {

@@ -12,6 +12,14 @@ public sealed class LostPeerLogFilterTests
     private readonly LogFilterEvaluator _filter = new([new LostPeerLogFilter()]);
 
     [Fact]
+    public void The_error_that_does_not_name_a_frozen_peer_is_dropped()
+    {
+        const string Protocol = "akka.tcp://c@host:3/system/transports/akkaprotocolmanager.tcp.0/akkaProtocol-1";
+        Assert.False(IsKept(Protocol, "No response from remote. Handshake timed out or transport failure detector triggered."));
+        Assert.True(IsKept(Protocol, "Error while decoding incoming Akka PDU"));
+    }
+
+    [Fact]
     public void The_reason_why_a_peer_is_not_reached_is_kept_once_for_each_peer()
     {
         Assert.True(IsKept(Remoting, "Tried to associate with unreachable remote address [akka.tcp://c@host:1]. Reason: [Connection refused]"));
