@@ -89,7 +89,7 @@ internal sealed record Overview(
         return all.Count <= MaxOfOneKind ? all : [.. all.Take(MaxOfOneKind), rest(all.Count - MaxOfOneKind)];
     }
 
-    private static string Count(long count, string one, string many) =>
+    public static string Count(long count, string one, string many) =>
         FormattableString.Invariant($"{count:N0} {(count == 1 ? one : many)}");
 }
 

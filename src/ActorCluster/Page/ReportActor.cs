@@ -91,7 +91,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             Revision = status.Revision,
             LogFormat = ClusterNode.KnownLogFormat,
             Release = Releases.Own,
-            Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node)],
+            Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node), .. SkippingModels(node)],
             Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 
             // The overview has lines of its own for breakers and stuck sagas, with links.
@@ -111,6 +111,11 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
 
     private static IEnumerable<Concern> PausedModels(ClusterNode node) =>
         node.Metrics.PausedModels.Select(name => new Concern($"read model {name} is paused", "models"));
+
+    private static IEnumerable<Concern> SkippingModels(ClusterNode node) =>
+        from model in node.ReadModels.Status()
+        where model.Skipped > 0
+        select new Concern($"read model {model.Name} has skipped {Overview.Count(model.Skipped, "event", "events")}", "models");
 
     private static long[] Requests(ClusterNode node, params RequestOutcome[] outcomes) => outcomes
         .SelectMany(outcome => new[] { node.Metrics.Grpc[outcome].Counts(), node.Metrics.Http[outcome].Counts() })

@@ -80,7 +80,7 @@ public sealed class IncidentTests
     }
 
     [Fact]
-    public async Task Dead_letters_the_quota_the_disk_the_release_and_a_paused_read_model_are_shown()
+    public async Task Dead_letters_the_quota_the_disk_the_release_and_a_paused_or_skipping_read_model_are_shown()
     {
         await using var node = await ServedNode.AloneAsync("""
             actorcluster.keys.quota-bytes = 5000000
@@ -100,5 +100,9 @@ public sealed class IncidentTests
         Assert.Matches("""disk_free_bytes\{node="n1"\} [1-9]""", metrics);
         var status = JsonElement.Parse((await node.RunAsync("status", "--output", "json")).Output);
         Assert.Contains($$"""build_info{node="n1",release="{{status.GetProperty("members")[0].GetProperty("release")}}"} 1""", metrics);
+
+        Assert.DoesNotContain("skipped", await node.ConcernsAsync());
+        await node.PostAsync("/v1/read-models/m/resume");
+        await node.ShowsAsync("n1: read model m has skipped 1 event");
     }
 }
