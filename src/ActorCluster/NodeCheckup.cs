@@ -10,14 +10,15 @@ namespace ActorCluster;
 /// </summary>
 internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 {
-    private const long LowDiskMiB = 256;
-
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(2);
 
     private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
     private volatile Findings _last = new([], null, []);
 
     public Findings Last => _last;
+
+    /// <summary>Less free space than this is warned of.</summary>
+    public long LowDiskMiB { get; init; } = 256;
 
     /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
     public async Task RunAsync(Task ended)

@@ -36,7 +36,7 @@ public sealed class IncidentTests
     }
 
     [Fact]
-    public async Task Files_that_vanish_under_a_running_node_are_noticed()
+    public async Task Files_that_vanish_under_a_running_node_are_noticed_and_keys_are_not_named_to_strangers()
     {
         using var authority = new TestAuthority();
         var files = authority.Issue("n1");
@@ -51,6 +51,14 @@ public sealed class IncidentTests
         await node.ShowsAsync("n1.key cannot be read");
         await node.ShowsAsync("journal.db is gone");
         Assert.Contains("""actorcluster_warnings{node="n1"} 2""", await node.GetAsync("/metrics"));
+
+        // This route needs no login, so it must not name files or certificates once logins are on.
+        Assert.Contains("n1.key", await node.PostAsync("/v3/maintenance/status", "{}"));
+        await node.Node.EnableAuthAsync();
+        var status = await node.PostAsync("/v3/maintenance/status", "{}");
+        Assert.DoesNotMatch(@"n1\.key|CN=", status);
+        Assert.Contains("tls.peers: a certificate expires soon or cannot be used", status);
+        Assert.Contains("journal.db is gone", status);
     }
 
     [Fact]

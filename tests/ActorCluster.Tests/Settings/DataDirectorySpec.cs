@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Settings;
 using Akka.Configuration;
+using Akka.Event;
 using Microsoft.Data.Sqlite;
 using Xunit;
 
@@ -42,6 +43,33 @@ public sealed class DataDirectorySpec : IDisposable
         var settings = Settings();
         Directory.CreateDirectory(DataDirectory.JournalFile(settings.DataDirectory));
         Assert.Contains(settings.DataDirectory, Assert.Throws<SettingsException>(() => DataDirectory.MakeJournal(settings)).Message);
+    }
+
+    [Fact]
+    public void A_refusal_holds_for_the_next_start_or_says_that_it_could_not_be_saved()
+    {
+        var settings = Settings();
+        Assert.StartsWith("wrong data. Do not start it before", DataDirectory.Refuse(settings, "wrong data"));
+        Assert.Null(DataDirectory.RefusalIn(settings));
+
+        Directory.CreateDirectory(settings.DataDirectory);
+        Assert.Equal("wrong data", DataDirectory.Refuse(settings, "wrong data"));
+        Assert.StartsWith("wrong data. Then delete", DataDirectory.RefusalIn(settings));
+    }
+
+    [Theory]
+    [InlineData(0.5, false)]
+    [InlineData(100, true)]
+    public async Task A_disk_with_less_room_than_the_limit_is_warned_of(double timesFree, bool isWarned)
+    {
+        var settings = Settings();
+        Directory.CreateDirectory(settings.DataDirectory);
+        var limitMiB = (long)(timesFree * (new DriveInfo(_folder).AvailableFreeSpace >> 20));
+        var checkup = new NodeCheckup(settings, NoLogger.Instance) { LowDiskMiB = limitMiB };
+
+        await checkup.RunAsync(ended: Task.CompletedTask);
+
+        Assert.Equal(isWarned, checkup.Last.Warnings.Contains($"less than {limitMiB} MiB are free on the disk of the data directory"));
     }
 
     private static string JournalMode(NodeSettings settings)
