@@ -40,7 +40,7 @@ internal static class EventRoutes
         new("type", typeof(string[])),
         new("key", typeof(string[])),
         new("named", typeof(bool)) { Description = "false: a stream leaves out the field 'event'" },
-        new("format", typeof(string)) { Description = "cloudevents: structured CloudEvents" },
+        QueryParameter.OneOf("format", "cloudevents"),
     ];
 
     public static void Map(IEndpointRouteBuilder web, ClusterNode node)
@@ -56,6 +56,7 @@ internal static class EventRoutes
         web.Strict("PUT", Topic, api.ConfigureAsync,
             new("configureTopic", "Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions))
             {
+                IsBodyOptional = true,
                 Statuses = [200, 201],
             });
         web.Strict("DELETE", Topic, api.DeleteAsync,
@@ -66,12 +67,18 @@ internal static class EventRoutes
             new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
             {
                 Query = [Envelope, new(EventBodies.Expected, typeof(long))],
+                Headers = [new("Idempotency-Key", typeof(string)) { Description = "Gives message IDs to events that have none" }],
                 Statuses = [201],
             });
         web.Route("GET", Topic + "/events", api.ReadAsync,
             new("readEvents", "Reads a page or a stream of events", typeof(RouteShapes.Either<PageReply, RouteShapes.CloudEventPage>))
             {
                 Query = Reading,
+                Headers =
+                [
+                    new("Last-Event-ID", typeof(long)) { Description = "Goes on after this offset" },
+                    QueryParameter.OneOf("hasleader", "true") with { Description = "Ends a stream when its node knows no leader" },
+                ],
                 AlsoAs = "text/event-stream",
                 IsRead = true,
             });
@@ -90,6 +97,7 @@ internal static class EventRoutes
         web.Strict("PUT", Group, api.ConfigureAsync,
             new("configureGroup", "Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions))
             {
+                IsBodyOptional = true,
                 Query = [From],
                 Statuses = [200, 201],
             });
@@ -106,7 +114,10 @@ internal static class EventRoutes
             new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
         web.Strict("POST", Group + "/seek", api.SeekAsync, new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
         web.Strict("POST", Group + "/redrive", api.RedriveAsync,
-            new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody)));
+            new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody))
+            {
+                IsBodyOptional = true,
+            });
         web.Route("POST", Group + "/fetch", api.FetchAsync,
             new("fetchExclusive", "Hands the next events to one member alone", typeof(FetchedReply), typeof(FetchBody)));
         web.Route("POST", Group + "/ack", api.AcknowledgeAsync,

@@ -18,7 +18,13 @@ internal sealed class OpenApiDocument
     private const string Path = "/v1/openapi.json";
     private const string Json = "application/json";
 
-    private static readonly string[] LevelHeaders = [ReadHeaders.Consistency, ReadHeaders.MaxAge, ReadHeaders.MinRevision];
+    private static readonly QueryParameter[] LevelHeaders =
+    [
+        QueryParameter.OneOf(ReadHeaders.Consistency, ReadHeaders.Levels),
+        new(ReadHeaders.MaxAge, typeof(string)) { Description = "For a bounded read: 500ms, 2s" },
+        ReadHeaders.MinRevision,
+    ];
+
     private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
     private readonly OpenApiSchemas _schemas = new();
@@ -41,13 +47,16 @@ internal sealed class OpenApiDocument
     private static string MediaTypeOf(Type type) =>
         type == typeof(string) ? "text/plain" : type == typeof(byte[]) ? "application/octet-stream" : Json;
 
-    /// <summary>The body of a request or an answer. Forms without a media type are left out.</summary>
+    /// <summary>The body of an answer. Forms without a media type are left out.</summary>
     private static object Content(string description, params (string? MediaType, JsonNode Schema)[] forms) => new
     {
         description,
         content = forms.Where(form => form.MediaType is not null)
             .ToDictionary(form => form.MediaType!, form => new { schema = form.Schema }),
     };
+
+    private static object Request(string mediaType, JsonNode schema, bool required) =>
+        new { required, content = new Dictionary<string, object> { [mediaType] = new { schema } } };
 
     private object Of(IEnumerable<RouteEndpoint> endpoints, string prefix, bool hasGateway)
     {
@@ -92,9 +101,9 @@ internal sealed class OpenApiDocument
         [
             .. endpoint.RoutePattern.Parameters.Select(each => ParameterOf(each.Name, "path")),
             .. about.Query.Select(each => ParameterOf(each, "query")),
-            .. (about.IsRead ? LevelHeaders : []).Select(name => ParameterOf(name, "header")),
+            .. about.Headers.Concat(about.IsRead ? LevelHeaders : []).Select(each => ParameterOf(each, "header")),
         ];
-        var requestBody = about.Body is { } body ? Content("The request", (MediaTypeOf(body), _schemas.Of(body))) : null;
+        var requestBody = about.Body is { } body ? Request(MediaTypeOf(body), _schemas.Of(body), !about.IsBodyOptional) : null;
         return new { operationId = about.Id, summary = about.Summary, parameters, requestBody, responses };
     }
 
@@ -107,16 +116,20 @@ internal sealed class OpenApiDocument
             summary = $"Calls {route.Method}",
             tags = new[] { "etcd" },
             parameters = Array.Empty<object>(),
-            requestBody = Content("The request", (Json, _schemas.Of(route.Request, isGateway: true))),
+            requestBody = Request(Json, _schemas.Of(route.Request, isGateway: true), required: false),
             responses = new Dictionary<string, object>
             {
                 ["200"] = route.GivesMany
-                    ? Content("A stream with one such object on each line", (Json, OpenApiSchemas.ObjectOf([("result", response)])))
+                    ? Content("A stream with one such object on each line", (Json, LineOf(response)))
                     : Content("OK", (Json, response)),
                 ["default"] = Content("A failure", (Json, failure)),
             },
         };
     }
+
+    /// <summary>A stream that breaks has sent its status already, so its last line has the error.</summary>
+    private JsonObject LineOf(JsonObject response) =>
+        OpenApiSchemas.ObjectOf([("result", response), ("error", _schemas.Of(typeof(RouteShapes.GatewayStreamError)))]);
 
     private object ParameterOf(QueryParameter parameter, string place) => new
     {
@@ -124,6 +137,6 @@ internal sealed class OpenApiDocument
         @in = place,
         required = parameter.IsRequired || place == "path",
         description = parameter.Description,
-        schema = _schemas.Of(parameter.Type),
+        schema = parameter.Choices.Count > 0 ? OpenApiSchemas.EnumOf(parameter.Choices) : _schemas.Of(parameter.Type),
     };
 }

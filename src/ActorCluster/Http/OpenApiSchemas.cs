@@ -33,6 +33,9 @@ internal sealed class OpenApiSchemas
         ["properties"] = new JsonObject(fields.Select(each => KeyValuePair.Create(each.Name, (JsonNode?)each.Schema))),
     };
 
+    public static JsonObject EnumOf(IEnumerable<string> words) =>
+        new() { ["type"] = "string", ["enum"] = JsonSerializer.SerializeToNode(words) };
+
     public JsonObject Of(Type type) => type switch
     {
         _ when Nullable.GetUnderlyingType(type) is { } inner => Of(inner),
@@ -124,11 +127,7 @@ internal sealed class OpenApiSchemas
         var one = field.FieldType switch
         {
             FieldType.Message => Of(field.MessageType, isGateway),
-            FieldType.Enum => new JsonObject
-            {
-                ["type"] = "string",
-                ["enum"] = JsonSerializer.SerializeToNode(field.EnumType.Values.Select(value => value.Name)),
-            },
+            FieldType.Enum => EnumOf(field.EnumType.Values.Select(value => value.Name)),
             FieldType.String => Scalar("string"),
             FieldType.Bytes => Scalar("string", "byte"),
             FieldType.Bool => Scalar("boolean"),

@@ -9,7 +9,8 @@ internal static class RouteCatalog
 {
     private static readonly QueryParameter Wait = new("wait", typeof(string)) { Description = "Waits for the saga's end: 30s, up to 10m" };
     private static readonly QueryParameter Version = new("version", typeof(long));
-    private static readonly QueryParameter[] Level = [new("level", typeof(string)) { Description = "one, majority or all" }, "within"];
+    private static readonly QueryParameter[] Level = [QueryParameter.OneOf("level", "one", "majority", "all"), "within"];
+    private static readonly QueryParameter Format = QueryParameter.OneOf("format", "json", "csv");
 
     public static IReadOnlyDictionary<string, RouteDescription> All { get; } = new Dictionary<string, RouteDescription>
     {
@@ -25,9 +26,7 @@ internal static class RouteCatalog
         ["GET /version"] = new("getVersion", "The version of etcd's interface", typeof(VersionReply)),
         ["GET /v1/openapi.json"] = new("getOpenApi", "This document", typeof(JsonElement)),
         ["POST /v1/commands"] =
-            new("executeCommand", "Runs several operations: all of them or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command))
-            {
-            },
+            new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)),
 
         ["POST /v1/sagas"] =
             new("startSaga", "Starts a saga; with wait, answers all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
@@ -37,7 +36,13 @@ internal static class RouteCatalog
             },
         ["GET /v1/sagas"] = new("listSagas", "Lists sagas, the newest first", typeof(SagaPage))
         {
-            Query = ["status", "definition", "prefix", "parent", "since", "until", "waiting", "after", Version, new("limit", typeof(int))],
+            Query =
+            [
+                QueryParameter.OneOf("status", "running", "compensating", "completed", "compensated", "stuck"),
+                "definition", "prefix", "parent", "since", "until",
+                QueryParameter.OneOf("waiting", "start", "limit", "timer", "signal", "event", "child", "person"),
+                "after", Version, new("limit", typeof(int)),
+            ],
             IsRead = true,
         },
         ["GET /v1/sagas/{id}"] = new("getSaga", "Shows a saga", typeof(Saga)) { Query = [Wait], IsRead = true },
@@ -46,11 +51,13 @@ internal static class RouteCatalog
         ["POST /v1/sagas/{id}/skip"] = new("skipSagaStep", "Skips a step; the body is its output", typeof(SagaMoved), typeof(JsonElement))
         {
             Query = [Required("step")],
+            IsBodyOptional = true,
         },
         ["POST /v1/sagas/{id}/cancel"] = new("cancelSaga", "Undoes a saga", typeof(SagaMoved)) { Query = ["reason"] },
         ["POST /v1/sagas/{id}/signal"] = new("signalSaga", "Sends a signal; the body is its data", typeof(SagaMoved), typeof(JsonElement))
         {
             Query = [Required("name")],
+            IsBodyOptional = true,
         },
         ["POST /v1/sagas/{id}/mend"] = new("mendSaga", "Replaces the input or the URL of a step", typeof(SagaMoved), typeof(MendSagaBody)),
         ["GET /v1/schemas/saga.json"] =
@@ -58,13 +65,13 @@ internal static class RouteCatalog
 
         ["GET /v1/query"] = new("query", "Runs one SELECT", typeof(QueryReply))
         {
-            Query = [Required("sql"), new("maxRows", typeof(int)), "format"],
+            Query = [Required("sql"), new("maxRows", typeof(int)), Format],
             AlsoAs = "text/csv",
             IsRead = true,
         },
         ["POST /v1/query"] = new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryReply), typeof(QueryBody))
         {
-            Query = ["format"],
+            Query = [Format],
             AlsoAs = "text/csv",
             IsRead = true,
         },
@@ -81,6 +88,7 @@ internal static class RouteCatalog
         ["PUT /v1/registers/{key}"] = new("setRegister", "Writes a register; the body is its value", typeof(RegisterReply), typeof(byte[]))
         {
             Query = [Version],
+            IsBodyOptional = true,
             Failure = typeof(RegisterError),
         },
         ["DELETE /v1/registers/{key}"] =

@@ -9,6 +9,12 @@ internal sealed record RouteDescription(string Id, string Summary, Type Reply, T
 {
     public IReadOnlyList<QueryParameter> Query { get; init; } = [];
 
+    /// <summary>The request headers that it reads, apart from those of consistency levels.</summary>
+    public IReadOnlyList<QueryParameter> Headers { get; init; } = [];
+
+    /// <summary>A request may leave out its <see cref="Body"/>.</summary>
+    public bool IsBodyOptional { get; init; }
+
     /// <summary>The statuses with which it answers <see cref="Reply"/>.</summary>
     public IReadOnlyList<int> Statuses { get; init; } = [200];
 
@@ -35,6 +41,12 @@ internal sealed record QueryParameter(string Name, Type Type)
     public bool IsRequired { get; init; }
 
     public string? Description { get; init; }
+
+    /// <summary>All values that it can have; empty if there is no such list.</summary>
+    public IReadOnlyList<string> Choices { get; private init; } = [];
+
+    public static QueryParameter OneOf(string name, params IReadOnlyList<string> choices) =>
+        new(name, typeof(string)) { Choices = choices };
 
     public static implicit operator QueryParameter(string name) => new(name, typeof(string));
 }

@@ -35,6 +35,10 @@ internal static class RouteShapes
 
     internal sealed record GatewayError(string Error, int Code, string Message);
 
+    internal sealed record GatewayStreamError(
+        int Code, [property: JsonPropertyName("grpc_code")] int GrpcCode, [property: JsonPropertyName("http_code")] int HttpCode,
+        string Message);
+
     internal sealed record BreakersReply(string Node, Breaker[] Breakers);
 
     internal sealed record Breaker(

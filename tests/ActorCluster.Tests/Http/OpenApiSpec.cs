@@ -121,6 +121,53 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         Assert.Empty(untried);
     }
 
+    [Fact]
+    public async Task A_body_is_required_where_the_route_refuses_a_request_without_one()
+    {
+        foreach (var (path, methods) in (await PathsAsync()).Where(path => path.Key.StartsWith("/v1/", StringComparison.Ordinal)))
+        {
+            foreach (var (method, operation) in methods!.AsObject().Where(each => each.Value!["requestBody"] is not null))
+            {
+                var query = operation!["parameters"]!.AsArray().Where(each => $"{each!["in"]}" == "query" && (bool)each["required"]!);
+                var url = $"{path.Replace("{", "").Replace("}", "")}?{string.Join('&', query.Select(each => $"{each!["name"]}=true"))}";
+                using var response = await node.Http.SendAsync(new(HttpMethod.Parse(method), url));
+                Assert.Equal((url, (int)response.StatusCode == 400), (url, (bool?)operation["requestBody"]!["required"] ?? false));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("/v1/sagas", "status")]
+    [InlineData("/v1/sagas", "waiting")]
+    [InlineData("/v1/shared/flags/{name}", "level")]
+    public async Task A_route_takes_every_choice_of_a_parameter(string path, string name)
+    {
+        var choices = (await ParameterAsync(path, "get", name))["schema"]!["enum"];
+        foreach (var choice in Assert.IsType<JsonArray>(choices))
+        {
+            await node.CallAsync(200, $"GET {path.Replace("{name}", "choice")}?{name}={choice}");
+        }
+    }
+
+    [Theory]
+    [InlineData("post", "Idempotency-Key")]
+    [InlineData("get", "Last-Event-ID")]
+    [InlineData("get", "hasleader")]
+    public async Task The_headers_of_events_are_described(string method, string name) =>
+        Assert.Equal("header", $"{(await ParameterAsync("/v1/topics/{topic}/events", method, name))["in"]}");
+
+    [Fact]
+    public async Task A_stream_of_the_gateway_can_end_with_an_error()
+    {
+        var line = (await PathsAsync())["/v3/watch"]!["post"]!["responses"]!["200"]!["content"]!["application/json"]!["schema"]!;
+        Assert.Equal(["result", "error"], line["properties"]!.AsObject().Select(field => field.Key));
+    }
+
+    private async Task<JsonObject> PathsAsync() => JsonNode.Parse(await node.Http.GetStringAsync("/v1/openapi.json"))!["paths"]!.AsObject();
+
+    private async Task<JsonNode> ParameterAsync(string path, string method, string name) =>
+        Assert.Single((await PathsAsync())[path]![method]!["parameters"]!.AsArray(), each => $"{each!["name"]}" == name)!;
+
     private static bool Matches(string[] pattern, string[] path) =>
         pattern.Length == path.Length && pattern.Index().All(part => part.Item == path[part.Index] || part.Item.StartsWith('{'));
 
@@ -146,7 +193,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         }
 
         var described = operation["responses"]![status] ?? (response.IsSuccessStatusCode ? null : operation["responses"]!["default"]);
-        Check($"{status} of {method} {path}", described, response.Content.Headers.ContentType?.MediaType ?? "text/plain", answer);
+        Check($"{status} of {method} {path}", described, response.Content.Headers.ContentType?.MediaType ?? "no media type", answer);
     }
 
     private void Check(string what, JsonNode? described, string mediaType, string text)
