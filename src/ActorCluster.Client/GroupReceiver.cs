@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
@@ -8,12 +7,6 @@ namespace ActorCluster.Client;
 /// <summary>A member that shares a group's events.</summary>
 internal sealed class GroupReceiver(ClusterCalls calls, string path, string member, int max)
 {
-    public const int DefaultMaxEvents = 100;
-
-    private const int WaitMs = 20_000;
-
-    private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
-
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         ReceivedEvent? current = null;
@@ -46,8 +39,8 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             node =>
             {
                 var rejoin = attempts++ > 0 || isFirst;
-                return node.SendAsync(
-                    Post("receive", new { member, max, rejoin, create = isFirst, waitMs = rejoin ? 0 : WaitMs }), cancellation);
+                var waitMs = rejoin ? 0 : (int)BatchRules.Wait.TotalMilliseconds;
+                return node.SendAsync(Post("receive", new { member, max, rejoin, create = isFirst, waitMs }), cancellation);
             },
             cancellation);
     }
@@ -55,12 +48,12 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
     /// <param name="current">The event at which the application left its loop, mostly by an exception: that is a failed attempt.</param>
     private async Task LeaveAsync(ReceivedEvent? current)
     {
-        using var patience = new CancellationTokenSource(LeaveWithin);
+        using var patience = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
             if (current is { IsSettled: false })
             {
-                await current.RefuseAsync("the member ended at this event", null, patience.Token).ConfigureAwait(false);
+                await current.RefuseAsync(BatchRules.EndedReason, null, patience.Token).ConfigureAwait(false);
             }
 
             await SendAsync("leave", new { member }, patience.Token).ConfigureAwait(false);
@@ -80,31 +73,12 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
     /// <summary>The events of one answer.</summary>
     internal sealed class Batch(GroupReceiver receiver, string member, JsonElement answer)
     {
-        private readonly List<long> _skipped = [];
-        private volatile bool _isLost;
+        private readonly BatchRules _rules = new(answer.GetProperty("redeliverAfterMs").GetInt64(), TimeProvider.System);
 
         private IEnumerable<JsonElement> All => answer.GetProperty("events").EnumerateArray();
 
-        /// <summary>Leaves out events behind one of their key that is not acknowledged, and all once half of their time is over.</summary>
-        public IEnumerable<ReceivedEvent> Events()
-        {
-            var (began, holdMs) = (Stopwatch.GetTimestamp(), answer.GetProperty("redeliverAfterMs").GetInt64());
-            Dictionary<string, ReceivedEvent> lastOfKey = [];
-            foreach (var next in All.Select(json => new ReceivedEvent(json, this)))
-            {
-                var isLate = lastOfKey.Count > 0 && Stopwatch.GetElapsedTime(began).TotalMilliseconds > holdMs / 2;
-                var waits = next.Key.Length > 0 && lastOfKey.GetValueOrDefault(next.Key) is { IsAcknowledged: false };
-                lastOfKey[next.Key] = next;
-                if (_isLost || isLate || waits)
-                {
-                    _skipped.Add(next.Offset);
-                }
-                else
-                {
-                    yield return next;
-                }
-            }
-        }
+        public IEnumerable<ReceivedEvent> Events() =>
+            _rules.Offer(All.Select(json => new ReceivedEvent(json, this)), each => (each.Offset, each.Key, each.IsAcknowledged));
 
         public long[] From(long first) => [.. All.Select(json => json.GetProperty("offset").GetInt64()).SkipWhile(each => each != first)];
 
@@ -118,7 +92,7 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             }
             catch
             {
-                _isLost = true;
+                _rules.Lose();
                 throw;
             }
         }
@@ -127,9 +101,9 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         {
             try
             {
-                if (_skipped.Count > 0)
+                if (_rules.Skipped.Count > 0)
                 {
-                    await SettleAsync("release", _skipped, null, null, cancellation).ConfigureAwait(false);
+                    await SettleAsync("release", _rules.Skipped, null, null, cancellation).ConfigureAwait(false);
                 }
             }
             catch (ActorClusterException failure) when (failure.Code == ErrorCodes.Conflict)

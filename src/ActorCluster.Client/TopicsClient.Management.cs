@@ -61,7 +61,7 @@ public sealed partial class TopicsClient
     /// <param name="cancellationToken">Leaves the group.</param>
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
-        ReceiveAsync(topic, group, GroupReceiver.DefaultMaxEvents, member, cancellationToken);
+        ReceiveAsync(topic, group, BatchRules.DefaultMaxEvents, member, cancellationToken);
 
     /// <summary>
     /// Joins a consumer group as a member that holds at most <paramref name="maxEvents"/> events, not 100. Give 1 for long jobs: then no

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
+using BatchRules = ActorCluster.Client.BatchRules;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Events;
@@ -7,11 +8,6 @@ namespace ActorCluster.Events;
 /// <summary>A member that shares a group's events, in a program that runs a node.</summary>
 internal sealed class GroupReceiver(GroupCalls calls, string topic, string group, string member, int maxEvents)
 {
-    public const int DefaultMaxEvents = 100;
-
-    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
-
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var request = new ReceiveEvents(topic, group, member, maxEvents) { Rejoin = true };
@@ -21,7 +17,8 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
             for (; ; request = request with { Rejoin = false, CreateAt = null })
             {
                 var received = await calls.RepeatAsync(
-                    isRepeated => calls.ReceiveAsync(isRepeated ? request with { Rejoin = true } : request, Wait, cancellationToken),
+                    isRepeated =>
+                        calls.ReceiveAsync(isRepeated ? request with { Rejoin = true } : request, BatchRules.Wait, cancellationToken),
                     cancellationToken);
                 var batch = new Batch(calls, request, received);
                 foreach (var next in batch.Events())
@@ -43,12 +40,12 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
     /// <param name="current">The event at which the application left its loop, mostly by an exception: that is a failed attempt.</param>
     private async Task LeaveAsync(ReceivedEvent? current)
     {
-        using var patience = new CancellationTokenSource(LeaveWithin, calls.Time);
+        using var patience = new CancellationTokenSource(BatchRules.LeaveWithin, calls.Time);
         try
         {
             if (current is { Outcome: null })
             {
-                await current.RefuseAsync("the member ended at this event", null, patience.Token);
+                await current.RefuseAsync(BatchRules.EndedReason, null, patience.Token);
             }
 
             await calls.ChangeAsync(new LeaveGroup(topic, group, member), patience.Token);
@@ -62,29 +59,11 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
     /// <summary>The events of one answer.</summary>
     internal sealed class Batch(GroupCalls calls, ReceiveEvents request, Received received)
     {
-        private readonly List<long> _skipped = [];
-        private volatile bool _isLost;
+        private readonly BatchRules _rules = new(received.RedeliverAfterMs, calls.Time);
 
-        /// <summary>Leaves out events behind one of their key that is not acknowledged, and all once half of their time is over.</summary>
-        public IEnumerable<ReceivedEvent> Events()
-        {
-            var began = calls.Time.GetTimestamp();
-            Dictionary<string, ReceivedEvent> lastOfKey = [];
-            foreach (var next in received.Events.Select(each => new ReceivedEvent(each, this)))
-            {
-                var isLate = lastOfKey.Count > 0 && calls.Time.GetElapsedTime(began).TotalMilliseconds > received.RedeliverAfterMs / 2;
-                var waits = next.Key.Length > 0 && lastOfKey.GetValueOrDefault(next.Key) is { Outcome: not Settlement.Acknowledge };
-                lastOfKey[next.Key] = next;
-                if (_isLost || isLate || waits)
-                {
-                    _skipped.Add(next.Offset.Value);
-                }
-                else
-                {
-                    yield return next;
-                }
-            }
-        }
+        public IEnumerable<ReceivedEvent> Events() => _rules.Offer(
+            received.Events.Select(each => new ReceivedEvent(each, this)),
+            each => (each.Offset.Value, each.Key, each.Outcome == Settlement.Acknowledge));
 
         public long[] From(Offset first) =>
             [.. received.Events.Select(each => each.Event.Offset.Value).SkipWhile(each => each != first.Value)];
@@ -103,7 +82,7 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
             }
             catch
             {
-                _isLost = true;
+                _rules.Lose();
                 throw;
             }
         }
@@ -112,9 +91,9 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
         {
             try
             {
-                if (_skipped.Count > 0)
+                if (_rules.Skipped.Count > 0)
                 {
-                    await SettleAsync(Settlement.Release, _skipped, "", null, cancellationToken);
+                    await SettleAsync(Settlement.Release, _rules.Skipped, "", null, cancellationToken);
                 }
             }
             catch (CommandFailedException failure) when (failure.Code == Code.Conflict)

@@ -65,7 +65,7 @@ public sealed partial class Topics
     /// <exception cref="CommandFailedException">A name is wrong, or the group was deleted.</exception>
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
-        ReceiveAsync(topic, group, GroupReceiver.DefaultMaxEvents, member, cancellationToken);
+        ReceiveAsync(topic, group, Client.BatchRules.DefaultMaxEvents, member, cancellationToken);
 
     /// <summary>
     /// Joins a consumer group as a member that holds at most <paramref name="maxEvents"/> events, not 100. Give 1 for long jobs: then no

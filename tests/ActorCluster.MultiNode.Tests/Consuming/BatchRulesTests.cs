@@ -1,0 +1,55 @@
+using ActorCluster.Client;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Consuming;
+
+public sealed class BatchRulesTests
+{
+    private readonly Clock _clock = new();
+    private readonly HashSet<int> _acknowledged = [];
+    private readonly BatchRules _rules;
+
+    public BatchRulesTests() => _rules = new BatchRules(holdMs: 1000, _clock);
+
+    [Fact]
+    public void An_event_waits_behind_an_unacknowledged_one_of_its_key()
+    {
+        Offer(["a", "b", "", "a", "b", "", "a"], () => _acknowledged.Add(1));
+        Assert.Equal([3, 6], _rules.Skipped);
+    }
+
+    [Fact]
+    public void The_rest_is_skipped_once_half_of_the_time_is_over()
+    {
+        Offer(["a", "b", "c", "d"], () => _clock.NowMs += 250);
+        Assert.Equal([3], _rules.Skipped);
+    }
+
+    [Fact]
+    public void The_rest_is_skipped_after_a_failed_settlement()
+    {
+        Offer(["a", "b", "c"], _rules.Lose);
+        Assert.Equal([1, 2], _rules.Skipped);
+    }
+
+    private void Offer(string[] keys, Action handle)
+    {
+        List<long> handled = [];
+        foreach (var offset in _rules.Offer(Enumerable.Range(0, keys.Length), i => (i, keys[i], _acknowledged.Contains(i))))
+        {
+            handled.Add(offset);
+            handle();
+        }
+
+        Assert.Equal(keys.Select((_, i) => (long)i).Except(_rules.Skipped), handled);
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public long NowMs { get; set; }
+
+        public override long TimestampFrequency => 1000;
+
+        public override long GetTimestamp() => NowMs;
+    }
+}
