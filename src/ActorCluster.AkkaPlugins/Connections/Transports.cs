@@ -44,7 +44,7 @@ internal sealed class LocalTransport(ClusterNode node) : ITransport
         }
         catch (CommandFailedException failed)
         {
-            throw CallFailedException.Of(GrpcEndpoint.ToException(new() { Code = failed.Code, Message = failed.Message }));
+            throw CallFailedException.Of(GrpcErrors.Of(new() { Code = failed.Code, Message = failed.Message }));
         }
         catch (ReadUnavailableException failed)
         {

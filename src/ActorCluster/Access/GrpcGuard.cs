@@ -31,7 +31,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
             case { } refusal:
                 context.Response.ContentType = "application/grpc";
                 GrpcEndpoint.Refuse(context, refusal);
-                node.Metrics.Grpc[GrpcEndpoint.OutcomeOf(refusal.Code)].Record(Stopwatch.GetElapsedTime(began));
+                node.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(Stopwatch.GetElapsedTime(began));
                 return;
             case null when !rule.NeedsLogin:
                 // Tells the guard of streams that this call was seen, and has no permissions to lose.

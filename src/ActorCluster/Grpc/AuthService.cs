@@ -63,7 +63,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         var (state, header) = await ReadAsync(context);
         return state.Users.TryGetValue(request.Name, out var user)
             ? new() { Header = header, Roles = { user.Roles } }
-            : throw GrpcEndpoint.ToException(Failures.Of(AuthRules.UserNotFound));
+            : throw GrpcErrors.Of(Failures.Of(AuthRules.UserNotFound));
     }
 
     public override async Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)
@@ -97,7 +97,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         var (state, header) = await ReadAsync(context);
         return state.Roles.TryGetValue(request.Role, out var held)
             ? new() { Header = header, Perm = { (request.Role == AuthState.Root ? [Everything] : held).Select(AuthTranslation.ToWire) } }
-            : throw GrpcEndpoint.ToException(Failures.Of(AuthRules.RoleNotFound));
+            : throw GrpcErrors.Of(Failures.Of(AuthRules.RoleNotFound));
     }
 
     public override async Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context)

@@ -33,7 +33,7 @@ internal sealed class CallOutcomes(ClusterNode node) : Interceptor
             {
                 GrpcStatusCode.Ok => RequestOutcome.Ok,
                 GrpcStatusCode.Cancelled => RequestOutcome.Canceled,
-                _ => GrpcEndpoint.OutcomeOf(status),
+                _ => GrpcErrors.OutcomeOf(status),
             };
             RequestSpans.EndGrpc(span, outcome, (int)status);
 
@@ -81,8 +81,8 @@ internal sealed class CallOutcomes(ClusterNode node) : Interceptor
         var refusal = cause switch
         {
             GrpcException known => known,
-            CommandFailedException failed => GrpcEndpoint.ToException(new Failure { Code = failed.Code, Message = failed.Message }),
-            ReadUnavailableException => new(GrpcStatusCode.Unavailable, "etcdserver: request timed out") { Detail = cause.Message },
+            CommandFailedException failed => GrpcErrors.Of(new Failure { Code = failed.Code, Message = failed.Message }),
+            ReadUnavailableException unavailable => GrpcErrors.OfRead(unavailable),
             InvalidProtocolBufferException => new(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {cause.Message}"),
             _ when cause is IOException or OperationCanceledException || context.CancellationToken.IsCancellationRequested =>
                 new(GrpcStatusCode.Cancelled, cause.Message),

@@ -38,14 +38,7 @@ internal sealed class ClusterService(ClusterNode node)
     {
         if (MemberListRequest.Parser.ParseFrom(bytes).Linearizable)
         {
-            try
-            {
-                await node.ReadAsync(new TopicsQuery(), Consistency.Linearizable, cancellation);
-            }
-            catch (ReadUnavailableException e)
-            {
-                throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: request timed out") { Detail = e.Message };
-            }
+            await node.ReadAsync(new TopicsQuery(), Consistency.Linearizable, cancellation);
         }
 
         return new MemberListResponse
@@ -106,7 +99,7 @@ internal sealed class ClusterService(ClusterNode node)
         var (code, message) = (answer.Outcome, answer.Refusal) switch
         {
             (ChangeOutcome.NotLeader, _) => (GrpcStatusCode.Unavailable, "etcdserver: no leader"),
-            (ChangeOutcome.Unknown, _) => (GrpcStatusCode.Unavailable, "etcdserver: request timed out"),
+            (ChangeOutcome.Unknown, _) => (GrpcStatusCode.Unavailable, GrpcErrors.TimedOutText),
             (_, ChangeRefusal.NoSuchMember) => (GrpcStatusCode.NotFound, "etcdserver: member not found"),
             (_, ChangeRefusal.InUse) when change is AddLearner && answer.Configuration.Members.Count >= Configuration.MaxMembers =>
                 (GrpcStatusCode.FailedPrecondition, answer.Text),

@@ -3,8 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using ActorCluster.Client.Wire;
-using ActorCluster.Core.Kv;
-using ActorCluster.Machine.Wire;
 using ActorCluster.Telemetry;
 using Akka.Event;
 using Google.Protobuf;
@@ -62,8 +60,13 @@ internal sealed class GrpcEndpoint(
         }
         catch (GrpcException e)
         {
-            outcome = OutcomeOf(e.Code);
+            outcome = GrpcErrors.OutcomeOf(e.Code);
             Refuse(context, e);
+        }
+        catch (ReadUnavailableException e)
+        {
+            outcome = RequestOutcome.Failed;
+            Refuse(context, GrpcErrors.OfRead(e));
         }
         catch (BadHttpRequestException e) when (e.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -99,33 +102,6 @@ internal sealed class GrpcEndpoint(
         outcome == RequestOutcome.Ok ? 0
         : int.TryParse(context.Response.Headers[Trailers[0]], out var refused) ? refused
         : (int)(outcome == RequestOutcome.Canceled ? GrpcStatusCode.Cancelled : GrpcStatusCode.Unknown);
-
-    internal static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch
-    {
-        GrpcStatusCode.Unavailable or GrpcStatusCode.ResourceExhausted or GrpcStatusCode.DeadlineExceeded
-            or GrpcStatusCode.Internal or GrpcStatusCode.Unknown => RequestOutcome.Failed,
-        _ => RequestOutcome.Refused,
-    };
-
-    /// <summary>
-    /// The status under which a failure of the state machine goes out. etcd's clients know an error by its whole text (api/v3rpc/rpctypes), so that text is etcd's; what there is
-    /// to say besides goes into the metadata.
-    /// </summary>
-    public static GrpcException ToException(Failure failure) => failure.Code switch
-    {
-        Failure.Types.Code.Invalid when failure.Message == KvRules.TtlTooLarge => new(GrpcStatusCode.OutOfRange, failure.Message),
-        Failure.Types.Code.NoSpace =>
-            new(GrpcStatusCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded") { Detail = failure.Message },
-        Failure.Types.Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
-        Failure.Types.Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
-        Failure.Types.Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
-        Failure.Types.Code.Compacted or Failure.Types.Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
-        Failure.Types.Code.Unavailable => new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = failure.Message },
-        Failure.Types.Code.OutcomeUnknown => new(GrpcStatusCode.Unavailable, "etcdserver: request timed out") { Detail = failure.Message },
-        Failure.Types.Code.TooLarge => new(GrpcStatusCode.InvalidArgument, "etcdserver: request is too large") { Detail = failure.Message },
-        Failure.Types.Code.TooManyRequests => new(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests") { Detail = failure.Message },
-        _ => new(GrpcStatusCode.Unknown, failure.Message),
-    };
 
     internal static void Refuse(HttpContext context, GrpcException refusal)
     {

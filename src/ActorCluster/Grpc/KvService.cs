@@ -157,16 +157,8 @@ internal sealed class KvService
 
     private async Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellation)
     {
-        try
-        {
-            var answer = await node.ReadAsync(query, level, cancellation);
-            if (answer.Rejection is { } rejection) throw GrpcEndpoint.ToException(Failures.Of(rejection));
-            return answer;
-        }
-        catch (ReadUnavailableException e)
-        {
-            throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: request timed out") { Detail = e.Message };
-        }
+        var answer = await node.ReadAsync(query, level, cancellation);
+        return answer.Rejection is { } rejection ? throw GrpcErrors.Of(Failures.Of(rejection)) : answer;
     }
 
     private static ReadDemand Level(HttpContext context, RangeRequest request)
@@ -185,7 +177,7 @@ internal sealed class KvService
 
     private static void Require(Failure? failure)
     {
-        if (failure is not null) throw GrpcEndpoint.ToException(failure);
+        if (failure is not null) throw GrpcErrors.Of(failure);
     }
 
     private static ReadOnlyMemory<byte> Contiguous(ReadOnlySequence<byte> bytes) =>

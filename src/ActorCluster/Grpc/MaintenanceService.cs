@@ -89,7 +89,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     {
         await node.CatchUpAsync(context.CancellationToken);
         var answer = await node.ReadAsync(new VersionsQuery(new Revision(request.Revision)), Consistency.Local, context.CancellationToken);
-        var found = answer.Result as VersionsQueryResult ?? throw GrpcEndpoint.ToException(Failures.Of(answer.Rejection!));
+        var found = answer.Result as VersionsQueryResult ?? throw GrpcErrors.Of(Failures.Of(answer.Rejection!));
         return new HashKVResponse
         {
             Header = node.Header(answer),
@@ -138,7 +138,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             TransferOutcome.Done => new MoveLeaderResponse { Header = node.Header(status.Revision, answer.Term.Value) },
             TransferOutcome.NotLeader => throw NotLeader(answer.Leader),
             TransferOutcome.NoSuchVoter => throw BadTarget($"{to} is no voter"),
-            TransferOutcome.NotTaken => throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: request timed out")
+            TransferOutcome.NotTaken => throw new GrpcException(GrpcStatusCode.Unavailable, GrpcErrors.TimedOutText)
             {
                 Detail = $"{to} did not take over; {Leads(answer.Leader)}",
             },

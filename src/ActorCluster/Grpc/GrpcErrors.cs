@@ -1,0 +1,44 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Kv;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Telemetry;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>
+/// The gRPC status of each failure. etcd's clients recognize an error by its whole text (api/v3rpc/rpctypes), so the texts are etcd's,
+/// and the explanation goes into the metadata.
+/// </summary>
+internal static class GrpcErrors
+{
+    public const string TimedOutText = "etcdserver: request timed out";
+    public const string TooLargeText = "etcdserver: request is too large";
+
+    public static GrpcException Of(Failure failure) => failure.Code switch
+    {
+        Code.Invalid when failure.Message == KvRules.TtlTooLarge => new(GrpcStatusCode.OutOfRange, failure.Message),
+        Code.NoSpace => new(GrpcStatusCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded") { Detail = failure.Message },
+        Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
+        Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
+        Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
+        Code.Compacted or Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
+        Code.Unavailable => new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = failure.Message },
+        Code.OutcomeUnknown => TimedOut(failure.Message),
+        Code.TooLarge => new(GrpcStatusCode.InvalidArgument, TooLargeText) { Detail = failure.Message },
+        Code.TooManyRequests => new(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests") { Detail = failure.Message },
+        _ => new(GrpcStatusCode.Unknown, failure.Message),
+    };
+
+    public static GrpcException OfRead(ReadUnavailableException failure) => TimedOut(failure.Message);
+
+    /// <summary>How metrics and traces count a call that ended with an error.</summary>
+    public static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch
+    {
+        GrpcStatusCode.Unavailable or GrpcStatusCode.ResourceExhausted or GrpcStatusCode.DeadlineExceeded
+            or GrpcStatusCode.Internal or GrpcStatusCode.Unknown => RequestOutcome.Failed,
+        _ => RequestOutcome.Refused,
+    };
+
+    private static GrpcException TimedOut(string detail) => new(GrpcStatusCode.Unavailable, TimedOutText) { Detail = detail };
+}
