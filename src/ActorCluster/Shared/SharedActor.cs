@@ -1,9 +1,6 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Shared;
-using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.DistributedData;
-using Akka.DistributedData.Serialization;
 using Akka.Event;
 using Microsoft.Data.Sqlite;
 using Failure = ActorCluster.Machine.Wire.Failure;
@@ -26,30 +23,18 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     private readonly SharedParts _parts;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<long, SharedRequest> _waiting = [];
-    private readonly Dictionary<string, SharedState> _changed = new(StringComparer.Ordinal);
+    private readonly SharedPeers _peers;
     private readonly Queue<SharedListing> _listings = new();
     private IActorRef _replicator = ActorRefs.Nobody;
     private Writer _self;
     private long _lastRequest;
     private string? _failure;
 
-    public SharedActor(SharedParts parts) => _parts = parts;
+    public SharedActor(SharedParts parts) => (_parts, _peers) = (parts, new SharedPeers(parts, Context));
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(SharedParts parts) => Akka.Actor.Props.Create(() => new SharedActor(parts));
-
-    /// <summary>Loads Akka.DistributedData, so that messages of its kind can be read.</summary>
-    public static void RegisterSerializers(ExtendedActorSystem system)
-    {
-        system.Settings.InjectTopLevelFallback(DistributedData.DefaultConfig());
-        var messages = new ReplicatorMessageSerializer(system);
-        system.Serialization.AddSerializer("akka-data-replication", messages);
-        system.Serialization.AddSerializationMap(typeof(IReplicatorMessage), messages);
-        var data = new ReplicatedDataSerializer(system);
-        system.Serialization.AddSerializer("akka-replicated-data", data);
-        system.Serialization.AddSerializationMap(typeof(IReplicatedDataSerialization), data);
-    }
 
     protected override void PreStart()
     {
@@ -102,10 +87,10 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 _listings.Dequeue().TrySetResult([.. keys.Keys.Where(SharedRequest.IsOwn)]);
                 break;
             case SharedPush push:
-                _replicator.Tell(Merge(push.Key, push.State, new FromPeer(Sender, push.Request)));
+                _replicator.Tell(SharedPeers.Merge(push, Sender));
                 break;
             case SharedPull pull:
-                _replicator.Tell(new Get(new SharedKey(pull.Key), ReadLocal.Instance, new FromPeer(Sender, pull.Request)));
+                _replicator.Tell(SharedPeers.Read(pull, Sender));
                 break;
             case SharedReply reply:
                 Count(reply);
@@ -117,10 +102,10 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 End(over.Request);
                 break;
             case Spread:
-                SpreadChanges();
+                _peers.SpreadChanges();
                 break;
             case SharedHello when Sender.Equals(Self) || Sender.IsNobody():
-                TellOthers(new SharedHello());
+                _peers.TellAll(new SharedHello());
                 break;
             case SharedHello:
                 // Another node uses shared data: this actor has started, which is all that it takes.
@@ -131,26 +116,6 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             default:
                 Unhandled(message);
                 break;
-        }
-    }
-
-    /// <summary>Merges what another node has.</summary>
-    /// <param name="key">What it is.</param>
-    /// <param name="state">The other node's copy.</param>
-    /// <param name="peer">Is told if this node knew more; null: nobody.</param>
-    private static Update Merge(string key, SharedState state, FromPeer? peer)
-    {
-        return new Update(new SharedKey(key), WriteLocal.Instance, data => Apply((SharedReplica?)data), peer);
-
-        SharedReplica Apply(SharedReplica? mine)
-        {
-            var merged = mine?.State.Merge(state) ?? state;
-            if (peer is not null && !merged.Equals(state))
-            {
-                peer.More = merged;
-            }
-
-            return SharedReplica.Of(merged);
         }
     }
 
@@ -200,17 +165,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 failed.TrySetException(SharedFailure.Of(
                     Failure.Types.Code.OutcomeUnknown, "this node's disk has failed: the write may or may not spread to others; read before repeating it"));
                 break;
-            case UpdateSuccess { Request: FromPeer { Request: > 0 } peer }:
-                peer.Ref.Tell(new SharedReply(peer.Request, _parts.Settings.Name, peer.More));
-                break;
-            case GetSuccess { Request: FromPeer peer } found:
-                peer.Ref.Tell(new SharedReply(peer.Request, _parts.Settings.Name, ((SharedReplica)found.Data).State));
-                break;
-            case NotFound { Request: FromPeer peer }:
-                peer.Ref.Tell(new SharedReply(peer.Request, _parts.Settings.Name, null));
-                break;
             default:
-                // A merge that nobody waits for, or that failed: the other node counts without this one.
+                _peers.Answer(response);
                 break;
         }
     }
@@ -233,7 +189,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         }
         else
         {
-            TellOthers(request.Change is null
+            _peers.TellAll(request.Change is null
                 ? new SharedPull(request.Id, request.Key)
                 : new SharedPush(request.Id, request.Key, request.State!));
         }
@@ -270,7 +226,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         if (request.State is { } merged && !merged.Equals(request.Own))
         {
             // A later read of this node alone must not show less.
-            _replicator.Tell(Merge(request.Key, merged, null));
+            _replicator.Tell(SharedPeers.Merge(request.Key, merged));
         }
 
         request.TrySetResult(true);
@@ -289,32 +245,10 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             return;
         }
 
-        _changed[request.Key] = request.State!;
+        _peers.NoteChange(request.Key, request.State!);
         if (!Timers.IsTimerActive(nameof(Spread)))
         {
             Timers.StartSingleTimer(nameof(Spread), new Spread(), SpreadDelay);
-        }
-    }
-
-    private void SpreadChanges()
-    {
-        foreach (var (key, state) in _changed)
-        {
-            TellOthers(new SharedPush(0, key, state));
-        }
-
-        _changed.Clear();
-    }
-
-    private void TellOthers(ISharedWire message)
-    {
-        var self = ((ExtendedActorSystem)Context.System).Provider.DefaultAddress;
-        foreach (var (name, remoting) in _parts.Members)
-        {
-            if (name != _parts.Settings.Name && remoting is { } place)
-            {
-                Context.ActorSelection($"{MemberAddress.Of(self.Protocol, self.System, place)}/user/{SharedGate.Name}").Tell(message);
-            }
         }
     }
 
@@ -342,17 +276,6 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         {
             Refuse(listing);
         }
-    }
-
-    /// <summary>Another node has asked.</summary>
-    private sealed class FromPeer(IActorRef peer, long request)
-    {
-        public IActorRef Ref => peer;
-
-        public long Request => request;
-
-        /// <summary>What this node has if that is more than what came.</summary>
-        public SharedState? More { get; set; }
     }
 
     private sealed record TimeIsOver(SharedRequest Request) : INoSerializationVerificationNeeded;

@@ -28,7 +28,7 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
         if (File.Exists(_parts.File))
         {
             // Other nodes send at once what this one lacks.
-            SharedActor.RegisterSerializers((ExtendedActorSystem)Context.System);
+            ReplicatorSerializers.Register((ExtendedActorSystem)Context.System);
             _isRegistered = true;
             Timers.StartSingleTimer(nameof(SharedHello), new SharedHello(), StartDelay);
         }
@@ -40,7 +40,7 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
     {
         if (!_isRegistered)
         {
-            SharedActor.RegisterSerializers((ExtendedActorSystem)Context.System);
+            ReplicatorSerializers.Register((ExtendedActorSystem)Context.System);
         }
 
         return _actor = Context.ActorOf(SharedActor.Props(_parts), "data");
