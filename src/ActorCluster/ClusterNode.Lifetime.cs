@@ -1,0 +1,177 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Hosting;
+using ActorCluster.Journal;
+using ActorCluster.Page;
+using ActorCluster.ReadModels;
+using ActorCluster.Replication;
+using ActorCluster.Sagas;
+using ActorCluster.Settings;
+using ActorCluster.Snapshots;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Remote;
+
+namespace ActorCluster;
+
+/// <content>Starting and stopping a node.</content>
+public sealed partial class ClusterNode
+{
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Reads the settings, makes the data directory and starts the actors. Returns before the node serves: see <see
+    /// cref="WhenServing"/>.
+    /// </summary>
+    /// <param name="config">
+    /// The deployment's HOCON: <c>actorcluster</c>, and <c>akka</c> where that is to be other than reference.conf has it.
+    /// </param>
+    /// <param name="name">Which of the members this is.</param>
+    /// <param name="sagas">Saga definitions written in C#; the same at every node.</param>
+    /// <exception cref="SettingsException">
+    /// The settings are wrong, a saga's file is no definition, or the data directory cannot be written or is in use.
+    /// </exception>
+    /// <exception cref="RemoteTransportException">Remoting cannot listen at its address.</exception>
+    /// <exception cref="ArgumentException">Two saga definitions have one name, or one has no steps.</exception>
+    public static ClusterNode Start(Config config, NodeId name, params IEnumerable<SagaDefinition> sagas) =>
+        Start(config, name, null, sagas);
+
+    /// <summary>Starts a node as the other overload does, which may be one that was added to a cluster.</summary>
+    /// <param name="config">As there.</param>
+    /// <param name="name">As there.</param>
+    /// <param name="lookup">
+    /// Asks the members of a cluster that is there, where this node's journal is still empty: those that <c>actorcluster.join</c> names,
+    /// or that answer its greeting. Also asks whether this node was removed, if the others no longer talk to it.
+    /// Null: it asks at their client addresses.
+    /// </param>
+    /// <param name="sagas">As there.</param>
+    /// <exception cref="SettingsException">As there.</exception>
+    public static ClusterNode Start(Config config, NodeId name, MemberLookup? lookup, params IEnumerable<SagaDefinition> sagas) =>
+        Start(config, name, lookup, sagas, [], []);
+
+    /// <summary>Starts a node as the other overloads do.</summary>
+    /// <param name="config">As there.</param>
+    /// <param name="name">As there.</param>
+    /// <param name="lookup">As there.</param>
+    /// <param name="sagas">As there.</param>
+    /// <param name="projections">Read models that are classes of the application's.</param>
+    /// <param name="setups">What else its actor system is to know.</param>
+    internal static ClusterNode Start(
+        Config config,
+        NodeId name,
+        MemberLookup? lookup,
+        IEnumerable<SagaDefinition> sagas,
+        IEnumerable<ProjectionClass> projections,
+        IReadOnlyList<Setup> setups)
+    {
+        var settings = NodeSettings.Read(config, name);
+        var features = new NodeFeatures(settings, sagas, projections);
+        var claim = DataDirectory.Claim(settings);
+        try
+        {
+            DataDirectory.MakeJournal(settings);
+            if (settings.Journal.IsQuotedTable)
+            {
+                PostgresTables.Make(settings.Journal);
+            }
+
+            var system = AkkaConfiguration.Create(settings, config, setups);
+            settings = settings with { RemotingProtocol = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol };
+
+            lookup ??= new ClusterLookup(system.Log).MembersAsync;
+
+            // Before the node, which may end the system as soon as it has read its data.
+            ClusterNode? node = null;
+            features.StartShared(system, () => node?.Members ?? Configuration.None);
+            system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
+            node = new ClusterNode(
+                settings,
+                features,
+                system,
+                PeerAccess.ByRemoting(system),
+                Random.Shared,
+                new DiskFolder(DataDirectory.SnapshotsFolder(settings)),
+                lookup,
+                claim,
+                InFlightRequests.WakeAfterQueuedWork);
+            _ = node.Checkup.RunAsync(system.WhenTerminated);
+            _ = node.WarmUpAsync();
+            _ = node.PublishMetricsAsync();
+            return node;
+        }
+        catch
+        {
+            claim.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Hands leadership over where this node has it, leaves the cluster's gossip and stops all actors; what waits is told that its
+    /// outcome is unknown. Takes a few seconds at most.
+    /// </summary>
+    public async Task StopAsync()
+    {
+        await StepAsideAsync();
+        var shutdown = CoordinatedShutdown.Get(System).Run(CoordinatedShutdown.ClrExitReason.Instance);
+        if (await Task.WhenAny(shutdown, Task.Delay(StopTimeout)) != shutdown)
+        {
+            System.Log.Warning("The orderly stop takes longer than {0} s; stopping at once.", StopTimeout.TotalSeconds);
+        }
+
+        await System.Terminate();
+        await WhenTerminated;
+    }
+
+    /// <summary>Not on the system's termination: Akka.NET does not wait for what was registered there.</summary>
+    private async Task ReleaseAsync(IDisposable claim)
+    {
+        await System.WhenTerminated;
+        claim.Dispose();
+    }
+
+    /// <summary>Once this node serves: at its start it has better things to do.</summary>
+    private async Task WarmUpAsync()
+    {
+        await Task.WhenAny(WhenServing, WhenTerminated);
+        if (!WhenServing.IsCompletedSuccessfully)
+        {
+            return;
+        }
+
+        try
+        {
+            JitWarmup.Play(Settings.Raft.Options);
+        }
+        catch (InvariantViolation broken)
+        {
+            _fault.Report("the rules contradict themselves, in a rehearsal that touches no data", broken);
+        }
+    }
+
+    /// <summary>Once this node serves, or does not for so long that somebody must hear of it.</summary>
+    private async Task PublishMetricsAsync()
+    {
+        await Task.WhenAny(WhenServing, Task.Delay(LongestStart));
+        Metrics.Publish();
+    }
+
+    private async Task ServeAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                await _requests.ReadAsync(new ReadRequest(null, Consistency.Linearizable), CancellationToken.None);
+                return;
+            }
+            catch (ReadUnavailableException) when (!System.WhenTerminated.IsCompleted && Failed is null)
+            {
+                // No majority yet: the other members may still be starting. The next read waits for one again.
+            }
+        }
+    }
+}
