@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Sagas;
+using ActorCluster.Tests;
 using ActorCluster.Tests.Sagas.Simulation;
 
 namespace ActorCluster.Benchmarks;

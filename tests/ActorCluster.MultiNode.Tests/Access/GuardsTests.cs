@@ -64,11 +64,11 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
             await Assert.ThrowsAsync<IOException>(() => _node.Breakers.CallAsync<int>("b", _ => throw new IOException("private"), default));
         }
 
-        await Processes.Eventually.HoldsAsync("it opens", async () => (await AskAsync("GET", "/status", user)).Contains("b is open"));
+        await Eventually.HoldsAsync("it opens", async () => (await AskAsync("GET", "/status", user)).Contains("b is open"));
         Assert.DoesNotContain("private", await AskAsync("POST", "/v3/maintenance/status", null));
         foreach (var path in new[] { "/status", "/v1/breakers", "/ui/api/overview", "/v1/topics/t/groups", "/v1/topics/t/groups/g" })
         {
-            await Processes.Eventually.HoldsAsync($"root sees {path}", async () => (await AskAsync("GET", path, root)).Contains("private"));
+            await Eventually.HoldsAsync($"root sees {path}", async () => (await AskAsync("GET", path, root)).Contains("private"));
             Assert.DoesNotContain("private", await AskAsync("GET", path, user));
         }
 

@@ -86,7 +86,7 @@ internal static class DiskFaults
         await target.Cluster.WhenServingAsync();
         var before = Failures(node);
         disk.Fill();
-        await Processes.Eventually.HoldsAsync("the full disk is noticed", () => Task.FromResult(Failures(node) > before));
+        await Eventually.HoldsAsync("the full disk is noticed", () => Task.FromResult(Failures(node) > before));
         await target.Load.WhenWritingAsync();
         disk.Empty();
         await target.Cluster.WhenServingAsync();

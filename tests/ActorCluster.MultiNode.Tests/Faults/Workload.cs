@@ -51,7 +51,7 @@ internal sealed class Workload
     public Task WhenWritingAsync(int more = 50)
     {
         var enough = Interlocked.Read(ref writes) + more;
-        return Processes.Eventually.HoldsAsync($"{more} more writes are acknowledged", () => Task.FromResult(Interlocked.Read(ref writes) >= enough));
+        return Eventually.HoldsAsync($"{more} more writes are acknowledged", () => Task.FromResult(Interlocked.Read(ref writes) >= enough));
     }
 
     /// <summary>
@@ -60,7 +60,7 @@ internal sealed class Workload
     public Task WhenAskedAsync(int more)
     {
         var enough = Interlocked.Read(ref asked) + more;
-        return Processes.Eventually.HoldsAsync($"{more} more operations are begun", () => Task.FromResult(Interlocked.Read(ref asked) >= enough));
+        return Eventually.HoldsAsync($"{more} more operations are begun", () => Task.FromResult(Interlocked.Read(ref asked) >= enough));
     }
 
     /// <summary>

@@ -29,7 +29,7 @@ public sealed class WebhookSecretsSpec
         Assert.Equal("{secrets.mail}", (await topics.ListGroupsAsync("t"))[0].Options.Webhook!.Secret);
 
         await PublishAsync();
-        Assert.True(SpinWait.SpinUntil(() => node.Breakers.Status().Any(breaker => breaker.Failed > 0), LocalCluster.Patience));
+        await Eventually.HoldsAsync("a request fails", () => node.Breakers.Status().Any(breaker => breaker.Failed > 0));
         Save("whsec_Zmlyc3Q=\r\n");
         await ExpectAsync("t/g/1", "first");
         Save("second\n");

@@ -111,13 +111,8 @@ public sealed class ShopSpec : IAsyncLifetime
     private async Task StartAsync()
     {
         StartProcess();
-        using var patience = new CancellationTokenSource(LocalCluster.Patience);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await IsHealthyAsync())
-        {
-            Assert.False(_shop.HasExited, _output.ToString());
-            await timer.WaitForNextTickAsync(patience.Token);
-        }
+        await Eventually.HoldsAsync("the shop is healthy or has ended", async () => _shop.HasExited || await IsHealthyAsync());
+        Assert.False(_shop.HasExited, _output.ToString());
     }
 
     private async Task<bool> IsHealthyAsync()

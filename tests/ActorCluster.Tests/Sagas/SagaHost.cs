@@ -73,20 +73,8 @@ public sealed class SagaHost : IAsyncLifetime
 
     public Task<Saga> WaitsAsync(string id, string what) => UntilAsync(id, saga => saga.Next.Any(next => next.Waiting == what));
 
-    public async Task<Saga> UntilAsync(string id, Func<Saga, bool> holds)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (true)
-        {
-            if (await Client.Sagas.GetAsync(id) is { } saga && holds(saga))
-            {
-                return saga;
-            }
-
-            await timer.WaitForNextTickAsync(patience.Token);
-        }
-    }
+    public Task<Saga> UntilAsync(string id, Func<Saga, bool> holds) => Eventually.GetAsync(
+        $"saga {id} is as expected", async () => await Client.Sagas.GetAsync(id) is { } saga && holds(saga) ? saga : null, everyMs: 10);
 
     public static async Task RefusedAsync(string why, Task request) =>
         Assert.Contains(why, (await Assert.ThrowsAnyAsync<ActorClusterException>(() => request)).Message, StringComparison.Ordinal);

@@ -41,7 +41,7 @@ public sealed class SharedDataSpec
         Assert.Equal((1, SharedLevel.One, 3), (written.Value, written.Reached, written.Members));
         foreach (var node in cluster.Nodes)
         {
-            await EventuallyAsync(async () => (await node.Shared.Counter("c").GetAsync()).Value == 1);
+            await Eventually.HoldsAsync("the count has spread", async () => (await node.Shared.Counter("c").GetAsync()).Value == 1);
         }
     }
 
@@ -50,11 +50,13 @@ public sealed class SharedDataSpec
     {
         await using var cluster = await LocalCluster.StartAsync("}\nakka.cluster.distributed-data { gossip-interval = 1h");
         await cluster.Nodes[0].Shared.Counter("c").IncrementAsync(1, SharedLevel.All);
-        await EventuallyAsync(async () =>
+        var spread = Eventually.HoldsAsync("they spread", async () => (await cluster.Nodes[1].Shared.Counter("c").GetAsync()).Value > 20);
+        while (!spread.IsCompleted)
         {
             await cluster.Nodes[0].Shared.Counter("c").IncrementAsync();
-            return (await cluster.Nodes[1].Shared.Counter("c").GetAsync()).Value > 20;
-        });
+        }
+
+        await spread;
     }
 
     [Fact]
@@ -73,7 +75,7 @@ public sealed class SharedDataSpec
         await cluster.Nodes[2].Shared.Counter("c").IncrementAsync(100);
         foreach (var node in cluster.Nodes)
         {
-            await EventuallyAsync(async () => (await node.Shared.Counter("c").GetAsync()).Value == 111);
+            await Eventually.HoldsAsync("the counts agree", async () => (await node.Shared.Counter("c").GetAsync()).Value == 111);
         }
     }
 
@@ -152,13 +154,4 @@ public sealed class SharedDataSpec
 
     private static async Task RefusedAsync(Failure.Types.Code code, Func<Task> request) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<CommandFailedException>(request)).Code);
-
-    private static async Task EventuallyAsync(Func<Task<bool>> holds)
-    {
-        using var patience = new CancellationTokenSource(LocalCluster.Patience);
-        while (!await holds())
-        {
-            await Task.Delay(20, patience.Token);
-        }
-    }
 }

@@ -24,8 +24,6 @@ public sealed partial class NodeMetricsSpec
         breakers.default.max-failures = 1
         """;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-
     /// <summary>Unlike those of other tests in this process.</summary>
     private static readonly NodeId[] Names = [new("m1"), new("m2"), new("m3")];
 
@@ -49,21 +47,21 @@ public sealed partial class NodeMetricsSpec
             Assert.Equal(node == leader ? 2 : 0, Read(node).Of("actorcluster_raft_follower_lag").Count);
         }
 
-        await EventuallyAsync(() => Read(leader)[lag] == 0);
+        await Eventually.HoldsAsync("no lag", () => Read(leader)[lag] == 0);
         await cluster.KillAsync(stopped);
         await PublishAsync(leader, "a", 1);
         await PublishAsync(leader, "a", 1);
         await PublishAsync(leader, "a", 1);
         Assert.True(Read(leader)[lag] >= 3);
-        await EventuallyAsync(() => Read(leader)[otherLag] == 0);
+        await Eventually.HoldsAsync("no lag", () => Read(leader)[otherLag] == 0);
 
         var before = Read(left);
         Assert.Equal(1, before[hasLeader]);
         await cluster.KillAsync(leader);
-        await EventuallyAsync(() => Read(left)[hasLeader] == 0);
+        await Eventually.HoldsAsync("no leader", () => Read(left)[hasLeader] == 0);
         Assert.Equal(before[changes], Read(left)[changes]);
         await cluster.StartNodesAsync([stopped.Name]);
-        await EventuallyAsync(() => Read(left)[hasLeader] == 1);
+        await Eventually.HoldsAsync("a leader", () => Read(left)[hasLeader] == 1);
         Assert.Equal(before[changes] + 1, Read(left)[changes]);
         Assert.True(Read(left)[term] > before[term]);
     }
@@ -81,11 +79,11 @@ public sealed partial class NodeMetricsSpec
         await PublishAsync(node, "orders", 3);
         await node.Topics.FetchAsync("orders", "billing", "a", 2, LocalCluster.Patience);
         string group = Series(node, "consumer_group_lag", "topic=\"orders\",group=\"billing\""), model = Series(node, "read_model_lag", "read_model=\"orders\",topic=\"orders\"");
-        await EventuallyAsync(async () => await ScrapeAsync() is var now && now[group] == 3 && now[model] == 0);
+        await Eventually.HoldsAsync("both lags", async () => await ScrapeAsync() is var now && now[group] == 3 && now[model] == 0);
         await node.Topics.AcknowledgeAsync("orders", "billing", "a", new Offset(2));
         await node.Sagas.StartAsync("o-1", "order", "{}");
         string stuck = Series(node, "sagas", "status=\"stuck\""), running = Series(node, "sagas", "status=\"running\"");
-        await EventuallyAsync(async () => (await ScrapeAsync())[stuck] == 1);
+        await Eventually.HoldsAsync("the saga is stuck", async () => (await ScrapeAsync())[stuck] == 1);
         await Assert.ThrowsAsync<IOException>(() => node.Breakers.CallAsync<int>("bank \"b\"", _ => throw new IOException("down"), CancellationToken.None));
         using var wrong = await http.GetAsync($"http://{node.Settings.Self.Http}/v1/sagas/none");
         using var right = await http.GetAsync($"http://{node.Settings.Self.Http}/v1/topics");
@@ -149,7 +147,7 @@ public sealed partial class NodeMetricsSpec
         await using var cluster = await StartAsync();
         listener.Start();
         var leader = await cluster.LeaderAsync();
-        await EventuallyAsync(() =>
+        await Eventually.HoldsAsync("the meters are heard", () =>
         {
             listener.RecordObservableInstruments();
             return heard.Keys.Select(key => key.Node).Distinct().Count() == Names.Length;
@@ -163,7 +161,7 @@ public sealed partial class NodeMetricsSpec
         Assert.Contains((leader.Name.Name, "actorcluster.journal.write.duration"), heard.Keys);
         var stopped = cluster.Nodes.First(node => node != leader);
         await cluster.KillAsync(stopped);
-        await EventuallyAsync(() => gone.GetValueOrDefault(stopped.Name.Name) == Read(leader).Types.Count);
+        await Eventually.HoldsAsync("its meter is gone", () => gone.GetValueOrDefault(stopped.Name.Name) == Read(leader).Types.Count);
         heard.Clear();
         listener.RecordObservableInstruments();
         Assert.DoesNotContain(stopped.Name.Name, heard.Keys.Select(key => key.Node));
@@ -189,18 +187,6 @@ public sealed partial class NodeMetricsSpec
         VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
     };
-
-    private static Task EventuallyAsync(Func<bool> holds) => EventuallyAsync(() => Task.FromResult(holds()));
-
-    private static async Task EventuallyAsync(Func<Task<bool>> holds)
-    {
-        using var timer = new PeriodicTimer(Pause);
-        using var patience = new CancellationTokenSource(LocalCluster.Patience);
-        while (!await holds())
-        {
-            await timer.WaitForNextTickAsync(patience.Token);
-        }
-    }
 
     [GeneratedRegex(@"^\| `(?<name>actorcluster_\w+)", RegexOptions.Multiline)]
     private static partial Regex Row();
