@@ -55,7 +55,8 @@ public sealed class SleepingSchedulerSpec() : TestKit(ConfigurationFactory.Parse
         cancelable.Cancel();
         Sys.Scheduler.ScheduleTellOnce(Later, TestActor, "end", TestActor);
         FishForMessage<string>(message => message == "end");
-        ExpectNoMsg(Later);
+        Sys.Scheduler.ScheduleTellOnce(Later, TestActor, "nothing between", TestActor);
+        ExpectMsg("nothing between");
     }
 
     [Fact]

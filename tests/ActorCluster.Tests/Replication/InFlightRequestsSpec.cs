@@ -99,7 +99,7 @@ public sealed class InFlightRequestsSpec : TestKit
         _ = Execute(1);
         _ = Execute(1);
         _role.ExpectMsg<RoleMessage.RequestsWait>();
-        _role.ExpectNoMsg(TimeSpan.FromMilliseconds(20));
+        _role.ExpectNothingSoFar();
 
         Take(new Term(1));
         Take(new Term(1));

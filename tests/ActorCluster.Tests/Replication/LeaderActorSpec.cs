@@ -27,7 +27,7 @@ public sealed class LeaderActorSpec : TestKit
         _ = _member.Execute();
         var (append, entries) = _member.ExpectEntries();
         Assert.Equal(Id(2, 3), Assert.Single(entries).Id);
-        _member.StateMachine.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        _member.ExpectNothingApplied();
         _member.Role.Tell(new RoleMessage.Persisted(append.AppendId));
 
         Assert.Equal(Id(2, 3), Assert.Single(_member.StateMachine.ExpectMsg<MachineMessage.Apply>().Entries).Id);
@@ -46,9 +46,9 @@ public sealed class LeaderActorSpec : TestKit
             _ = _member.Execute($"k{i}");
         }
 
-        _member.Journal.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        _member.ExpectNothingWritten();
         _member.Role.Tell(new RoleMessage.Persisted(first.AppendId));
-        _member.Journal.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        _member.ExpectNothingWritten();
         _member.Hear(N2, new AppendReply(new Term(2), true, new LogIndex(3), Term.Zero, LogIndex.Zero, 0));
 
         Assert.Equal(50, _member.ExpectEntries().Entries.Count);
@@ -95,7 +95,7 @@ public sealed class LeaderActorSpec : TestKit
         _member.N2.FishForMessage<PeerEnvelope>(envelope => envelope.Messages.OfType<TimeoutNow>().Any());
 
         _ = _member.Execute();
-        _member.Journal.ExpectNoMsg(TimeSpan.FromMilliseconds(20));
+        _member.ExpectNothingWritten();
         _member.HearLeader(N2, term: 3);
 
         Assert.Single(_member.N2.FishForMessage<PeerEnvelope>(envelope => envelope.Commands is not null).Commands!.Commands);

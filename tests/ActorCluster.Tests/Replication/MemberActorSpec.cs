@@ -171,7 +171,7 @@ public sealed class MemberActorSpec : TestKit
 
         var compacted = _member.Journal.FishForMessage<JournalAppend>(write => write.Events.OfType<JournalEvent.Compacted>().Any());
         Assert.Equal(Id(2, 3), compacted.Events.OfType<JournalEvent.Compacted>().Single().Base);
-        _member.StateMachine.ExpectNoMsg(TimeSpan.FromMilliseconds(20));
+        _member.ExpectNothingApplied();
         Assert.Null(_member.Fault.Failure);
     }
 

@@ -161,6 +161,23 @@ internal sealed class MemberFixture
         return (append, append.Events.OfType<JournalEvent.EntriesAppended>().Single().Entries);
     }
 
+    public void ExpectNothingWritten() => ExpectNothing(Journal, "journal");
+
+    public void ExpectNothingApplied() => ExpectNothing(StateMachine, "machine");
+
+    /// <summary>The role takes up to three turns for a message: the message itself, waiting requests, and the flush.</summary>
+    private void ExpectNothing(TestProbe probe, string child)
+    {
+        var asker = _kit.CreateTestProbe();
+        for (var turn = 0; turn < 3; turn++)
+        {
+            Role.Tell(new Identify(turn), asker);
+            asker.ExpectMsg<ActorIdentity>();
+        }
+
+        probe.ExpectNothingSoFar(_kit.Sys.ActorSelection(Member.Path / child));
+    }
+
     private static NodeId N2Id => Given.N2;
 
     private static NodeId N3Id => Given.N3;

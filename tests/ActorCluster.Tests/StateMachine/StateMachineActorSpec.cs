@@ -125,7 +125,7 @@ public sealed class StateMachineActorSpec : TestKit
             [new Entry(Id(2, 1), EntryKind.Command, publish), new Entry(Id(2, 2), EntryKind.Command, publish)]));
 
         Assert.Equal(new TopicAdvanced("t", 4), probe.ExpectMsg<TopicAdvanced>());
-        probe.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        probe.ExpectNothingSoFar();
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class StateMachineActorSpec : TestKit
         _machine.Tell(new MachineMessage.Apply([.. Enumerable.Range(6, 5).Select(i => Put(2, i, $"k{i}"))]));
         Assert.Equal(5, ReadSnapshot().Count);
         _machine.Tell(new MachineMessage.Apply([Put(2, 11)]));
-        _files.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        _files.ExpectNothingSoFar();
 
         _machine.Tell(new SnapshotMessage.Ended(true));
         _machine.Tell(new MachineMessage.Apply([Put(2, 12)]));
@@ -156,7 +156,7 @@ public sealed class StateMachineActorSpec : TestKit
 
         // Entries without a command weigh 128 bytes each.
         _machine.Tell(new MachineMessage.Apply([.. Enumerable.Range(21, 11).Select(i => new Entry(Id(3, i), EntryKind.NoOp, default))]));
-        _files.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        _files.ExpectNothingSoFar();
         _machine.Tell(new MachineMessage.Apply([new Entry(Id(3, 32), EntryKind.NoOp, default)]));
         Assert.Equal(Id(3, 32), _files.ExpectMsg<SnapshotMessage.Begin>().Id.Last);
     }
