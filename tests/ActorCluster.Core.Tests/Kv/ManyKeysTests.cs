@@ -21,7 +21,8 @@ public sealed class ManyKeysTests
             }
 
             var (first, end) = Range(800);
-            Assert.Contains($"deleted {model.RemoveWhere(key => key >= first && key < end)}", store.Do(Delete($"{first:D5}", $"{end:D5}")));
+            var deleted = model.RemoveWhere(key => key >= first && key < end);
+            Assert.Matches($@"deleted {deleted}\b", store.Do(Delete($"{first:D5}", $"{end:D5}")));
             if (round == 120)
             {
                 Assert.Null(store.Store.Compact(store.Store.Revision));

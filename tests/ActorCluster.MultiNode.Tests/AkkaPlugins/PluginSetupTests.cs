@@ -88,7 +88,7 @@ public sealed class PluginSetupTests(PluginNode node) : IClassFixture<PluginNode
     public async Task A_lease_needs_no_default_config()
     {
         using var system = ActorSystem.Create("bare", $"akka.actorcluster {{ endpoints = \"{node.Served.Client}\", store = bare }}");
-        Assert.ThrowsAny<Exception>(() => LeaseProvider.Get(system).GetLease("l", ActorClusterPlugins.Lease, "a"));
+        Assert.False(system.Settings.Config.HasPath(ActorClusterPlugins.Lease));
         Assert.True(await ActorClusterLease.Get(system, "l", "a").Acquire());
         Assert.False(await ActorClusterLease.Get(system, "l", "b").Acquire());
     }

@@ -49,7 +49,7 @@ internal sealed class ActorLoad
     {
         using var calls = _cluster.Calls();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        for (; await pace.WaitForNextTickAsync() && !_isStopping; _written++)
+        for (; await pace.WaitForNextTickAsync() && (!_isStopping || _written == 0); _written++)
         {
             var next = _written + 1;
             var append = new Append { Writer = 1, First = next, Last = next };

@@ -21,7 +21,7 @@ public sealed class NewMemberTests
 
         added.Start(node.Client);
 
-        await Eventually.HoldsAsync("n2 stops", () => Task.FromResult(added.Log.Contains("stopped by itself")));
+        Assert.NotEqual(0, await added.WhenEndedAsync());
         Assert.Matches("stopped by itself: .*actorcluster.cluster-name = \"shop\"", added.Log);
     }
 

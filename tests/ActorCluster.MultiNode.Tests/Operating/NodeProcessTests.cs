@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
+using ActorCluster.Hocon;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Faults;
+using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Xunit;
@@ -43,6 +45,9 @@ public sealed class NodeProcessTests : IDisposable
             Assert.True(await process.PrintsAsync("serves clients"));
             UnixSignal.Send(process.Id, UnixSignal.HangUp);
             Assert.True(await process.PrintsAsync("SIGHUP is ignored"));
+            var client = NodeSettings.Read(HoconFile.Parse(await File.ReadAllTextAsync(file)), new("n1")).Self.Client.ToString();
+            await MemberCommands.PutAsync(client, "after", "the signal");
+            Assert.Equal("the signal", await MemberCommands.GetAsync(client, "after"));
         }
         finally
         {

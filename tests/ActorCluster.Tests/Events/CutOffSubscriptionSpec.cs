@@ -49,5 +49,6 @@ public sealed class CutOffSubscriptionSpec
         await using var well = await ScriptedNode.StartAsync(ScriptedNode.Json(200, $$"""{"events": [{{Second}}], "busyWith": null}"""));
         await using var client = new ActorClusterClient($"{cut.Address},{well.Address}");
         Assert.Equal(2, (await client.Topics.ConsumeAsync("t", "g").FirstAsync()).Offset);
+        Assert.Contains(cut.Calls, call => call.Contains("/fetch", StringComparison.Ordinal));
     }
 }

@@ -73,6 +73,8 @@ public sealed class HostSpec : IDisposable
         Assert.NotNull(host.Services.GetRequiredService<ICircuitBreakers>());
         var node = host.Services.GetRequiredService<ClusterNode>();
         node.System.EventStream.Publish(new Akka.Event.Warning("/system/endpointManager/peer", GetType(), "Disassociated"));
+        node.System.EventStream.Publish(new Akka.Event.Warning("/user/other", GetType(), "a later warning"));
+        await Eventually.HoldsAsync("the later warning is logged", () => lines.All.Any(line => line.Contains("a later warning")));
         await node.WhenServing;
         await host.StopAsync();
         Assert.Contains(lines.All, line => line == "ActorCluster.Replication.MemberActor: The members are host");
