@@ -79,7 +79,7 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(nodes.Values.Select(node => node.StopAsync()));
+        await Task.WhenAll(nodes.Values.Select(node => node.DiscardAsync()));
         Directory.Delete(folder, recursive: true);
     }
 

@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Tests;
 
 namespace ActorCluster.MultiNode.Tests.Access;
 
@@ -55,7 +56,12 @@ internal sealed class ServedNode(string name, string settings) : IAsyncDisposabl
 
     public async ValueTask DisposeAsync()
     {
-        await StopAsync();
+        if (_listener is not null)
+        {
+            await _listener.DisposeAsync();
+            await Node.DiscardAsync();
+        }
+
         Directory.Delete(_folder, recursive: true);
     }
 }

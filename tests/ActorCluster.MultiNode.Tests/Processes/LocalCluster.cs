@@ -80,9 +80,23 @@ internal sealed class LocalCluster : IAsyncDisposable
         await process.WaitForExitAsync();
     }
 
+    /// <summary>Kills the nodes: their data is deleted anyway, and an orderly stop waits seconds for gossip.</summary>
     public async ValueTask DisposeAsync()
     {
-        await processes.DisposeAsync();
+        var stopping = processes.DisposeAsync(); // From here on no node is started again.
+        foreach (var node in Nodes.Where(node => node.Pid != 0))
+        {
+            try
+            {
+                await KillAsync(node);
+            }
+            catch (ArgumentException)
+            {
+                // The process has ended already.
+            }
+        }
+
+        await stopping;
         Directory.Delete(folder, recursive: true);
     }
 
