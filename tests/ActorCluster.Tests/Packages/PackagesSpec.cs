@@ -13,9 +13,8 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
     [FactNeeding("git")]
     public async Task An_application_runs_on_the_library_and_the_tool_talks_to_it()
     {
-        var ports = LocalCluster.FreePorts(3);
         var app = WriteProject();
-        await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), $$$"""
+        await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), """
             using ActorCluster.AkkaPlugins;
             using ActorCluster.Client;
             using ActorCluster.Hosting;
@@ -23,31 +22,33 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
             using Akka.Coordination;
             using Akka.Hosting;
 
-            var builder = Host.CreateApplicationBuilder(args);
-            builder.Services.AddActorCluster(options => options.Hocon = "actorcluster.members.app { client = \"127.0.0.1:{{{ports[0]}}}\", http = \"127.0.0.1:{{{ports[1]}}}\", remoting = \"127.0.0.1:{{{ports[2]}}}\" }");
+            var builder = Host.CreateApplicationBuilder();
+            builder.Services.AddActorCluster(options => options.Hocon = args[1]);
             builder.Services.AddAkka("app", akka => akka.WithActorClusterLease());
             using var host = builder.Build();
             await host.StartAsync();
-            await using var client = new ActorClusterClient("127.0.0.1:{{{ports[0]}}}");
+            await using var client = new ActorClusterClient(args[0]);
             await host.Services.GetRequiredService<ActorCluster.ClusterNode>().WhenServing;
             var lease = LeaseProvider.Get(host.Services.GetRequiredService<ActorSystem>()).GetLease("l", ActorClusterPlugins.Lease, "app");
             await client.Keys.PutAsync("greeting", await lease.Acquire() ? "hello" : "no lease");
             Console.WriteLine("written");
             await host.WaitForShutdownAsync();
             """);
-        await PackedClone.RunAsync(app, "dotnet", "build", "--nologo", "-v", "quiet");
+        await PackedClone.CompileAsync(app, "build", "--nologo", "-v", "quiet");
         var tool = Path.Combine(packed.Folder, "tool");
         await PackedClone.RunAsync(
             packed.Folder, "dotnet", "tool", "install", "ActorCluster.Tool", "--tool-path", tool, "--add-source", packed.Packages, "--version", packed.Version);
 
-        using var application = PackedClone.Start(app, "dotnet", "bin/Debug/net10.0/app.dll");
+        string[] at = [.. LocalCluster.FreePorts(3).Select(port => $"127.0.0.1:{port}")];
+        var settings = $$"""actorcluster.members.app { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }""";
+        using var application = PackedClone.Start(app, "dotnet", "bin/Debug/net10.0/app.dll", at[0], settings);
         try
         {
             while (await application.StandardOutput.ReadLineAsync().WaitAsync(Patience) is { } line && line != "written")
             {
             }
 
-            var read = await PackedClone.RunAsync(packed.Folder, Path.Combine(tool, "actorcluster"), "kv", "get", "greeting", "--endpoints", $"127.0.0.1:{ports[0]}");
+            var read = await PackedClone.RunAsync(packed.Folder, Path.Combine(tool, "actorcluster"), "kv", "get", "greeting", "--endpoints", at[0]);
             Assert.Equal("hello", read.Trim());
         }
         finally

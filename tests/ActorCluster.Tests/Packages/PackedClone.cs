@@ -9,7 +9,7 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>The packages that <c>dotnet pack</c> makes in a fresh clone of this repository, which has what is not committed yet, too.</summary>
 public sealed partial class PackedClone : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
 
     /// <summary>A folder for all that the tests make.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("actorcluster-packages-").FullName;
@@ -58,9 +58,14 @@ public sealed partial class PackedClone : IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    /// <summary>Packs a project or the solution as CI does.</summary>
-    public Task PackAsync(string project, string packages) => RunAsync(
-        Clone, "dotnet", "pack", project, "-c", Configuration, "-o", packages, "--nologo", "-v", "quiet", $"-p:PackageVersion={Version}", "-p:ContinuousIntegrationBuild=true");
+    /// <summary>Packs a project or the solution as CI does. The build of these tests has analysed the same sources.</summary>
+    public Task PackAsync(string project, string packages) => CompileAsync(
+        Clone, "pack", project, "-c", Configuration, "-o", packages, "--nologo", "-v", "quiet",
+        $"-p:PackageVersion={Version}", "-p:ContinuousIntegrationBuild=true", "-p:RunAnalyzers=false");
+
+    /// <summary>Runs <c>dotnet</c> at a low priority, so that it can run beside tests that expect answers in time.</summary>
+    public static Task CompileAsync(string folder, params string[] arguments) =>
+        OperatingSystem.IsWindows() ? RunAsync(folder, "dotnet", arguments) : RunAsync(folder, "nice", ["dotnet", .. arguments]);
 
     public static Process Start(string folder, string program, params string[] arguments)
     {
