@@ -12,26 +12,23 @@ public static class FreePorts
     private const int Lowest = 15_000;
     private const int Highest = 32_767;
     private const int MostTries = 1000;
+    private const int MostPorts = 1000;
 
     /// <summary>Different ports, free at the moment; another process may take one before the caller does.</summary>
     public static IReadOnlyList<int> Take(int count)
     {
-        var sockets = new List<Socket>();
-        try
-        {
-            for (var i = 0; i < count; i++)
-            {
-                var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-                sockets.Add(socket);
-                Bind(socket);
-            }
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, MostPorts);
 
-            return [.. sockets.Select(socket => ((IPEndPoint)socket.LocalEndPoint!).Port)];
-        }
-        finally
+        // Keeping the sockets would not make the ports differ: on Linux several can be bound to one until a socket listens.
+        HashSet<int> ports = [];
+        while (ports.Count < count)
         {
-            sockets.ForEach(socket => socket.Dispose());
+            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            Bind(socket);
+            ports.Add(((IPEndPoint)socket.LocalEndPoint!).Port);
         }
+
+        return [.. ports];
     }
 
     private static void Bind(Socket socket)
