@@ -62,6 +62,7 @@ internal sealed partial class ConsumerGroup
         return new ReceiveDue(Math.Min(events, Math.Min(heartbeat, DueUnixMs)), member.Generation)
         {
             HasOneAttempt = Options.MaxAttempts == 1,
+            HasDefaultOptions = Options == GroupOptions.Default,
             ForAnyMember = mayHaveOwn ? 0 : withoutKey,
         };
     }

@@ -31,8 +31,15 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
         return answer.Rejection is { } rejection ? throw new CommandFailedException(Failures.Of(rejection)) : (T)answer.Result!;
     }
 
-    public async Task<TopicChanged> ChangeAsync(TopicChange change, CancellationToken cancellationToken) =>
-        TopicChangeTranslation.ToCore((await ExecuteAsync([change], cancellationToken)).TopicChanged);
+    public async Task<TopicChanged> ChangeAsync(TopicChange change, CancellationToken cancellationToken)
+    {
+        if (change is SettleEvents { Outcome: Settlement.Extend, DelayMs: null } extend)
+        {
+            change = await WithHoldTimeAsync(Checked(extend), cancellationToken);
+        }
+
+        return TopicChangeTranslation.ToCore((await ExecuteAsync([change], cancellationToken)).TopicChanged);
+    }
 
     /// <summary>Several changes as one command.</summary>
     /// <returns>The result of the first.</returns>
@@ -116,6 +123,21 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
                 await Task.Delay(RetryPause, time, cancellationToken);
             }
         }
+    }
+
+    /// <summary>The rules do not know the node's setting, which counts for a group without options.</summary>
+    private async Task<SettleEvents> WithHoldTimeAsync(SettleEvents extend, CancellationToken cancellationToken)
+    {
+        var query = new ReceiveDueQuery(extend.Topic, extend.Group, extend.Member);
+        var answer = await replica.ReadAsync(query, Consistency.Local, cancellationToken);
+        if (answer.Result is not ReceiveDue known || known.Generation != extend.Generation)
+        {
+            answer = await replica.ReadAsync(query, Consistency.Linearizable, cancellationToken);
+        }
+
+        return answer.Result is ReceiveDue { HasDefaultOptions: true }
+            ? extend with { DelayMs = (long)settings.RedeliverAfter.TotalMilliseconds }
+            : extend;
     }
 
     private T Checked<T>(T change)
