@@ -25,7 +25,8 @@ public static class ReadHeaders
     public static IReadOnlyList<string> Levels { get; } = [.. Enum.GetValues<Consistency>().Select(Word)];
 
     /// <summary>The word for a level.</summary>
-    public static string Word(Consistency level) => level.ToString().ToLowerInvariant();
+    public static string Word(Consistency level) =>
+        level == ActorCluster.Consistency.Linearizable ? "linearizable" : level.ToString().ToLowerInvariant();
 
     /// <summary>What the headers of a request ask for.</summary>
     /// <param name="headers">The request's.</param>
@@ -64,7 +65,7 @@ public static class ReadHeaders
         headers["actorcluster-revision"] = answer.Revision.ToString(CultureInfo.InvariantCulture);
         headers["actorcluster-applied"] = answer.Applied.ToString();
         if (answer.Leader is { } leader) headers["actorcluster-leader"] = leader.Name;
-        if (answer.Age is { } age) headers[ProvedAge] = string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(age.TotalMilliseconds)}ms");
+        if (answer.Age is { } age) headers[ProvedAge] = string.Create(CultureInfo.InvariantCulture, $"{(long)Math.Ceiling(age.TotalMilliseconds)}ms");
     }
 
     private static Consistency Level(string word) =>

@@ -74,13 +74,19 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
         while (_commands.TryPeek(out var pending) && (pending.IsCompleted || now - pending.ArrivedAt >= timeout))
         {
             _commands.TryDequeue(out _);
-            requests.Complete(pending, pending.TryWithdraw() ? Failures.NoLeader(timeout) : Failures.TimedOut(timeout));
+            if (!pending.IsCompleted)
+            {
+                requests.Complete(pending, pending.TryWithdraw() ? Failures.NoLeader(timeout) : Failures.TimedOut(timeout));
+            }
         }
 
         while (_reads.TryPeek(out var read) && (read.IsCompleted || now - read.EnqueuedAt >= timeout))
         {
             _reads.TryDequeue(out _);
-            read.FailLate(timeout);
+            if (!read.IsCompleted)
+            {
+                read.FailLate(timeout);
+            }
         }
 
         GiveUpBoundedReads(now);

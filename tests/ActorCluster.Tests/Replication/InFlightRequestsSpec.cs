@@ -143,6 +143,21 @@ public sealed class InFlightRequestsSpec : TestKit
         await Assert.ThrowsAsync<ReadUnavailableException>(() => linearizable);
     }
 
+    [Fact]
+    public void No_error_is_built_for_commands_that_were_answered()
+    {
+        const int Commands = 10_000;
+        for (var i = 0; i < Commands; i++)
+        {
+            _ = Execute(1);
+            _requests.Complete(Take(new Term(1)), new Answer());
+        }
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Pass(1);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * Commands);
+    }
+
     private Task<Answer> Execute(int size) => _requests.ExecuteAsync(new byte[size], CancellationToken.None);
 
     private Task<ReadAnswer> Read(ReadDemand level) => _requests.ReadAsync(new ReadRequest(null, level), CancellationToken.None);
