@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Globalization;
 using ActorCluster.MultiNode.Tests.Faults;
 
 namespace ActorCluster.Benchmarks;
@@ -33,7 +34,8 @@ internal static class SteadyCommand
 
             var ms = orders.Times.Order().ToList();
             Console.WriteLine($"{minute} min: {orders.Count} orders, p50 {ms[ms.Count / 2]:F1} ms, p99 {ms[ms.Count * 99 / 100]:F1} ms, "
-                + $"memory {Megabytes(cluster, MemoryOf)} MB, files {Megabytes(cluster, FilesOf)} MB");
+                + $"memory {Megabytes(cluster, MemoryOf)} MB, of which data {Megabytes(cluster, DataOf)} MB, "
+                + $"files {Megabytes(cluster, FilesOf)} MB");
         }
 
         return 0;
@@ -46,6 +48,18 @@ internal static class SteadyCommand
     {
         using var process = Process.GetProcessById(node.ProcessId);
         return process.WorkingSet64;
+    }
+
+    /// <summary>On Linux without code, of which .NET compiles more for as long as rare methods reach their count of calls.</summary>
+    private static long DataOf(FaultNode node)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return MemoryOf(node);
+        }
+
+        var line = File.ReadLines($"/proc/{node.ProcessId}/status").First(line => line.StartsWith("RssAnon:", StringComparison.Ordinal));
+        return 1024 * long.Parse(string.Concat(line.Where(char.IsAsciiDigit)), CultureInfo.InvariantCulture);
     }
 
     private static long FilesOf(FaultNode node) =>

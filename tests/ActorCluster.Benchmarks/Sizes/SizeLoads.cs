@@ -30,6 +30,9 @@ internal sealed class SizeLoads(HttpClient http, string run)
         new("operations", 1000, (loads, size) => EachAsync(10, _ => loads.MixedCommandAsync(size))),
     ];
 
+    public static SizeLoad Puts { get; } =
+        new("puts", 10_000, (loads, size) => EachAsync(size, i => loads.CommandAsync([loads.Put(i, 64)])));
+
     private static Task EachAsync(int count, Func<int, Task> work) => Parallel.ForAsync(
         0, count, new ParallelOptions { MaxDegreeOfParallelism = count > 500 ? 64 : 8 }, async (i, _) => await work(i));
 

@@ -8,24 +8,35 @@ namespace ActorCluster.Benchmarks.Sizes;
 internal static class SizesCommand
 {
     private const int Nodes = 3;
+    private const string Members = "members";
+
+    /// <summary>Each node optimizes its code by itself, which would count ten times over.</summary>
+    private const int WarmUpsOfMembers = 8;
 
     public static Command Create()
     {
         var only = new Option<string[]>("--only") { Description = "These loads", AllowMultipleArgumentsPerToken = true };
-        only.AcceptOnlyFromAmong([.. SizeLoads.All.Select(load => load.Name)]);
+        only.AcceptOnlyFromAmong([.. SizeLoads.All.Select(load => load.Name), Members]);
         var nodes = new Option<int>("--nodes") { Description = "Members of the cluster", DefaultValueFactory = _ => Nodes };
         var command = new Command("sizes", "Shows how time and memory grow with ten times as much of each thing") { only, nodes };
         command.SetAction(async (parsed, _) =>
         {
-            foreach (var load in SizeLoads.All.Where(load => parsed.GetValue(only) is not [_, ..] names || names.Contains(load.Name)))
+            foreach (var load in SizeLoads.All.Where(load => IsChosen(load.Name)))
             {
-                await RunAsync(load, parsed.GetValue(nodes));
+                await RunAsync(load, parsed.GetValue(nodes), warmUps: 1, load.Usual, 10 * load.Usual);
             }
+
+            foreach (var members in IsChosen(Members) ? new[] { Nodes, 10 * Nodes } : [])
+            {
+                await RunAsync(SizeLoads.Puts with { Name = $"{members} members, puts" }, members, WarmUpsOfMembers, SizeLoads.Puts.Usual);
+            }
+
+            bool IsChosen(string name) => parsed.GetValue(only) is not [_, ..] names || names.Contains(name);
         });
         return command;
     }
 
-    private static async Task RunAsync(SizeLoad load, int nodes)
+    private static async Task RunAsync(SizeLoad load, int nodes, int warmUps, params int[] sizes)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-sizes-").FullName;
         var settings = Path.Combine(folder, "settings.conf");
@@ -36,8 +47,12 @@ internal static class SizesCommand
             await Readiness.WhenAllServeAsync(cluster);
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
             http.BaseAddress = new($"http://{cluster.Nodes[0].Http}");
-            await load.RunAsync(new SizeLoads(http, "warm-up"), load.Usual);
-            foreach (var size in new[] { load.Usual, 10 * load.Usual })
+            for (var i = 0; i < warmUps; i++)
+            {
+                await load.RunAsync(new SizeLoads(http, "warm-up"), load.Usual);
+            }
+
+            foreach (var size in sizes)
             {
                 var (clock, before) = (Stopwatch.StartNew(), UseOf(cluster));
                 await load.RunAsync(new SizeLoads(http, $"size-{size}"), size);
