@@ -128,16 +128,15 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
     /// <summary>The rules do not know the node's setting, which counts for a group without options.</summary>
     private async Task<SettleEvents> WithHoldTimeAsync(SettleEvents extend, CancellationToken cancellationToken)
     {
-        var query = new ReceiveDueQuery(extend.Topic, extend.Group, extend.Member);
-        var answer = await replica.ReadAsync(query, Consistency.Local, cancellationToken);
-        if (answer.Result is not ReceiveDue known || known.Generation != extend.Generation)
+        var holdMs = (long)settings.RedeliverAfter.TotalMilliseconds;
+        if (holdMs == new GroupOptions().RedeliverAfterMs)
         {
-            answer = await replica.ReadAsync(query, Consistency.Linearizable, cancellationToken);
+            return extend;
         }
 
-        return answer.Result is ReceiveDue { HasDefaultOptions: true }
-            ? extend with { DelayMs = (long)settings.RedeliverAfter.TotalMilliseconds }
-            : extend;
+        var query = new ReceiveDueQuery(extend.Topic, extend.Group, extend.Member);
+        var answer = await replica.ReadAsync(query, Consistency.Linearizable, cancellationToken);
+        return answer.Result is ReceiveDue { HasDefaultOptions: true } ? extend with { DelayMs = holdMs } : extend;
     }
 
     private T Checked<T>(T change)

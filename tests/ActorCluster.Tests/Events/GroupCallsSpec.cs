@@ -1,0 +1,59 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Settings;
+using Akka.TestKit.Xunit2;
+using Xunit;
+
+namespace ActorCluster.Tests.Events;
+
+public sealed class GroupCallsSpec : TestKit
+{
+    private readonly Clock _clock = new();
+
+    [Fact]
+    public async Task Extending_at_a_node_that_lags_uses_the_newest_options_of_the_group()
+    {
+        var (current, lagging) = (new FakeReplica(Sys), new FakeReplica(Sys));
+        await HoldAnEventAsync(lagging);
+        var generation = await HoldAnEventAsync(current);
+        await CallsOf(current).ChangeAsync(new ConfigureGroup("t", "g", new GroupOptions { RedeliverAfterMs = 600_000 }), default);
+
+        await CallsOf(new LaggingReplica(current, lagging))
+            .ChangeAsync(new SettleEvents("t", "g", "m", generation, Settlement.Extend, [1]), default);
+
+        _clock.Now += TimeSpan.FromMinutes(9);
+        Assert.Empty((await CallsOf(current).ReceiveAsync(new ReceiveEvents("t", "g", "other", 1), TimeSpan.Zero, default)).Events);
+        Assert.Equal(generation, current.Ask<ReceiveDue>(new ReceiveDueQuery("t", "g", "m")).Generation);
+    }
+
+    private GroupCalls CallsOf(IReplica replica) => new(replica, new Signals(), Settings, _clock);
+
+    private static EventSettings Settings => new(TimeSpan.FromSeconds(5), 500, 1 << 20);
+
+    private async Task<long> HoldAnEventAsync(FakeReplica replica)
+    {
+        var topics = new Topics(replica, new Signals(), Settings, _clock);
+        await topics.PublishAsync("t", [new Core.Events.NewEvent("type", "key", "1"u8.ToArray())]);
+        return (await topics.Calls.ReceiveAsync(new ReceiveEvents("t", "g", "m", 1), TimeSpan.Zero, default)).Generation;
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch.AddYears(50);
+
+        public override DateTimeOffset GetUtcNow() => Now;
+    }
+
+    private sealed class LaggingReplica(IReplica current, IReplica lagging) : IReplica
+    {
+        public NodeId Name => current.Name;
+
+        public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
+            current.ExecuteAsync(command, cancellationToken);
+
+        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+            (level.Consistency == Consistency.Local ? lagging : current).ReadAsync(query, level, cancellationToken);
+    }
+}
