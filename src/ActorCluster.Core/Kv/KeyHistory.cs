@@ -40,11 +40,11 @@ internal sealed class KeyHistory(ReadOnlyMemory<byte> key)
     /// <summary>A version by its place, from 0, the oldest.</summary>
     public KeyValue this[int place] => place < olderCount ? older[place] : latest!;
 
-    /// <summary>The size of all kept versions.</summary>
-    public long CountBytes()
+    /// <summary>The size of so many of the oldest versions.</summary>
+    public long CountBytes(int versions)
     {
         var bytes = 0L;
-        for (var place = 0; place < Count; place++)
+        for (var place = 0; place < versions; place++)
         {
             bytes += this[place].Bytes;
         }
@@ -56,24 +56,33 @@ internal sealed class KeyHistory(ReadOnlyMemory<byte> key)
     public int FirstAfter(Revision revision) =>
         latest is not null && latest.ModRevision <= revision ? Count : LastAtOrBefore(revision) + 1;
 
-    /// <summary>Forgets what no read or watch at <paramref name="revision"/> or later can see. False: nothing is left.</summary>
-    public bool Compact(Revision revision)
+    /// <summary>Forgets what no read or watch at <paramref name="revision"/> or later can see. That can be all versions.</summary>
+    /// <returns>The size of the forgotten versions.</returns>
+    public long Compact(Revision revision)
     {
-        if (latest is null || latest.ModRevision <= revision)
+        // What stood at the revision stays, unless it is an earlier deletion.
+        var first = Math.Max(0, FirstAfter(revision) - 1);
+        if (first < Count && this[first].IsDeletion && this[first].ModRevision < revision)
         {
-            older = [];
-            olderCount = 0;
-            latest = latest?.OfItsOwn();
-            return Live is not null || latest?.ModRevision == revision;
+            first++;
         }
 
-        // What stood at the revision stays, unless it is an earlier deletion.
-        var first = Math.Max(0, LastAtOrBefore(revision));
-        while (first < olderCount && older[first].IsDeletion && older[first].ModRevision < revision)
-            first++;
-        older = older[first..olderCount];
-        olderCount = older.Length;
-        return true;
+        var freedBytes = CountBytes(first);
+        if (first > olderCount)
+        {
+            (older, olderCount, latest) = ([], 0, null);
+        }
+        else if (first > 0)
+        {
+            (older, olderCount) = (older[first..olderCount], olderCount - first);
+        }
+
+        if (latest?.ModRevision <= revision)
+        {
+            latest = latest.OfItsOwn();
+        }
+
+        return freedBytes;
     }
 
     private int LastAtOrBefore(Revision revision)

@@ -1,8 +1,8 @@
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
-/// The histories of all keys, ordered by key bytes: a B+ tree. Finding and adding take O(log n), walking a range O(length); keys only
-/// ever leave by the <see cref="Builder"/> of a new tree.
+/// The histories of all keys, ordered by key bytes: a B+ tree. Finding and adding take O(log n), walking a range O(length). Nodes are
+/// never merged: the gaps that removed keys leave go with the <see cref="Builder"/> of a new tree.
 /// </summary>
 internal sealed partial class KeyTree
 {
@@ -12,6 +12,9 @@ internal sealed partial class KeyTree
 
     public int Count { get; private set; }
 
+    /// <summary>How many keys have left this tree.</summary>
+    public int Removed { get; private set; }
+
     public KeyHistory? Find(ReadOnlySpan<byte> key)
     {
         var leaf = LeafFor(key);
@@ -20,6 +23,14 @@ internal sealed partial class KeyTree
     }
 
     public KeyHistory GetOrAdd(ReadOnlyMemory<byte> key) => Insert(key);
+
+    /// <summary>Removes a key of the tree whose history is empty.</summary>
+    public void Remove(ReadOnlySpan<byte> key)
+    {
+        var leaf = LeafFor(key);
+        leaf.RemoveAt(leaf.Search(key));
+        (Count, Removed) = (Count - 1, Removed + 1);
+    }
 
     /// <summary>The histories of a range, in order. The tree must not grow meanwhile.</summary>
     public IEnumerable<KeyHistory> Walk(KeyRange keys)
@@ -149,6 +160,13 @@ internal sealed partial class KeyTree
             Array.Copy(Items, at, Items, at + 1, Count - at);
             Count++;
             return Items[at] = item;
+        }
+
+        public void RemoveAt(int at)
+        {
+            Count--;
+            Array.Copy(Items, at + 1, Items, at, Count - at);
+            Array.Clear(Items, Count, 1);
         }
 
         public override (Node Right, ReadOnlyMemory<byte> Separator) Split(ReadOnlySpan<byte> coming)

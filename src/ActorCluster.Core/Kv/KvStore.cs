@@ -9,9 +9,9 @@ public sealed class KvStore
     private readonly KvWriter writer;
     private readonly ChangeLog changes;
     private readonly PageCounts pages = new();
+    private readonly Compaction _compaction;
     private KeyTree keys;
     private int cursors;
-    private bool forgettingIsDue;
 
     public KvStore()
         : this(Revision.First, new Revision(0), new KeyTree(), new LeaseTable(), [], new ChangeOrder(default))
@@ -23,11 +23,12 @@ public sealed class KvStore
     {
         (Revision, CompactedRevision, this.keys, Leases, Alarms) = (revision, compacted, keys, leases, alarms);
         writer = new KvWriter(this);
+        _compaction = new Compaction(isWalkDue: keys.Count > 0);
         changes = ChangeLog.Of(keys, compacted, revision, order);
         foreach (var history in keys.Walk(KeyRange.Prefix(default)))
         {
             leases.Move(history, 0, history.Live?.Lease ?? 0);
-            Bytes += history.CountBytes();
+            Bytes += history.CountBytes(history.Count);
         }
     }
 
@@ -121,9 +122,9 @@ public sealed class KvStore
     {
         if (CheckCompaction(revision) is { } rejection)
             return rejection;
+        _compaction.Plan(Changes, revision, keys.Count);
         CompactedRevision = revision;
         changes.Compact(revision);
-        forgettingIsDue = true;
         ForgetCompacted();
         return null;
     }
@@ -180,21 +181,11 @@ public sealed class KvStore
 
     private void ForgetCompacted()
     {
-        if (!forgettingIsDue || cursors > 0)
-            return;
-        forgettingIsDue = false;
-        Bytes = 0;
-        var left = new KeyTree.Builder();
-        foreach (var history in keys.Walk(KeyRange.Prefix(default)))
+        if (cursors == 0)
         {
-            if (history.Compact(CompactedRevision))
-            {
-                left.Add(history);
-                Bytes += history.CountBytes();
-            }
+            (keys, var freedBytes) = _compaction.Forget(keys);
+            Bytes -= freedBytes;
         }
-
-        keys = left.Build();
     }
 
     private Rejection? CheckCompaction(Revision revision)

@@ -1,0 +1,97 @@
+using ActorCluster.Core.Kv;
+using Xunit;
+using static ActorCluster.Core.Tests.Kv.KvTranscript;
+
+namespace ActorCluster.Core.Tests.Kv;
+
+public sealed class CompactionTests
+{
+    private const int Keys = 20_000;
+
+    [Fact]
+    public void Compacting_a_few_changes_leaves_the_other_keys_alone()
+    {
+        // With large values, few of the changes fit into what a compaction spares for watches.
+        var store = Filled(valueBytes: 16 << 10);
+        store.Do(Put("00001", "new"));
+        store.Do(Delete("00002"));
+        store.Do(Put("00003", "new"));
+
+        // A new tree would take at least 8 bytes for each key.
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        store.Store.Compact(store.Store.Revision);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Keys);
+        Assert.Equal(Keys - 1, store.Store.Keys.Count);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Small_compactions_forget_what_one_large_one_does(int seed)
+    {
+        var (random, often, once) = (new Random(seed), Filled(), Filled());
+        IDisposable? snapshot = null;
+        for (var round = 0; round < 400; round++)
+        {
+            var first = random.Next(Keys);
+            DoInBoth(Delete($"{first:D5}", $"{first + random.Next(300):D5}"));
+            for (var i = 0; i < 20; i++)
+            {
+                DoInBoth(Put($"{first + random.Next(30):D5}", $"{round}"));
+            }
+
+            often.Store.Compact(new Revision(often.Store.Revision.Value - random.Next(40)));
+            if (random.Next(5) == 0)
+            {
+                snapshot?.Dispose();
+                snapshot = snapshot is null ? often.Store.BeginSnapshot() : null;
+            }
+
+            var page = Get($"{random.Next(Keys):D5}", "\0", limit: 70);
+            var backwards = page with { SortOrder = SortOrder.Descending };
+            Assert.Equal((once.Read(page), once.Read(backwards)), (often.Read(page), often.Read(backwards)));
+        }
+
+        snapshot?.Dispose();
+        Assert.Null(once.Store.Compact(often.Store.CompactedRevision));
+        Assert.Equal(Versions(once), Versions(often));
+        Assert.Equal(once.Store.Keys.Count, often.Store.Keys.Count);
+        Assert.Equal(often.Store.Keys.Walk(KeyRange.Prefix(default)).Sum(key => key.CountBytes(key.Count)), often.Store.Bytes);
+
+        void DoInBoth(KvOperation operation) => Assert.Equal(once.Do(operation), often.Do(operation));
+    }
+
+    [Fact]
+    public void A_queue_of_keys_leaves_no_growing_tree_behind()
+    {
+        var store = Filled();
+        for (var key = Keys; key < 5 * Keys; key++)
+        {
+            store.Do(Put($"{key:D5}", ""), Delete($"{key - Keys:D5}"));
+            if (key % 500 == 0)
+            {
+                store.Store.Compact(store.Store.Revision);
+                Assert.InRange(store.Store.Keys.Removed, 0, Keys + 1);
+            }
+        }
+    }
+
+    private static KvTranscript Filled(int valueBytes = 1)
+    {
+        var (store, value) = (new KvTranscript(), new byte[valueBytes]);
+        for (var key = 0; key < Keys; key++)
+        {
+            store.Do(new Put(Bytes($"{key:D5}"), value));
+        }
+
+        store.Store.Compact(store.Store.Revision);
+        return store;
+    }
+
+    private static List<string> Versions(KvTranscript store) =>
+    [
+        .. from history in store.Store.Keys.Walk(KeyRange.Prefix(default))
+           from place in Enumerable.Range(0, history.Count)
+           select Show(history[place]),
+    ];
+}
