@@ -7,6 +7,7 @@ using ActorCluster.Telemetry;
 using Akka.Event;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Grpc;
 
@@ -54,6 +55,7 @@ internal sealed class GrpcEndpoint(
             var call = read is not null ? read(request, context) : method!(request, context.RequestAborted);
             reader.AdvanceTo(end);
             var response = await call;
+            AnswerLimit.Check(response, isJson: context.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall);
             GrpcFrame.Write(context.Response.BodyWriter, response);
             context.Response.AppendTrailer("grpc-status", "0");
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);

@@ -142,7 +142,7 @@ internal sealed class KvService
         return revision;
     }
 
-    private static bool Changes(TxnResponse txn) => txn.Responses.Any(
+    internal static bool Changes(TxnResponse txn) => txn.Responses.Any(
         inner => inner.ResponseCase == ResponseOp.ResponseOneofCase.ResponseTxn ? Changes(inner.ResponseTxn) : Changes(inner));
 
     private static bool Changes(ResponseOp inner) =>

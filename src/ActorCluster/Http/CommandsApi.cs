@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Grpc;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -30,6 +31,15 @@ internal sealed class CommandsApi(ClusterNode node)
         if (answer.Failure is { } failure)
         {
             await HttpReplies.FailAsync(context, failure);
+            return;
+        }
+
+        var bytes = answer.Results.Sum(result =>
+            AnswerLimit.SizeOf(result.Put) + AnswerLimit.SizeOf(result.DeleteRange) + AnswerLimit.SizeOf(result.Txn));
+        if (AnswerLimit.Problem(bytes, AnswerLimit.JsonBytes) is { } problem)
+        {
+            var text = $"the command was applied, but {problem}";
+            await HttpReplies.FailAsync(context, StatusCodes.Status500InternalServerError, "internal", text);
             return;
         }
 

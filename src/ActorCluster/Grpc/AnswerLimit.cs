@@ -1,0 +1,57 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Kv.Wire;
+using Google.Protobuf;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>Refuses an answer with too many keys before it is encoded. Until then it only refers to the store's keys and values.</summary>
+internal static class AnswerLimit
+{
+    /// <summary>A protobuf message ends at 2 GiB.</summary>
+    public const long ProtobufBytes = 2000L << 20;
+
+    /// <summary>JSON takes about ten times as much memory while it is made.</summary>
+    public const long JsonBytes = 256L << 20;
+
+    /// <summary>The revisions, version, lease and framing of a key take no more.</summary>
+    private const int BytesBesideKey = 64;
+
+    /// <summary>The size of the keys and values in a response of etcd's service KV.</summary>
+    public static long SizeOf(IMessage? response) => response switch
+    {
+        RangeResponse range => SizeOf(range.Kvs),
+        DeleteRangeResponse deleted => SizeOf(deleted.PrevKvs),
+        PutResponse { PrevKv: { } previous } => SizeOf([previous]),
+        TxnResponse txn => txn.Responses.Sum(inner =>
+            SizeOf(inner.ResponseRange) + SizeOf(inner.ResponsePut) + SizeOf(inner.ResponseDeleteRange) + SizeOf(inner.ResponseTxn)),
+        _ => 0,
+    };
+
+    /// <exception cref="GrpcException">The response is too large. Neither of its statuses makes a client repeat the call.</exception>
+    public static void Check(IMessage response, bool isJson)
+    {
+        if (Problem(SizeOf(response), isJson ? JsonBytes : ProtobufBytes) is not { } problem)
+        {
+            return;
+        }
+
+        throw response is RangeResponse || (response is TxnResponse txn && !KvService.Changes(txn))
+            ? new GrpcException(GrpcStatusCode.InvalidArgument, $"{problem}: read the keys in pages, with a limit")
+            : new GrpcException(GrpcStatusCode.Internal, $"the request was applied, but {problem}");
+    }
+
+    /// <summary>Null if the size is within the limit.</summary>
+    public static string? Problem(long bytes, long maxBytes) =>
+        bytes > maxBytes ? $"the answer would have {bytes} bytes of keys and values, and the limit is {maxBytes >> 20} MiB" : null;
+
+    private static long SizeOf(IReadOnlyList<KeyValue> pairs)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < pairs.Count; i++)
+        {
+            bytes += pairs[i].Key.Length + pairs[i].Value.Length + BytesBesideKey;
+        }
+
+        return bytes;
+    }
+}
