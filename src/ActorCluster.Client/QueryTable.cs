@@ -22,6 +22,7 @@ public sealed class QueryTable
     {
         _rows = json.GetProperty("rows");
         Stale = json.TryGetProperty("stale", out var stale) ? [.. stale.EnumerateArray().Select(name => name.GetString()!)] : [];
+        Skipped = json.TryGetProperty("skipped", out var skipped) ? skipped.Deserialize<Dictionary<string, long>>()! : [];
         Columns = [.. json.GetProperty("columns").EnumerateArray().Select(column => column.GetString()!)];
         Rows = [.. json.GetProperty("rows").EnumerateArray().Select(row => (IReadOnlyList<object?>)[.. row.EnumerateArray().Select(ValueOf)])];
         IsTruncated = json.GetProperty("truncated").GetBoolean();
@@ -38,6 +39,9 @@ public sealed class QueryTable
 
     /// <summary>In a local read: the read models that are paused or stand still, so that the rows lack their latest changes.</summary>
     public IReadOnlyList<string> Stale { get; }
+
+    /// <summary>The read models of this query that have skipped events, and how many: the rows lack those.</summary>
+    public IReadOnlyDictionary<string, long> Skipped { get; }
 
     /// <summary>
     /// The rows as objects. A column such as <c>order_id</c> fills the property <c>OrderId</c>, and a decimal keeps all digits.

@@ -75,6 +75,15 @@ internal static class QueryCommand
             Console.Error.WriteLine(
                 $"the answer lacks the latest changes of {PlainText.OneLine(string.Join(", ", stale.EnumerateArray()))}");
         }
+
+        if (answer.TryGetProperty("skipped", out var skipped))
+        {
+            foreach (var model in skipped.EnumerateObject())
+            {
+                Console.Error.WriteLine(
+                    $"read model {PlainText.OneLine(model.Name)} has skipped {model.Value} of its events: 'readmodel show' says why");
+            }
+        }
     }
 
     private static void Print(JsonElement answer, string? format)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.ReadModels;
 using Microsoft.AspNetCore.Http;
 
@@ -79,6 +80,12 @@ internal sealed class QueryApi(ClusterNode node)
             context.Response.Headers["actorcluster-stale"] = string.Join(',', table.Stale.Select(Uri.EscapeDataString));
         }
 
+        if (table.Skipped.Count > 0)
+        {
+            context.Response.Headers["actorcluster-skipped"] =
+                string.Join(',', table.Skipped.Select(model => $"{Uri.EscapeDataString(model.Key)}={model.Value}"));
+        }
+
         foreach (var rows in table.Rows.Prepend(table.Columns).Chunk(100))
         {
             await context.Response.WriteAsync(string.Concat(rows.Select(QueryCsv.Line)), context.RequestAborted);
@@ -93,9 +100,8 @@ internal sealed class QueryApi(ClusterNode node)
             var table = await node.ReadModels.RunAsync(
                 sql, parameters, maxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
             ReadHeaders.Prove(context.Response.Headers, table.Proof!);
-            object json = table.Stale.Count == 0
-                ? new { table.Columns, table.Rows, truncated = table.IsTruncated }
-                : new { table.Columns, table.Rows, truncated = table.IsTruncated, table.Stale };
+            var (stale, skipped) = (table.Stale.Count == 0 ? null : table.Stale, table.Skipped.Count == 0 ? null : table.Skipped);
+            var json = new Reply(table.Columns, table.Rows, table.IsTruncated, stale, skipped);
             await (isCsv ? WriteCsvAsync(context, table) : HttpReads.WriteAsync(context, table.Proof!, json));
         }
         catch (QueryRefusedException refusal)
@@ -107,4 +113,11 @@ internal sealed class QueryApi(ClusterNode node)
             await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, Client.ErrorCodes.PermissionDenied, denial.Message);
         }
     }
+
+    private sealed record Reply(
+        IReadOnlyList<string> Columns,
+        IReadOnlyList<IReadOnlyList<object?>> Rows,
+        bool Truncated,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Stale,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, long>? Skipped);
 }

@@ -69,7 +69,8 @@ internal static class RouteShapes
 
     internal sealed record QueryBody(string Sql, Dictionary<string, JsonElement>? Parameters = null, int? MaxRows = null);
 
-    internal sealed record QueryReply(string[] Columns, JsonElement[][] Rows, bool Truncated, string[]? Stale = null);
+    internal sealed record QueryReply(
+        string[] Columns, JsonElement[][] Rows, bool Truncated, string[]? Stale = null, Dictionary<string, long>? Skipped = null);
 
     internal sealed record RegisterReply(string Key, long Version, RegisterProof Proof, string? Value = null, string? Base64 = null);
 

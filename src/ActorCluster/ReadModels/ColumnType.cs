@@ -37,8 +37,10 @@ internal sealed class ColumnType(ReadModelColumn column, bool isPostgres)
         (double a, double b) when a + (b * sign) is var total && double.IsFinite(total) => total,
         (decimal a, decimal b) when a + (b * sign) is var total && total - a == b * sign && total - (b * sign) == a && Fits(total) =>
             (object)total,
-        _ => throw new UnfitValueException($"the sum in column '{column.Name}' would be no {Kind}"),
+        _ => throw new UnfitValueException($"the sum in column '{column.Name}' would be no {Kind}{Advice}"),
     };
+
+    private string Advice => column is { Type: "DECIMAL", Rules.Scale: null } ? "; give the column a scale, which rounds each value" : "";
 
     private string Kind => column.Type == "DECIMAL" ? $"DECIMAL of up to {(isPostgres ? 28 : 15)} digits" : column.Type;
 

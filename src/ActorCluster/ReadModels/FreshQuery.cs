@@ -13,6 +13,7 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
     private readonly ProjectionProgress _progress = parts.Progress;
     private readonly Dictionary<(string, (string, long)), long> _heads = [];
     private readonly SortedSet<string> _stale = new(StringComparer.Ordinal);
+    private Dictionary<string, long> _skipped = [];
     private long _began;
 
     private bool TakesStale => level is { Consistency: Consistency.Local, MinRevision: 0 };
@@ -36,7 +37,8 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
                 if ((obstacle = await CheckAsync(session)) is null)
                 {
                     var table = await session.RunAsync();
-                    return table with { Proof = _stale.Count == 0 ? proof : proof with { Age = null }, Stale = [.. _stale] };
+                    var proved = _stale.Count == 0 ? proof : proof with { Age = null };
+                    return table with { Proof = proved, Stale = [.. _stale], Skipped = _skipped };
                 }
             }
 
@@ -96,6 +98,8 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
         }
 
         _stale.Clear();
+        _skipped = records.Where(record => record.Skipped.Count > 0 && record.Tables.Any(tables.Contains))
+            .ToDictionary(record => record.Name, record => record.Skipped.Count);
         foreach (var record in records)
         {
             var isRead = record.Tables.Any(tables.Contains);

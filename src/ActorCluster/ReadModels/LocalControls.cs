@@ -103,7 +103,8 @@ internal sealed class LocalControls(ReadModelParts parts)
         state.Control = state.Control!.Build < wanted.Build ? wanted : state.Control;
     }
 
-    private async Task<string?> LostAsync(IReadModel model) => model.Source.Kind switch
+    /// <summary>What new tables could not get from the source any more; null if it has everything.</summary>
+    public async Task<string?> LostAsync(IReadModel model) => model.Source.Kind switch
     {
         SourceKind.Topic when await new TopicSource(model.Source.Name, parts).RemovedAsync() is > 0 and var removed =>
             $"the events through offset {removed} are removed from {model.Source}",

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using ActorCluster.Core;
 using Akka.Actor;
 
@@ -14,6 +15,9 @@ public sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IRe
 
     /// <summary>In a local read: the read models that are paused or stand still, so that the rows lack their latest changes.</summary>
     public IReadOnlyList<string> Stale { get; init; } = [];
+
+    /// <inheritdoc cref="Client.QueryTable.Skipped"/>
+    public IReadOnlyDictionary<string, long> Skipped { get; init; } = ReadOnlyDictionary<string, long>.Empty;
 
     /// <inheritdoc cref="Client.QueryTable.As{T}"/>
     public IReadOnlyList<T> As<T>() => Client.QueryTable.RowsAs<T>(Columns, Rows);

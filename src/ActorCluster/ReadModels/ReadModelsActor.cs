@@ -8,14 +8,17 @@ namespace ActorCluster.ReadModels;
 
 /// <summary>
 /// /user/read-models: runs the lanes of each read model, wakes them, and answers the other members' <see cref="ReadModelControls"/>.
+/// Without an SQLite file, the lanes wait for a <see cref="TableAdoption"/>.
 /// </summary>
 internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile) : UntypedActor, IWithTimers
 {
     public const string Name = "read-models";
 
     private static readonly TimeSpan CompareInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AdoptPause = TimeSpan.FromMilliseconds(50);
 
     private readonly ReadModelControls _controls = new(parts, Context.System);
+    private readonly CancellationTokenSource _stopping = new();
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -46,10 +49,13 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             Self.Tell(new Compared(null));
         }
 
-        foreach (var (i, state) in models.Index())
+        if (parts.Store.IsShared || models.Count == 0 || File.Exists(databaseFile))
         {
-            Context.ActorOf(ProjectionActor.Props(state, Lane.Live, parts), $"{i}-live");
-            Context.ActorOf(ProjectionActor.Props(state, Lane.Next, parts), $"{i}-next");
+            StartLanes();
+        }
+        else
+        {
+            Self.Tell(new Adopt());
         }
     }
 
@@ -65,6 +71,21 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
                 break;
             case byte[] question:
                 _controls.AnswerAsync(question).PipeTo(Sender, useConfigureAwait: true);
+                break;
+            case Adopt:
+                new TableAdoption(parts, databaseFile, Context.System, Context.GetLogger()).RunAsync(_stopping.Token)
+                    .PipeTo(Self, useConfigureAwait: true, success: () => new Adopted(null), failure: cause => new Adopted(cause));
+                break;
+            case Adopted(var failure) when failure?.GetBaseException() is ReadUnavailableException:
+                Timers.StartSingleTimer(nameof(Adopt), new Adopt(), AdoptPause);
+                break;
+            case Adopted(var failure):
+                if (failure is not null)
+                {
+                    Context.GetLogger().Error(failure, "The tables of the read models cannot be copied: {0}", failure.Message);
+                }
+
+                StartLanes();
                 break;
             case CompareDeclarations:
                 _controls.TakeBackAsync()
@@ -86,8 +107,23 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
 
     protected override void PostStop()
     {
+        _stopping.Cancel();
         parts.Progress.News.Close();
         parts.Store.Dispose();
+    }
+
+    private void StartLanes()
+    {
+        foreach (var (i, state) in parts.Progress.Models.Index())
+        {
+            Context.ActorOf(ProjectionActor.Props(state, Lane.Live, parts), $"{i}-live");
+            Context.ActorOf(ProjectionActor.Props(state, Lane.Next, parts), $"{i}-next");
+        }
+
+        if (!parts.Store.IsShared && parts.Progress.Models.Count > 0)
+        {
+            Context.ActorOf(TableDonorActor.Props(databaseFile, parts.ClusterId), TableDonorActor.Name);
+        }
     }
 
     private void Wake(SourceKind kind, string? name)
@@ -113,6 +149,10 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             Context.GetLogger().Warning("The tables of earlier read models cannot be dropped from {0}: {1}", databaseFile, cause.Message);
         }
     }
+
+    private sealed record Adopt;
+
+    private sealed record Adopted(Exception? Failure);
 
     private sealed record CompareDeclarations;
 

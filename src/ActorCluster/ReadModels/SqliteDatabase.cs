@@ -140,6 +140,14 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
 
     public static void DeleteFiles(string database) => Array.ForEach([$"{database}-wal", $"{database}-shm", database], File.Delete);
 
+    /// <summary>Copies a database page by page, as it is at one moment. Its writer goes on meanwhile.</summary>
+    public static void CopyFile(string database, string target)
+    {
+        using var from = Connect(database, SqliteOpenMode.ReadOnly);
+        using var to = Connect(target, SqliteOpenMode.ReadWriteCreate);
+        from.BackupDatabase(to);
+    }
+
     /// <summary>The name of a statement's parameter: $0, $1, ….</summary>
     public static string Parameter(int index) => $"${index}";
 
@@ -197,11 +205,17 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         return command;
     }
 
+    private static SqliteConnection Connect(string database, SqliteOpenMode mode)
+    {
+        var settings = new SqliteConnectionStringBuilder { DataSource = UriOf(database), Mode = mode, Pooling = false };
+        var connection = new SqliteConnection(settings.ToString()) { DefaultTimeout = 30 };
+        connection.Open();
+        return connection;
+    }
+
     private void Open()
     {
-        _connection = new SqliteConnection(
-            new SqliteConnectionStringBuilder { DataSource = UriOf(file), Pooling = false, DefaultTimeout = 30 }.ToString());
-        _connection.Open();
+        _connection = Connect(file, SqliteOpenMode.ReadWriteCreate);
         _guard.Watch(_connection);
         Run("PRAGMA journal_mode = WAL");
         Run("PRAGMA synchronous = NORMAL");

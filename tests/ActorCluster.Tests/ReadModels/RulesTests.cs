@@ -50,6 +50,16 @@ public sealed class RulesTests(PostgresServer server)
         Assert.Equal("offset 1002: the sum in column 'big' would be no INTEGER", node.State.Live.Record!.LastSkipped);
     }
 
+    [Fact]
+    public async Task A_sum_that_has_too_many_places_names_the_scale()
+    {
+        using var bench = server.Bench("sqlite");
+        var node = bench.Start($"m {{ topic = t, {ById}, columns.n {{ sum = \"$.n\", type = DECIMAL }} }}");
+        bench.Publish("x", "{'id':'a','n':228.63}", "{'id':'a','n':33.3333333333333}");
+        await node.SettleAsync();
+        Assert.EndsWith("give the column a scale, which rounds each value", node.State.Live.Record!.LastSkipped);
+    }
+
     [Theory, BothDatabases]
     public async Task No_text_stops_a_read_model(string database)
     {
