@@ -60,6 +60,9 @@ public sealed partial class EventStore
 
     private static TopicInfo InfoOf(Topic topic) => new(topic.Name, new(topic.Log.Last));
 
+    private static WebhookGroup? HookOf(string topic, ConsumerGroup group) =>
+        group.Options.Webhook is { } hook ? new(topic, group.Name, hook, group.Options.RedeliverAfterMs) : null;
+
     private QueryResult Answer(EventQuery query) => query switch
     {
         TopicStatusQuery { Topic: { } name } => new TopicStatuses([TopicOf(name).Status()]),
@@ -71,9 +74,8 @@ public sealed partial class EventStore
         ReceiveDueQuery(var name, var group, var member) => GroupOf(name, group).DueFor(member),
         TopicDutiesQuery => new TopicDuties(
             [.. _topics.Values.Select(topic => (topic.Name, topic.DueUnixMs)).Where(due => due.DueUnixMs < long.MaxValue)],
-            [.. _topics.Values.SelectMany(
-                topic => topic.Groups.Values.Where(group => group.Options.Webhook is not null),
-                (topic, group) => new WebhookGroup(topic.Name, group.Name, group.Options.Webhook!, group.Options.RedeliverAfterMs))]),
+            [.. _topics.Values.SelectMany(topic => topic.Groups.Values.Select(each => HookOf(topic.Name, each))).OfType<WebhookGroup>()]),
+        WebhookQuery(var name, var group) => new WebhookResult(HookOf(name, GroupOf(name, group))),
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about events"),
     };
 }

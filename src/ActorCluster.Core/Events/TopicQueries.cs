@@ -78,3 +78,9 @@ public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Ma
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>
 public sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs);
+
+/// <summary>Asks for the web hook of one group.</summary>
+public sealed record WebhookQuery(string Topic, string Group) : EventQuery;
+
+/// <summary>The answer to a <see cref="WebhookQuery"/>; null if the group has no web hook, or does not exist.</summary>
+public sealed record WebhookResult(WebhookGroup? Group) : QueryResult;

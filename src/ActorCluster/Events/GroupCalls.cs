@@ -142,8 +142,9 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
     private T Checked<T>(T change)
         where T : TopicChange
     {
-        var rejection = TopicChangeRules.Check(change)
-            ?? (change is ConfigureGroup { Options.Webhook: { } hook } ? WebhookRequests.Check(hook.Url) ?? Secrets.Check(hook) : null);
+        var rejection = TopicChangeRules.Check(change) ?? (change is ConfigureGroup { Options.Webhook: { } hook }
+            ? WebhookRequests.Check(hook.Url) ?? WebhookSecrets.CheckSpelling(hook) ?? Secrets.Check(hook)
+            : null);
         return rejection is null ? change : throw new CommandFailedException(Failures.Of(rejection));
     }
 }

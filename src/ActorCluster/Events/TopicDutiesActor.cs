@@ -2,6 +2,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Machine;
 using Akka.Actor;
 using Akka.Event;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Events;
 
@@ -21,7 +22,7 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
     private readonly GroupCalls _calls;
     private readonly HttpClient _http;
     private readonly ICallGuard _guard;
-    private readonly Dictionary<WebhookGroup, CancellationTokenSource> _senders = [];
+    private readonly Dictionary<(string Topic, string Group), (WebhookGroup Group, CancellationTokenSource Stop)> _senders = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private bool _isLeader;
     private bool _isBusy;
@@ -100,29 +101,41 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
         return duties;
     }
 
-    /// <summary>The sender for new options starts only after the old one has ended: both are the same member.</summary>
+    /// <summary>A sender follows its group's changes. The next one starts only after it has ended: both are the same member.</summary>
     private void RunSenders(IReadOnlyList<WebhookGroup> wanted)
     {
-        foreach (var outdated in _senders.Keys.Except(wanted))
+        foreach (var outdated in _senders.Keys.Except(wanted.Select(NameOf)))
         {
-            _senders[outdated].Cancel();
+            _senders[outdated].Stop.Cancel();
         }
 
-        foreach (var group in wanted.ExceptBy([.. _senders.Keys.Select(NameOf)], NameOf))
+        foreach (var group in wanted)
         {
-            var stop = _senders[group] = new CancellationTokenSource();
-            new WebhookSender(_calls, _http, _guard, group).RunAsync(stop.Token)
-                .PipeTo(Self, useConfigureAwait: true, failure: cause => new SenderEnded(group, cause));
-        }
+            if (!_senders.TryGetValue(NameOf(group), out var sender))
+            {
+                sender.Stop = new CancellationTokenSource();
+                new WebhookSender(_calls, _http, _guard, group).RunAsync(sender.Stop.Token).PipeTo(
+                    Self,
+                    useConfigureAwait: true,
+                    success: () => new SenderEnded(group, null),
+                    failure: cause => new SenderEnded(group, cause));
+            }
+            else if (sender.Group != group)
+            {
+                _guard.Forget(WebhookSender.BreakerOf(group));
+            }
 
-        static (string, string) NameOf(WebhookGroup group) => (group.Topic, group.Group);
+            _senders[NameOf(group)] = (group, sender.Stop);
+        }
     }
+
+    private static (string Topic, string Group) NameOf(WebhookGroup group) => (group.Topic, group.Group);
 
     private void Forget(SenderEnded ended)
     {
-        using var stop = _senders[ended.Group];
-        _senders.Remove(ended.Group);
-        if (stop.IsCancellationRequested || ended.Cause is CommandFailedException { Code: Machine.Wire.Failure.Types.Code.NotFound })
+        _senders.Remove(NameOf(ended.Group), out var sender);
+        using var stop = sender.Stop;
+        if (stop.IsCancellationRequested || ended.Cause is null or CommandFailedException { Code: Code.NotFound })
         {
             _guard.Forget(WebhookSender.BreakerOf(ended.Group));
         }
@@ -136,5 +149,5 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
 
     private sealed record Look;
 
-    private sealed record SenderEnded(WebhookGroup Group, Exception Cause);
+    private sealed record SenderEnded(WebhookGroup Group, Exception? Cause);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Settings;
@@ -6,7 +7,7 @@ using ActorCluster.Settings;
 namespace ActorCluster.Events;
 
 /// <summary>The keys that sign the requests of web hooks. Of a secret in the node's settings, the log has only the name.</summary>
-internal sealed class WebhookSecrets(IReadOnlyDictionary<string, SecretSource> sources)
+internal sealed partial class WebhookSecrets(IReadOnlyDictionary<string, SecretSource> sources)
 {
     /// <summary>Why this node cannot sign for a web hook with a valid URL; null if its settings allow that.</summary>
     public Rejection? Check(Webhook hook) => hook.SecretName() is not { } name ? null : sources.GetValueOrDefault(name) switch
@@ -16,6 +17,12 @@ internal sealed class WebhookSecrets(IReadOnlyDictionary<string, SecretSource> s
             new(RejectionReason.Invalid, $"secret '{name}' may be used only for {string.Join(", ", source.Urls)}"),
         _ => null,
     };
+
+    /// <summary>A mistyped name would become a secret that anyone can guess.</summary>
+    public static Rejection? CheckSpelling(Webhook hook) =>
+        hook.SecretName() is null && LikeAName().IsMatch(hook.Secret)
+            ? new(RejectionReason.Invalid, "the secret looks like the name of one in the settings: write exactly {secrets.NAME}")
+            : null;
 
     /// <exception cref="UnavailableException">The web hook names a secret that this node does not have now.</exception>
     public byte[] KeyOf(Webhook hook)
@@ -46,6 +53,9 @@ internal sealed class WebhookSecrets(IReadOnlyDictionary<string, SecretSource> s
     private static byte[] Decode(string secret) => secret.StartsWith(Webhook.SecretPrefix, StringComparison.Ordinal)
         ? Convert.FromBase64String(secret[Webhook.SecretPrefix.Length..])
         : Encoding.UTF8.GetBytes(secret);
+
+    [GeneratedRegex(@"^[\s$]*\{[{\s]*secrets?\.", RegexOptions.IgnoreCase)]
+    private static partial Regex LikeAName();
 
     internal sealed class UnavailableException(string message) : Exception(message);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorCluster.Core.Events;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Events;
 
@@ -7,77 +8,164 @@ namespace ActorCluster.Events;
 /// The member of a group with a web hook: it posts each event, and settles it by the answer. Events of different keys are posted at the
 /// same time. An event that is not sent, because the breaker is open or the secret is missing, has not used an attempt.
 /// </summary>
-internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuard guard, WebhookGroup group)
+/// <param name="calls">Reaches the group.</param>
+/// <param name="http">Posts the events.</param>
+/// <param name="guard">Has the web hook's breaker.</param>
+/// <param name="first">The group as it is at the start. The sender follows its changes.</param>
+internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuard guard, WebhookGroup first)
 {
     private const int MaxRequests = 16;
 
     /// <summary>The sender holds an event this much longer than its request may take, to settle it.</summary>
     private const long SettleWithinMs = 10_000;
 
+    /// <summary>After so many failures in a row the service is taken to be down, whatever the event.</summary>
+    private const int FailuresOfOutage = 100;
+
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan BreakerPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
+
+    private readonly List<Task> _requests = [];
+    private long _generation;
+    private int _failuresInARow;
 
     public static string BreakerOf(WebhookGroup group) => $"webhook:{group.Topic}:{group.Group}";
 
-    /// <summary>Ends only by an exception: when it is stopped, the group is deleted or moved, or the node stops.</summary>
+    /// <summary>Ends when the web hook is removed; by an exception when it is stopped, the group is deleted, or the node stops.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        List<Task> requests = [];
         try
         {
-            for (var isFirst = true; ; isFirst = false)
+            for (var group = first; group is not null;)
             {
-                while (requests.Count == MaxRequests || requests.Exists(request => request.IsCompleted))
-                {
-                    var ended = await Task.WhenAny(requests);
-                    requests.Remove(ended);
-                    await ended;
-                }
-
-                var receive = new ReceiveEvents(group.Topic, group.Group, Webhook.Member, MaxRequests - requests.Count)
-                {
-                    RedeliverAfterMs = Math.Min(group.TimeoutMs + SettleWithinMs, EventRules.MaxRedeliverAfterMs),
-                    OnePerKey = true,
-                    Rejoin = isFirst,
-                    CreateAt = null,
-                };
-                var received = await calls.RepeatAsync(_ => calls.ReceiveAsync(receive, Wait, ending.Token), ending.Token);
-                requests.AddRange(received.Events.Select(each => DeliverAsync(each, received.Generation, ending.Token)));
+                await EndRequestsAsync(left: MaxRequests - 1);
+                group = await TakeAsync(group, ending.Token);
             }
         }
         finally
         {
             await ending.CancelAsync();
+            await LeaveAsync();
         }
     }
 
-    private async Task DeliverAsync(DeliveredEvent each, long generation, CancellationToken cancellationToken)
+    /// <summary>Waits for events and begins their requests.</summary>
+    /// <returns>The group as it is now; null if it has no web hook any more.</returns>
+    private async Task<WebhookGroup?> TakeAsync(WebhookGroup group, CancellationToken cancellationToken)
     {
-        var settle = new SettleEvents(group.Topic, group.Group, Webhook.Member, generation, Settlement.Refuse, [each.Event.Offset.Value]);
+        var receive = new ReceiveEvents(group.Topic, group.Group, Webhook.Member, MaxRequests - _requests.Count)
+        {
+            RedeliverAfterMs = Math.Min(group.TimeoutMs + SettleWithinMs, EventRules.MaxRedeliverAfterMs),
+            OnePerKey = true,
+            Rejoin = _generation == 0,
+            CreateAt = null,
+        };
+        var received = await calls.RepeatAsync(_ => calls.ReceiveAsync(receive, Wait, cancellationToken), cancellationToken);
+        var isOvertaking = received.Generation != _generation && _requests.Count > 0;
+        _generation = received.Generation;
+
+        // This node has applied the delivery, and so every change of the group that came before these events.
+        var current = await calls.RepeatAsync(_ => CurrentAsync(cancellationToken), cancellationToken);
+        if (current == group && !isOvertaking)
+        {
+            _requests.AddRange(received.Events.Select(each => DeliverAsync(group, each, received.Generation, cancellationToken)));
+            return group;
+        }
+
+        if (received.Events.Count > 0)
+        {
+            await SettleAsync(Release(_generation, [.. received.Events.Select(each => each.Event.Offset.Value)]), cancellationToken);
+        }
+
+        // After a seek the group no longer knows which keys have a request under way.
+        await EndRequestsAsync(left: isOvertaking && current is not null ? 0 : MaxRequests);
+        return current;
+    }
+
+    private async Task<WebhookGroup?> CurrentAsync(CancellationToken cancellationToken) =>
+        (await calls.AskAsync<WebhookResult>(new WebhookQuery(first.Topic, first.Group), Consistency.Local, cancellationToken)).Group;
+
+    /// <summary>Waits until no more than so many requests are under way.</summary>
+    private async Task EndRequestsAsync(int left)
+    {
+        while (_requests.Count > left || _requests.Exists(request => request.IsCompleted))
+        {
+            var ended = await Task.WhenAny(_requests);
+            _requests.Remove(ended);
+            await ended;
+        }
+    }
+
+    private async Task DeliverAsync(WebhookGroup group, DeliveredEvent each, long generation, CancellationToken cancellationToken)
+    {
+        var settle = Release(generation, [each.Event.Offset.Value]);
         try
         {
-            var refusal = await guard.CallUnlimitedAsync(BreakerOf(group), token => PostAsync(each, token), cancellationToken);
-            settle = refusal is null ? settle with { Outcome = Settlement.Acknowledge } : settle with { Reason = refusal };
+            var refusal = await guard.CallUnlimitedAsync(BreakerOf(group), token => PostAsync(group, each, token), cancellationToken);
+            settle = settle with { Outcome = refusal is null ? Settlement.Acknowledge : Settlement.Refuse, Reason = refusal ?? "" };
+            Volatile.Write(ref _failuresInARow, 0);
         }
         catch (ServiceDownException down)
         {
             var delayMs = (long)Math.Min(down.RetryAfter?.TotalMilliseconds ?? 0, EventRules.MaxRedeliverAfterMs);
-            settle = settle with { Reason = down.Message, DelayMs = delayMs > 0 ? delayMs : null };
+            settle = settle with { Outcome = Settlement.Refuse, Reason = down.Message, DelayMs = delayMs > 0 ? delayMs : null };
+            Interlocked.Increment(ref _failuresInARow);
+        }
+        catch (BreakerOpenException open) when (
+            open.State == Breakers.BreakerState.Open && each.Delivery > 1 && Volatile.Read(ref _failuresInARow) < FailuresOfOutage)
+        {
+            // This event may be the cause. It comes back after the breaker's next trial, which an untried event gets if there is one.
+            var delay = open.RetryAt - calls.Time.GetUtcNow() + (2 * BreakerPause);
+            settle = settle with { DelayMs = (long)Math.Clamp(delay.TotalMilliseconds, 0, Wait.TotalMilliseconds) };
         }
         catch (Exception cause) when (cause is BreakerOpenException or WebhookSecrets.UnavailableException)
         {
             // The event keeps its place meanwhile, so the sender does not run through the whole topic.
             await Task.Delay(BreakerPause, calls.Time, cancellationToken);
-            settle = settle with { Outcome = Settlement.Release };
         }
 
-        await calls.RepeatAsync(_ => calls.ChangeAsync(settle, cancellationToken), cancellationToken);
+        await SettleAsync(settle, cancellationToken);
+    }
+
+    private SettleEvents Release(long generation, long[] offsets) =>
+        new(first.Topic, first.Group, Webhook.Member, generation, Settlement.Release, offsets);
+
+    private async Task SettleAsync(SettleEvents settle, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await calls.RepeatAsync(_ => calls.ChangeAsync(settle, cancellationToken), cancellationToken);
+        }
+        catch (CommandFailedException failure) when (failure.Code == Code.Conflict)
+        {
+            // The group has taken the events back, and hands them out again if they are still to be done.
+        }
+    }
+
+    /// <summary>Gives back what it holds, at no cost of attempts. A generation spares the sender of the next leader.</summary>
+    private async Task LeaveAsync()
+    {
+        using var patience = new CancellationTokenSource(LeaveWithin, calls.Time);
+        try
+        {
+            var isRemoved = await CurrentAsync(patience.Token) is null;
+            if (isRemoved || _generation > 0)
+            {
+                var leave = new LeaveGroup(first.Topic, first.Group, Webhook.Member, isRemoved ? 0 : _generation);
+                await calls.ChangeAsync(leave, patience.Token);
+            }
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or CommandFailedException or ReadUnavailableException)
+        {
+            // The group is gone, or takes the events back when the next sender joins or their time is over.
+        }
     }
 
     /// <returns>Why the service refuses this event; null if it has taken it.</returns>
     /// <exception cref="ServiceDownException">The failure counts for the breaker.</exception>
-    private async Task<string?> PostAsync(DeliveredEvent each, CancellationToken cancellationToken)
+    private async Task<string?> PostAsync(WebhookGroup group, DeliveredEvent each, CancellationToken cancellationToken)
     {
         if (WebhookRequests.Check(group.Webhook.Url) is { } rejection)
         {

@@ -1,0 +1,104 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using ActorCluster.Tests.Client;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Xunit;
+
+namespace ActorCluster.Tests.Events;
+
+/// <summary>Web hooks whose group changes under them. With one attempt, any attempt that is charged shows as a dead letter.</summary>
+public sealed class WebhookSenderSpec : IAsyncLifetime
+{
+    private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private LocalCluster _cluster = null!;
+
+    private Topics Topics => _cluster.Nodes[0].Topics;
+
+    public async Task InitializeAsync() => _cluster = await LocalCluster.OpenAsync(
+        Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], "breakers.default.reset-after = 200ms");
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task A_new_address_gets_all_later_events_and_the_running_request_ends_as_usual()
+    {
+        await using var old = await HookAsync(_ => _mayAnswer.Task);
+        await using var next = await HookAsync(_ => Task.CompletedTask);
+        await PushOneAsync(old);
+
+        await ConfigureAsync(next);
+        await PublishAsync("b");
+        await Eventually.HoldsAsync("the second event is posted", () => old.Calls.Count + next.Calls.Count == 2);
+        _mayAnswer.SetResult();
+
+        Assert.Equal((0, 1, 1), ((await DoneAsync()).DeadLetters, old.Calls.Count, next.Calls.Count));
+    }
+
+    [Fact]
+    public async Task A_removed_hook_gets_no_later_event_and_leaves_the_group()
+    {
+        await using var hook = await HookAsync(_ => Task.CompletedTask);
+        await PushOneAsync(hook);
+        await DoneAsync();
+
+        await Topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 1, SessionTimeoutMs = 600_000 });
+        await PublishAsync("a");
+
+        var received = await Topics.Calls.ReceiveAsync(new ReceiveEvents("t", "g", "m", 1), LocalCluster.Patience, default);
+        Assert.Equal((2, 1, 1), (Assert.Single(received.Events).Event.Offset.Value, received.Events[0].Delivery, hook.Calls.Count));
+        await Eventually.HoldsAsync("only the new member is left", async () => (await GroupAsync()).Members is [{ Member: "m" }]);
+    }
+
+    [Fact]
+    public async Task After_a_seek_no_request_begins_until_the_running_ones_have_ended()
+    {
+        await using var hook = await HookAsync(_ => _mayAnswer.Task);
+        await PushOneAsync(hook);
+        await PublishAsync("a", "a");
+
+        await Topics.SeekAsync("t", "g", StartAt.First);
+        await Eventually.HoldsAsync(
+            "the sender has joined again", async () => (await GroupAsync()).Members is [{ Held: 0 }] || hook.Calls.Count > 1);
+        Assert.Single(hook.Calls);
+        _mayAnswer.SetResult();
+
+        Assert.Equal((0, 4), ((await DoneAsync()).DeadLetters, hook.Calls.Count));
+    }
+
+    [Fact]
+    public async Task Events_that_keep_failing_leave_the_trials_of_the_breaker_to_new_ones()
+    {
+        const int Failing = 17;
+        await using var hook = await HookAsync(context =>
+        {
+            context.Response.StatusCode = context.Request.Headers["webhook-id"] == $"t/g/{Failing + 1}" ? 200 : 500;
+            return Task.CompletedTask;
+        });
+        await PublishAsync([.. Enumerable.Range(0, Failing + 1).Select(key => $"{key}")]);
+
+        await Topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 0, BackoffMs = 0, Webhook = new($"http://{hook.Address}", "s") });
+
+        await Eventually.HoldsAsync("the last event is acknowledged", async () => (await GroupAsync()).Lag == Failing);
+    }
+
+    private static Task<ScriptedNode> HookAsync(Func<HttpContext, Task> answer) => ScriptedNode.StartAsync(HttpProtocols.Http1, answer);
+
+    private Task ConfigureAsync(ScriptedNode hook) =>
+        Topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 1, Webhook = new($"http://{hook.Address}", "s") });
+
+    private Task PublishAsync(params string[] keys) =>
+        Topics.PublishAllAsync([new("t", [.. keys.Select(key => new NewEvent("", key, "1"u8.ToArray()))])]);
+
+    private async Task PushOneAsync(ScriptedNode hook)
+    {
+        await ConfigureAsync(hook);
+        await PublishAsync("a");
+        await Eventually.HoldsAsync("the first event is posted", () => !hook.Calls.IsEmpty);
+    }
+
+    private async Task<GroupStatus> GroupAsync() => (await Topics.ListGroupsAsync("t"))[0];
+
+    private Task<GroupStatus> DoneAsync() =>
+        Eventually.GetAsync("all events are done", async () => await GroupAsync() is { Lag: 0 } group ? group : null);
+}
