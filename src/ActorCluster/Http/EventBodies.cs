@@ -9,6 +9,7 @@ namespace ActorCluster.Http;
 /// Events as they are published. A body is {"events": [event, …], "expectedLastOffset"?}, or one event. An event is
 /// {"data", "type"?, "key"?, "messageId"?, "headers"?}, or any other JSON value, which is then its data.
 /// Users' own data often have a "messageId" or "headers", so these and "expectedLastOffset" count only if the request asks for that.
+/// Such a request means its envelopes: a field that is not known is refused there, because it would cost the event its key and its ID.
 /// </summary>
 internal static class EventBodies
 {
@@ -25,8 +26,8 @@ internal static class EventBodies
     /// <summary>The events of a body, each with its data as it came.</summary>
     /// <exception cref="BadRequestException">There are no events in it, or a field has the wrong type.</exception>
     public static Publish Read(string topic, JsonElement body, bool isEnvelope) =>
-        Is(body, "events", isEnvelope ? ListFields : PlainListFields) ? List(topic, body, isEnvelope ? EventFields : PlainFields)
-        : Is(body, "data", isEnvelope ? SingleFields : PlainFields)
+        Is(body, "events", isEnvelope ? ListFields : PlainListFields, isEnvelope) ? List(topic, body, isEnvelope)
+        : Is(body, "data", isEnvelope ? SingleFields : PlainFields, isEnvelope)
             ? new Publish(topic, [Described(body)]) { ExpectedLast = ExpectedOf(body) }
         : new Publish(topic, [new NewEvent("", "", Raw(body))]);
 
@@ -38,20 +39,20 @@ internal static class EventBodies
             ? [.. all.EnumerateArray().Select(ReadBatch)]
             : throw new BadRequestException("the body needs \"batches\", an array");
 
-    private static Publish ReadBatch(JsonElement batch) => Is(batch, "events", BatchFields)
-        ? List(EventRequests.Addressable(JsonBodies.Text(batch, "topic")), batch, EventFields)
+    private static Publish ReadBatch(JsonElement batch) => Is(batch, "events", BatchFields, isEnvelope: false)
+        ? List(EventRequests.Addressable(JsonBodies.Text(batch, "topic")), batch, isEnvelope: true)
         : throw new BadRequestException($"a batch must be an object with \"topic\", \"events\" and nothing else but \"{Expected}\"");
 
-    private static Publish List(string topic, JsonElement body, string[] fields) =>
+    private static Publish List(string topic, JsonElement body, bool isEnvelope) =>
         body.GetProperty("events") is { ValueKind: JsonValueKind.Array } events && events.GetArrayLength() > 0
-            ? new Publish(topic, [.. events.EnumerateArray().Select(each => One(each, fields))]) { ExpectedLast = ExpectedOf(body) }
+            ? new Publish(topic, [.. events.EnumerateArray().Select(each => One(each, isEnvelope))]) { ExpectedLast = ExpectedOf(body) }
             : throw new BadRequestException("\"events\" must be an array with at least one event");
 
     private static Offset? ExpectedOf(JsonElement body) =>
         JsonBodies.Optional(body, Expected) is null ? null : new Offset(JsonBodies.Number(body, Expected, null));
 
-    private static NewEvent One(JsonElement json, string[] fields) =>
-        Is(json, "data", fields) ? Described(json) : new NewEvent("", "", Raw(json));
+    private static NewEvent One(JsonElement json, bool isEnvelope) =>
+        Is(json, "data", isEnvelope ? EventFields : PlainFields, isEnvelope) ? Described(json) : new NewEvent("", "", Raw(json));
 
     private static NewEvent Described(JsonElement json)
     {
@@ -87,7 +88,8 @@ internal static class EventBodies
         : throw new BadRequestException($"an event's \"{name}\" must be a string");
 
     /// <summary>Whether it is an object with one field, and no others than some.</summary>
-    private static bool Is(JsonElement json, string required, string[] allowed)
+    /// <exception cref="BadRequestException">It is meant as an envelope, and has another field.</exception>
+    private static bool Is(JsonElement json, string required, string[] allowed, bool isEnvelope)
     {
         if (json.ValueKind != JsonValueKind.Object)
         {
@@ -98,7 +100,11 @@ internal static class EventBodies
         {
             if (NameOf(property) is not { } name || !allowed.Contains(name))
             {
-                return false;
+                return isEnvelope && json.EnumerateObject().Any(each => NameOf(each) == required)
+                    ? throw new BadRequestException(
+                        $"an object with \"{required}\" has \"{NameOf(property)}\", which is not known; "
+                        + $"there are {string.Join(", ", allowed)}. If it is your own data, send it as {{\"data\": …}}")
+                    : false;
             }
         }
 

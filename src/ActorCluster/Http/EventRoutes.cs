@@ -23,6 +23,9 @@ internal static class EventRoutes
         ("release", Settlement.Release, "Gives received events back without using an attempt"),
     ];
 
+    private static readonly QueryParameter IdempotencyKey =
+        new("Idempotency-Key", typeof(string)) { Description = "Gives message IDs to events that have none" };
+
     private static readonly QueryParameter From = new("from", typeof(string)) { Description = "first, last, now, an offset or a time" };
 
     // The node does without "envelope" and "stream". A generated client that left them out would lose message IDs, or wait for ever.
@@ -67,7 +70,7 @@ internal static class EventRoutes
             new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
             {
                 Query = [Envelope, new(EventBodies.Expected, typeof(long))],
-                Headers = [new("Idempotency-Key", typeof(string)) { Description = "Gives message IDs to events that have none" }],
+                Headers = [IdempotencyKey],
                 Statuses = [201],
             });
         web.Route("GET", Topic + "/events", api.ReadAsync,
@@ -85,6 +88,7 @@ internal static class EventRoutes
         web.Strict("POST", "/v1/events", api.PublishAllAsync,
             new("publishAll", "Publishes to several topics: all events or none", typeof(BatchesReply), typeof(BatchesBody))
             {
+                Headers = [IdempotencyKey],
                 Statuses = [201],
             });
     }

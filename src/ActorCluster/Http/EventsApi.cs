@@ -43,20 +43,13 @@ internal sealed class EventsApi(ClusterNode node)
 
     public async Task PublishAsync(HttpContext context)
     {
-        var publish = EventsTranslation.ToWire(CloudEventBodies.Takes(context.Request)
+        var read = CloudEventBodies.Takes(context.Request)
             ? new Publish(context.Topic(), await CloudEventBodies.ReadAsync(context))
-            : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context), EventBodies.IsEnvelope(context.Request)));
+            : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context), EventBodies.IsEnvelope(context.Request));
+        var publish = EventsTranslation.ToWire(WithIds(context.Request, [read])[0]);
         if (context.Request.QueryString.HasValue && context.QueryNumber(EventBodies.Expected) is { } expected)
         {
             publish.ExpectedLastOffset = expected;
-        }
-
-        if (context.Request.Headers["Idempotency-Key"].ToString() is { Length: > 0 } id)
-        {
-            foreach (var (i, each) in publish.Events.Index().Where(each => each.Item.MessageId.Length == 0))
-            {
-                each.MessageId = i == 0 ? id : $"{id}#{i + 1}";
-            }
         }
 
         var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
@@ -66,7 +59,8 @@ internal sealed class EventsApi(ClusterNode node)
 
     public async Task PublishAllAsync(HttpContext context)
     {
-        var published = await node.Topics.PublishAllAsync(await EventBodies.ReadBatchesAsync(context), context.RequestAborted);
+        var batches = WithIds(context.Request, await EventBodies.ReadBatchesAsync(context));
+        var published = await node.Topics.PublishAllAsync(batches, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new BatchesReply(published.Select(PublishedReply.Of)), StatusCodes.Status201Created);
     }
 
@@ -106,6 +100,21 @@ internal sealed class EventsApi(ClusterNode node)
         await node.ReadAsync(firstPage, Consistency.Local, context.RequestAborted);
 
         await StreamAsync(context, from, isExact, isMoving ? from.Value - 1 : null, view);
+    }
+
+    /// <summary>With the header <c>Idempotency-Key: ID</c>, events without an ID are named by their place: ID, ID#2, ID#3.</summary>
+    private static IReadOnlyList<Publish> WithIds(HttpRequest request, IReadOnlyList<Publish> batches)
+    {
+        if (request.Headers["Idempotency-Key"].ToString() is not { Length: > 0 } id)
+        {
+            return batches;
+        }
+
+        var place = 0;
+        return [.. batches.Select(batch => batch with { Events = [.. batch.Events.Select(each => Named(each, id, ++place))] })];
+
+        static NewEvent Named(NewEvent each, string id, int place) =>
+            each.MessageId.Length > 0 ? each : each with { MessageId = place == 1 ? id : $"{id}#{place}" };
     }
 
     /// <summary>A client that sends <c>hasleader</c> knows other nodes: its stream ends when this one can get no new events.</summary>

@@ -24,6 +24,26 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
             "\"data\":1,\"messageId\":\"a\",\"headers\":{\"Größe\":\"ä\\n\"}}", $"{Assert.Single(await PageAsync("ids/events"))}");
     }
 
+    [Fact]
+    public async Task An_idempotency_key_names_the_events_of_all_batches()
+    {
+        const string Body = """{"batches": [{"topic": "once-a", "events": [1, 2]}, {"topic": "once-b", "events": [3]}]}""";
+        await node.CallAsync(201, "POST /v1/events", Body, "Idempotency-Key: k");
+        await node.CallAsync(201, "POST /v1/events", Body, "Idempotency-Key: k");
+        JsonElement[] stored = [.. await PageAsync("once-a/events"), .. await PageAsync("once-b/events")];
+        Assert.Equal(["k", "k#2", "k#3"], stored.Select(each => each.GetProperty("messageId").GetString()));
+    }
+
+    [Theory]
+    [InlineData("""{"key": "a", "data": 1, "messageID": "x"}""", "messageID")]
+    [InlineData("""{"events": [{"data": 1, "header": {}}]}""", "header")]
+    [InlineData("""{"events": [1], "expectedLastOfset": 7}""", "expectedLastOfset")]
+    public async Task A_misspelt_field_of_an_envelope_is_refused(string body, string field)
+    {
+        var refusal = await node.CallAsync(400, "POST misspelt/events?envelope=true", body);
+        Assert.Contains($"has \"{field}\", which is not known", refusal.GetProperty("error").GetString());
+    }
+
     [Theory]
     [InlineData("own-id", """{"messageId":"m1","type":"sent","data":1}""")]
     [InlineData("own-headers", """{"headers":["a"],"data":1}""")]
@@ -81,6 +101,9 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     [InlineData("POST x/groups/g/complete", """{"member": "m", "generation": 1}""", "give offsets or upTo")]
     [InlineData("POST x/groups/g/seek", """{"to": "01/02/2030"}""", "or a time like")]
     [InlineData("POST /v1/events", """{"batches": []}""", "at least one event")]
+    [InlineData("POST /v1/events", """{"batches": [{"topic": "x", "events": [{"data": 1, "kee": "a"}]}]}""", "has \"kee\"")]
+    [InlineData("PUT x/groups/g", """{"webhook": {"url": "http://127.0.0.1:1", "secret": "{secret.f}"}}""", "{secrets.NAME}")]
+    [InlineData("PUT x/groups/g", """{"webhook": {"url": "http://127.0.0.1:1", "secret": "{secrets.f} "}}""", "{secrets.NAME}")]
     public async Task A_wrong_request_is_told_its_cause(string request, string? body, string cause) =>
         Assert.Contains(cause, (await node.CallAsync(400, request, body)).GetProperty("detail").GetString());
 
