@@ -35,7 +35,7 @@ internal static partial class SagaFields
     public static int? Count(JsonObject parent, string name, string place) => parent[name] switch
     {
         null => null,
-        JsonValue value when value.TryGetValue(out int count) && count > 0 => count,
+        JsonValue value when value.TryGetValue(out decimal count) && count is >= 1 and <= int.MaxValue && count % 1 == 0 => (int)count,
         _ => throw new FormatException($"{place}: '{name}' must be a whole number from 1"),
     };
 

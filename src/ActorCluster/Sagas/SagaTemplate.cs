@@ -17,12 +17,17 @@ internal static partial class SagaTemplate
 
     /// <summary>Fills a URL: values are escaped, except one with which the URL begins.</summary>
     /// <exception cref="SagaStepFailedException">A value is missing, or changes the path of the URL.</exception>
-    public static string FillUrl(string url, SagaStepContext context) => FillUrl(url, match => Text(Value(match, context)));
+    public static string FillUrl(string url, SagaStepContext context) => FillUrl(url, match => Value(match, context));
 
     /// <summary>Fills a text.</summary>
     /// <exception cref="SagaStepFailedException">A value is missing.</exception>
     public static string FillText(string text, SagaStepContext context) =>
         Placeholder().Replace(text, match => Text(Value(match, context)));
+
+    /// <summary>Fills the name of a key.</summary>
+    /// <exception cref="SagaStepFailedException">A value is missing or null.</exception>
+    public static string FillKey(string key, SagaStepContext context) =>
+        Placeholder().Replace(key, match => Name(match, Value(match, context)));
 
     /// <summary>Fills the fields of a form, as in <c>a=1&amp;b=2</c>: values are escaped, except one that is the whole form.</summary>
     /// <exception cref="SagaStepFailedException">A value is missing.</exception>
@@ -73,7 +78,7 @@ internal static partial class SagaTemplate
 
     /// <summary>Fills a text with what an input has; the rest with a text that stands for what is not known yet.</summary>
     public static string FillKnownText(string text, string? input, string unknown) =>
-        Placeholder().Replace(text, match => Known(match, input, unknown));
+        Placeholder().Replace(text, match => Text(Known(match, input, unknown)));
 
     /// <summary>The name of the step whose output a placeholder takes; null where it takes none.</summary>
     public static string? StepOf(Match placeholder)
@@ -84,20 +89,28 @@ internal static partial class SagaTemplate
 
     public static bool UsesOutputs(string text) => Placeholder().Matches(text).Any(match => StepOf(match) is not null);
 
-    private static string FillUrl(string url, Func<Match, string> valueOf)
+    private static string FillUrl(string url, Func<Match, JsonElement> valueOf)
     {
-        var filled = Placeholder().Replace(url, match => match.Index == 0 ? valueOf(match) : Uri.EscapeDataString(valueOf(match)));
+        var endOfPath = url.IndexOfAny(['?', '#']) is >= 0 and var at ? at : url.Length;
+        var filled = Placeholder().Replace(url, match => match.Index == 0 ? TextOf(match) : Uri.EscapeDataString(TextOf(match)));
 
         // No escape keeps these from being taken for the folder above.
         if (HasDotSegment(filled) && !HasDotSegment(url))
             throw SagaStepFailedException.Uncallable($"'{filled}' has a value of '.' or '..', which would make it another path");
 
         // DELETE /payments/ may mean all of them.
-        var withValues = Placeholder().Replace(url, match => match.Index == 0 ? valueOf(match) : "1");
+        var withValues = Placeholder().Replace(url, match => match.Index == 0 ? TextOf(match) : "1");
         return EmptySegments(filled) > EmptySegments(withValues)
             ? throw SagaStepFailedException.Uncallable($"'{filled}' has an empty value, which would make it another path")
             : filled;
+
+        string TextOf(Match match) => match.Index < endOfPath ? Name(match, valueOf(match)) : Text(valueOf(match));
     }
+
+    /// <summary>A value that names something. DELETE /payments/null would be answered as if a payment had been undone.</summary>
+    private static string Name(Match match, JsonElement value) => value.ValueKind == JsonValueKind.Null
+        ? throw SagaStepFailedException.Uncallable($"{match.Value} is null, which names nothing")
+        : Text(value);
 
     private static bool HasDotSegment(string url) => Segments(url).Any(segment => segment is "." or "..");
 
@@ -105,12 +118,12 @@ internal static partial class SagaTemplate
 
     private static string[] Segments(string url) => url.Split('?', '#')[0].Split('/');
 
-    private static string Known(Match match, string? input, string unknown)
+    private static JsonElement Known(Match match, string? input, string unknown)
     {
         var name = match.Groups[1].Value;
         if (IsInput(name) ? input is null : !IsBrace(name))
-            return unknown;
-        return Text(Value(match, new SagaStepContext(unknown, "", 1, "", input ?? "", new Dictionary<string, string>())));
+            return JsonSerializer.SerializeToElement(unknown);
+        return Value(match, new SagaStepContext(unknown, "", 1, "", input ?? "", new Dictionary<string, string>()));
     }
 
     private static bool IsInput(string name) => name.StartsWith("input", StringComparison.Ordinal);

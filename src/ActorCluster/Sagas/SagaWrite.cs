@@ -126,7 +126,7 @@ internal sealed class SagaWrite
     }
 
     private static ByteString Key(string template, SagaStepContext context) =>
-        ByteString.CopyFromUtf8(SagaTemplate.FillText(template, context));
+        ByteString.CopyFromUtf8(SagaTemplate.FillKey(template, context));
 
     /// <summary>A text as it is; any other value as JSON.</summary>
     private static ByteString Value(JsonNode? template, SagaStepContext context)

@@ -199,6 +199,21 @@ public sealed class HttpSagaSpec : TestKit
     }
 
     [Fact]
+    public async Task Null_names_nothing_in_a_path_and_stays_a_value_in_a_query()
+    {
+        const string Input = """{"who":null}""";
+        Assert.Contains("{input.who} is null", (await StartAsync(Pay("/accounts/{input.who}"), Input)).Failure?.Message);
+        Assert.Equal(SagaStatus.Completed, (await RunAsync(Pay("/accounts?who={input.who}"), Input)).Status);
+    }
+
+    [Fact]
+    public async Task Null_names_no_key()
+    {
+        const string Definition = """{"name": "x", "steps": [{"name": "a", "action": {"keys": {"delete": [{"key": "k/{input.id}"}]}}}]}""";
+        Assert.Contains("{input.id} is null", (await RunAsync(Definition, """{"id":null}""")).History[^1].Error);
+    }
+
+    [Fact]
     public async Task An_empty_value_makes_the_path_of_a_URL_no_other_one()
     {
         var definition = Pay("/accounts/{input.who}/charges");

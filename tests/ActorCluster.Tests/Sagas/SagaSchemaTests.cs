@@ -24,6 +24,7 @@ public class SagaSchemaTests
     [InlineData("{\"name\":\"x\"}", false)]
     [InlineData("{\"name\":\"x\",\"steps\":[]}", false)]
     [InlineData("{\"name\":\"x\",\"step\":1,STEPS}", false)]
+    [InlineData("{\"name\":\"x\",\"maxAttempts\":3.0,STEPS}", true)]
     [InlineData("{\"name\":\"x\",\"maxAttempts\":0,STEPS}", false)]
     [InlineData("{\"name\":\"x\",\"maxAttempts\":1.5,STEPS}", false)]
     [InlineData("{\"name\":\"x\",\"backoff\":{\"min\":\"1ms\"},STEPS}", false)]
