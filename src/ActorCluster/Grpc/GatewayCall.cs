@@ -26,6 +26,9 @@ internal sealed class GatewayCall
         }
     }
 
+    /// <summary>Whether the method answers with a stream.</summary>
+    public bool GivesMany => _route.GivesMany;
+
     /// <exception cref="GrpcException">A request is malformed, or the method has failed.</exception>
     public async Task RunAsync(Stream requests, Func<string, Task> respond, CancellationToken aborted)
     {

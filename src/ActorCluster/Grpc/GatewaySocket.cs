@@ -40,7 +40,7 @@ internal static class GatewaySocket
         }
         catch (GrpcException failure)
         {
-            await SendAsync(GatewayResponses.OfBrokenStream(failure));
+            await SendAsync(call.GivesMany ? GatewayResponses.OfBrokenStream(failure) : GatewayResponses.OfRefusal(failure));
         }
         finally
         {

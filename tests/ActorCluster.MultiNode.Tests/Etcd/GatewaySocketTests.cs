@@ -27,7 +27,7 @@ public sealed class GatewaySocketTests(GuardedNode guarded) : IClassFixture<Guar
     }
 
     [Theory]
-    [InlineData("kv/put", """{"key": "YQ=="}""", 0, "user name is empty")]
+    [InlineData("kv/put", """{"key": "YQ=="}""", 0, """{"error":"etcdserver: user name is empty","code":3""")]
     [InlineData("maintenance/status", "{}", 0, "raftIndex")]
     [InlineData("watch", "hello", 0, "no WatchRequest in JSON")]
     [InlineData("watch", "{\"key\": \"", 2_300_000, "request is too large")]
