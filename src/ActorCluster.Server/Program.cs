@@ -5,7 +5,9 @@ using ActorCluster.Server.Cli;
 return await CommandRun.GuardAsync(async () =>
 {
     ArgumentTexts.Check(args);
-    var parsed = CommandTree.Create().Parse(args);
+
+    // By default "@ann" would stand for the content of a file named ann.
+    var parsed = CommandTree.Create().Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
     var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false });
 
     // What is wrong with the arguments is printed by then, and nothing was tried.

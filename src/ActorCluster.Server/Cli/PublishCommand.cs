@@ -117,7 +117,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         var path = _expected is null ? _path : $"{_path}&expectedLastOffset={_expected}";
         try
         {
-            Print(await client.CallAsync(HttpMethod.Post, path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}", cancellation));
+            Print(await PostAsync(path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}"));
             _expected += events.Count;
         }
         catch (GrpcException e) when (events.Count > 1 && e.Code == GrpcStatusCode.InvalidArgument)
@@ -128,6 +128,29 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
                 await PublishAsync([each]);
             }
         }
+    }
+
+    /// <summary>Events with IDs are stored once however often they are sent, so those can go to another node after any failure.</summary>
+    private async Task<JsonElement> PostAsync(string path, string json)
+    {
+        try
+        {
+            return await client.CallAsync(HttpMethod.Post, path, json, cancellation);
+        }
+        catch (Exception e) when (
+            parsed.GetValue(Id) is { Length: > 0 } && (IsLost(e) || e is GrpcException { Code: GrpcStatusCode.Unknown }))
+        {
+            using var calls = await client.AcrossNodesAsync(cancellation);
+            var request = new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json));
+            return await calls.SendAsync(request, Repetition.Idempotent, cancellation);
+        }
+        catch (Exception e) when (IsLost(e))
+        {
+            const string Advice = "Events without a printed offset may or may not be published; with --id they are repeated safely";
+            throw new ActorClusterException(ErrorCodes.OutcomeUnknown, $"{e.Message.TrimEnd('.')}. {Advice}");
+        }
+
+        static bool IsLost(Exception e) => e is HttpRequestException or GrpcException { Code: GrpcStatusCode.DeadlineExceeded };
     }
 
     private async Task PutAndPublishAsync((string Key, string Value) put)

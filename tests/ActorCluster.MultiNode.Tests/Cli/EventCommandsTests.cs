@@ -36,4 +36,25 @@ public sealed class EventCommandsTests
         Assert.Equal((0, warning is null ? 0 : 1), (run.ExitCode, run.Error.Count('\n')));
         Assert.StartsWith(warning ?? "", run.Error);
     }
+
+    [Fact]
+    public async Task An_argument_that_begins_with_an_at_sign_names_no_file()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
+        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "@ann", "--key", "@bob", "-e", node.Address));
+        Assert.Equal(0, run.ExitCode);
+        Assert.Matches("\"key\":\"@bob\".*\"data\":\"@ann\"", Assert.Single(node.Calls));
+    }
+
+    [Theory]
+    [InlineData("--id=x", 0, "7")]
+    [InlineData("--key=x", 1, "may or may not be published")]
+    public async Task Publish_repeats_a_lost_request_only_if_its_events_have_IDs(string option, int exitCode, string output)
+    {
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Lose, ScriptedNode.Json(201, """{"firstOffset": 7, "lastOffset": 7}"""));
+        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "1", option, "-e", node.Address));
+        Assert.Equal((exitCode, 2 - exitCode), (run.ExitCode, node.Calls.Count));
+        Assert.Contains(output, exitCode == 0 ? run.Output : run.Error);
+    }
 }
