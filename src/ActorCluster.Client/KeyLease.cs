@@ -36,6 +36,9 @@ public sealed class KeyLease : IAsyncDisposable
     /// </summary>
     public CancellationToken Lost => _lost.Token;
 
+    /// <summary>Why the last renewal failed; null if a node answered it.</summary>
+    internal string? LastFailure { get; private set; }
+
     private TimeSpan Left => TimeToLive - Stopwatch.GetElapsedTime(_askedAt);
 
     /// <summary>Writes a key that is deleted when this lease ends.</summary>
@@ -111,11 +114,12 @@ public sealed class KeyLease : IAsyncDisposable
             var answer = await _calls.NodeAt(turn)
                 .CallAsync("/etcdserverpb.Lease/LeaseKeepAlive", request, LeaseResponse.Parser, level: null, patience.Token)
                 .ConfigureAwait(false);
-            _askedAt = asked;
+            (_askedAt, LastFailure) = (asked, null);
             return answer.Ttl > 0;
         }
         catch (Exception cause) when (cause is CallFailedException or OperationCanceledException or ObjectDisposedException)
         {
+            LastFailure = (cause as CallFailedException)?.Message ?? LastFailure;
             _calls.MoveOn(turn);
             return cause is not ObjectDisposedException;
         }

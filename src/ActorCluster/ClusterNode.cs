@@ -62,7 +62,10 @@ public sealed partial class ClusterNode : IReplica
         system.RegisterOnTermination(stopping.Cancel);
         Metrics = new NodeMetrics(this, _view, _requests, features);
         system.RegisterOnTermination(Metrics.Dispose);
-        var founding = new BootstrapParts(settings, _fault, peers.Resolve, lookup, stopping.Token);
+        var founding = new BootstrapParts(settings, _fault, peers.Resolve, lookup, stopping.Token)
+        {
+            ShowObstacle = text => _view.BootstrapObstacle = text,
+        };
         var start = ProcessStart.Draw(random);
         var parts = new MemberParts(
             settings,

@@ -72,6 +72,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Whether this node holds registers, or deletions of them. Written by the acceptor's actor.</summary>
     public bool HasRegisters { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Why this node still has no cluster; otherwise null. Written by the bootstrap's actor.</summary>
+    public string? BootstrapObstacle { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Users and roles.</summary>
     public AuthView Auth { get; } = new();
 
@@ -154,6 +157,11 @@ internal sealed class NodeView(NodeId name)
         if (_warning is { } warning && now < warning.Until)
         {
             yield return warning.Text;
+        }
+
+        if (BootstrapObstacle is { } obstacle)
+        {
+            yield return obstacle;
         }
 
         if (stuckSagas > 0)

@@ -82,7 +82,10 @@ internal static class LeaseCommand
         var lease = await new LeasesClient(calls).KeepAliveAsync(id, cancellation);
         Console.WriteLine($"renewing lease {id:x16} until Ctrl-C");
         await Task.WhenAny(Task.Delay(Timeout.Infinite, lease.Lost));
-        throw new ActorClusterException(ErrorCodes.NotFound, $"lease {id:x16} is lost: it was revoked, or no node confirmed it in time");
+        var cause = lease.LastFailure is { } failure
+            ? $"no node confirmed it in time; the last failure: {failure}"
+            : "it was revoked, or no node confirmed it in time";
+        throw new ActorClusterException(ErrorCodes.NotFound, $"lease {id:x16} is lost: {cause}");
     }
 
     private static async Task RevokeAsync(ClusterClient client, long id, CancellationToken cancellation)

@@ -46,6 +46,12 @@ internal static class StatusCommand
                 PrintNotes(rows);
             }
 
+            if (rows.Length == 0)
+            {
+                var reasons = (await client.StatusAsync(cancellation)).Errors.Where(error => error != GrpcException.NoLeaderText);
+                Console.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty("the node knows no members yet")));
+            }
+
             return rows.Any(row => row.Leader.Length > 0) ? ExitCodes.Ok : ExitCodes.Failed;
         });
         return command;

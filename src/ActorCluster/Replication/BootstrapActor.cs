@@ -13,7 +13,11 @@ namespace ActorCluster.Replication;
 /// <param name="Lookup">Asks an existing cluster; null if this program cannot.</param>
 /// <param name="Stopping">The node stops.</param>
 internal sealed record BootstrapParts(
-    NodeSettings Settings, NodeFault Fault, Func<Address, string, IActorRef> Resolve, MemberLookup? Lookup, CancellationToken Stopping);
+    NodeSettings Settings, NodeFault Fault, Func<Address, string, IActorRef> Resolve, MemberLookup? Lookup, CancellationToken Stopping)
+{
+    /// <summary>Shows in the node's status why it has no cluster yet; null when that is over.</summary>
+    public Action<string?> ShowObstacle { get; init; } = _ => { };
+}
 
 /// <summary>
 /// Finds the first configuration for an empty journal. A member that the settings of a new cluster name greets the others until it has met
@@ -34,6 +38,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _greetings;
     private bool _isMeeting = true;
+    private string? _restoreAdvice;
 
     /// <param name="parts">What it works with.</param>
     /// <param name="dataId">The name of this member's data, which is on its disk.</param>
@@ -112,7 +117,8 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 Begin(begun);
                 break;
             case Status.Failure { Cause: NotAdmittedException refused }:
-                _parts.Fault.Report(refused.Message, null, refused.Kind);
+                var text = _restoreAdvice is null ? refused.Message : $"{_restoreAdvice}. Otherwise: {refused.Message}";
+                _parts.Fault.Report(text, null, refused.Kind);
                 break;
             case Status.Failure { Cause: OperationCanceledException } when _parts.Stopping.IsCancellationRequested:
                 break;
@@ -137,15 +143,24 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (_bootstrap.OtherBackups.Count > 0)
+        var disagreement = _bootstrap.OtherBackups.Count > 0 ? BackupRestore.Disagreement(_bootstrap) : null;
+        if (disagreement is not null)
         {
-            _log.Warning("{0}", BackupRestore.Disagreement(_bootstrap));
+            _log.Warning("{0}", disagreement);
         }
 
-        _log.Info(
-            "{0} has no cluster yet: it founds one once it has met {1}, whom its settings name too",
-            _parts.Settings.Name,
-            string.Join(", ", _bootstrap.Missing));
+        var waiting = $"{_parts.Settings.Name} has no cluster yet: it founds one once it has met {string.Join(", ", _bootstrap.Missing)}, "
+            + "whom its settings name too";
+        _log.Info("{0}", waiting);
+        _parts.ShowObstacle(disagreement ?? waiting);
+    }
+
+    /// <summary>The backup may also be left over from a restore long ago, so the node goes on asking.</summary>
+    private void WarnOfBackup(BootstrapOutcome.Exists exists)
+    {
+        _restoreAdvice = $"{_parts.Settings.Name} has a backup to restore, but {exists.By} belongs to a cluster that exists. "
+            + DataErrorMessages.AfterRestore;
+        _log.Warning("{0}", _restoreAdvice);
     }
 
     private void Take(BootstrapOutcome outcome)
@@ -162,6 +177,12 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                     _parts.Settings.Name, $"another member has founded the cluster without this backup. {DataErrorMessages.AfterRestore}"));
                 break;
             case BootstrapOutcome.Exists exists:
+                if (_restore is not null)
+                {
+                    WarnOfBackup(exists);
+                }
+
+                _parts.ShowObstacle(_restoreAdvice);
                 _log.Info("{0} says that there is a cluster already; its members are asked what {1} is in it", exists.By, _parts.Settings.Name);
                 Ask(_parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, exists.Members) });
                 break;
@@ -177,6 +198,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     private void Begin(JournalBegun begun)
     {
         _isMeeting = false;
+        _parts.ShowObstacle(null);
         Context.Parent.Tell(begun);
         Context.Stop(Self);
     }

@@ -69,11 +69,7 @@ public sealed class BootstrapActorSpec : TestKit
     [Fact]
     public async Task A_founder_that_hears_of_a_founding_from_its_backup_begins_as_a_voter()
     {
-        var folder = Directory.CreateTempSubdirectory("actorcluster-restore-").FullName;
-        var replica = new FakeReplica(Sys);
-        await replica.ExecuteAsync(Command(), CancellationToken.None);
-        await replica.ExecuteAsync(Command(), CancellationToken.None);
-        await BackupWriter.WriteAsync(replica, bytes => File.AppendAllBytesAsync(Path.Combine(folder, BackupFile.RestoreName), bytes));
+        var folder = await FolderWithBackupAsync();
         var settings = Given.Settings(N1, N2) with { DataDirectory = Path.Combine(folder, "n1") };
         var members = new Configuration([settings.Self.Info with { DataId = Data }, GreetingOf(N2).Self]);
         var id = Bootstrap.ClusterId(BackupRestore.Find(settings)!.ClusterName, members);
@@ -84,6 +80,20 @@ public sealed class BootstrapActorSpec : TestKit
         Assert.Equal(new BackupFile(Path.Combine(folder, BackupFile.RestoreName)).Checksum, greeting.Backup);
         var begun = await _journal.ExpectMsgAsync<JournalBegun>(TimeSpan.FromSeconds(30));
         Assert.Equal([N1, N2], PersistedState.Of(begun.Events).Log.Configuration.Voters);
+        Directory.Delete(folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_restored_founder_that_meets_the_old_cluster_names_its_backup_before_any_repair()
+    {
+        var folder = await FolderWithBackupAsync();
+        _answer = new KnownCluster(new Configuration([N1, N2]), 5);
+        var founding = Start(Given.Settings(N1, N2) with { DataDirectory = Path.Combine(folder, "n1") });
+
+        founding.Tell(new BootstrapMessage.Founded(N2, 5, _answer.Members, IsFirst: true));
+
+        await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.Matches("^n1 has a backup to restore.*do not repair.*member repair n1", _fault.Failure!.What);
         Directory.Delete(folder, recursive: true);
     }
 
@@ -162,6 +172,16 @@ public sealed class BootstrapActorSpec : TestKit
     private static Guid DataOf(NodeId founder) => new(founder.Name[1], 0, 0, new byte[8]);
 
     private static BootstrapMessage.Greeting GreetingOf(NodeId founder) => new(MemberInfo.Founder(founder) with { DataId = DataOf(founder) }, [N1, N2, N3]);
+
+    private async Task<string> FolderWithBackupAsync()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-restore-").FullName;
+        var replica = new FakeReplica(Sys);
+        await replica.ExecuteAsync(Command(), CancellationToken.None);
+        await replica.ExecuteAsync(Command(), CancellationToken.None);
+        await BackupWriter.WriteAsync(replica, bytes => File.AppendAllBytesAsync(Path.Combine(folder, BackupFile.RestoreName), bytes));
+        return folder;
+    }
 
     private IActorRef Start(NodeSettings settings)
     {

@@ -1,0 +1,57 @@
+using ActorCluster.Hocon;
+using ActorCluster.Hosting;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
+using ActorCluster.Tests.Client;
+using Microsoft.AspNetCore.Http;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Cli;
+
+/// <summary>Commands that fail name the cause that a node knows.</summary>
+public sealed class FailureCausesTests
+{
+    [Fact]
+    public async Task A_lease_that_is_lost_names_the_last_refusal()
+    {
+        await using var node = await ScriptedNode.StartAsync(RenewAsync, ScriptedNode.Refuse(7, "etcdserver: permission denied"));
+
+        var run = await Tool.RunAsync(OwnProcess.Command("lease", "keep-alive", "1", "-e", node.Address));
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.EndsWith("the last failure: etcdserver: permission denied", run.Error.Trim());
+
+        // Lease 1, for two seconds.
+        static async Task RenewAsync(HttpContext context)
+        {
+            context.Response.ContentType = "application/grpc";
+            await context.Response.Body.WriteAsync(new byte[] { 0, 0, 0, 0, 4, 0x10, 1, 0x18, 2 });
+            context.Response.AppendTrailer("grpc-status", "0");
+        }
+    }
+
+    [Fact]
+    public async Task Status_says_for_whom_a_founder_waits()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+        var members = $"{ServedNode.Member("n1")}{ServedNode.Member("n2")}";
+        var config = HoconFile.Parse($"{members}actorcluster.data-directory = {ConfigFile.Quote(folder)}");
+        var first = ClusterNode.Start(config, new("n1"));
+        await using var listener = await ClientListener.StartAsync(first);
+        await Eventually.HoldsAsync("n1 warns", () => first.Status().Warnings.Any(IsAboutFounding));
+
+        var run = await Tool.RunAsync(OwnProcess.Command("status", "-e", $"{first.Settings.Self.Client}"));
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("n1 has no cluster yet: it founds one once it has met n2", run.Error);
+
+        var second = ClusterNode.Start(config, new("n2"));
+        await first.WhenServing.WaitAsync(ServedNode.Patience);
+        Assert.DoesNotContain(first.Status().Warnings, IsAboutFounding);
+        await Task.WhenAll(first.StopAsync(), second.StopAsync());
+        Directory.Delete(folder, recursive: true);
+
+        static bool IsAboutFounding(string warning) => warning.Contains("has no cluster yet", StringComparison.Ordinal);
+    }
+}
