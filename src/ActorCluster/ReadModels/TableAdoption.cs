@@ -37,7 +37,8 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
             from peer in parts.Peers()
             let tables = reports.ReadModels.Where(model => model is { Database: "sqlite", Position: > 0 } && model.Node == peer.Name.Name)
             where tables.Any()
-            orderby tables.Count(model => parts.Progress.Find(model.Name) is not null) descending, tables.Sum(model => model.Skipped)
+            let known = tables.Where(model => parts.Progress.Find(model.Name) is not null)
+            orderby known.Count() descending, known.Sum(model => model.Skipped + model.Lag)
             select peer;
         foreach (var (name, address) in donors)
         {

@@ -48,6 +48,26 @@ public sealed class TableAdoptionSpec
         Assert.Equal((long)Events, (await QueryAsync(cluster.Nodes[1])).Rows[0][0]);
     }
 
+    [Fact]
+    public async Task A_member_that_is_behind_is_not_copied_although_it_has_skipped_nothing_yet()
+    {
+        await using var cluster = await LocalCluster.StartAsync(Model);
+        var (paused, current) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await PublishAsync(cluster, 0, 1);
+        await Task.WhenAll(cluster.Nodes.Select(QueryAsync));
+        await cluster.KillAsync(current);
+        await paused.ReadModels.Controls.PauseAsync("m");
+        await cluster.StartNodesAsync([current.Name]);
+        await PublishAsync(cluster, 1, Events - 1);
+        (await paused.Topics.PublishAsync("t", [new NewEvent("", "", "no JSON"u8.ToArray())])).EnsureSuccess();
+        await QueryAsync(cluster.Nodes[1]);
+        await paused.Topics.ConfigureAsync("t", new TopicOptions { MaxEvents = 2 });
+
+        await LoseTablesAsync(cluster, cluster.Nodes[2]);
+
+        Assert.Equal((long)Events, (await QueryAsync(cluster.Nodes[2])).Rows[0][0]);
+    }
+
     private static async Task<LocalCluster> AfterRetentionAsync()
     {
         var cluster = await LocalCluster.StartAsync(Model);
