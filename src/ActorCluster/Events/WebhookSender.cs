@@ -19,8 +19,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     /// <summary>The sender holds an event this much longer than its request may take, to settle it.</summary>
     private const long SettleWithinMs = 10_000;
 
-    /// <summary>After so many failures in a row the service is taken to be down, whatever the event.</summary>
-    private const int FailuresOfOutage = 100;
+    /// <summary>In an outage each trial adds a failed event. With a pause that grows too, they cost the log a fixed rate.</summary>
+    private const long PauseOfFailureMs = 100;
 
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan BreakerPause = TimeSpan.FromSeconds(1);
@@ -113,12 +113,12 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             settle = settle with { Outcome = Settlement.Refuse, Reason = down.Message, DelayMs = delayMs > 0 ? delayMs : null };
             Interlocked.Increment(ref _failuresInARow);
         }
-        catch (BreakerOpenException open) when (
-            open.State == Breakers.BreakerState.Open && each.Delivery > 1 && Volatile.Read(ref _failuresInARow) < FailuresOfOutage)
+        catch (BreakerOpenException open) when (open.State == Breakers.BreakerState.Open && each.Delivery > 1)
         {
             // This event may be the cause. It comes back after the breaker's next trial, which an untried event gets if there is one.
-            var delay = open.RetryAt - calls.Time.GetUtcNow() + (2 * BreakerPause);
-            settle = settle with { DelayMs = (long)Math.Clamp(delay.TotalMilliseconds, 0, Wait.TotalMilliseconds) };
+            var afterTrial = open.RetryAt - calls.Time.GetUtcNow() + (2 * BreakerPause);
+            var delayMs = (long)afterTrial.TotalMilliseconds + (Volatile.Read(ref _failuresInARow) * PauseOfFailureMs);
+            settle = settle with { DelayMs = Math.Clamp(delayMs, 0, EventRules.MaxRedeliverAfterMs) };
         }
         catch (Exception cause) when (cause is BreakerOpenException or WebhookSecrets.UnavailableException)
         {

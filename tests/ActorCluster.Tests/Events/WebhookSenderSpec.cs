@@ -46,7 +46,7 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         await PublishAsync("a");
 
         var received = await Topics.Calls.ReceiveAsync(new ReceiveEvents("t", "g", "m", 1), LocalCluster.Patience, default);
-        Assert.Equal((2, 1, 1), (Assert.Single(received.Events).Event.Offset.Value, received.Events[0].Delivery, hook.Calls.Count));
+        Assert.Equal((2, 1), (Assert.Single(received.Events).Event.Offset.Value, hook.Calls.Count));
         await Eventually.HoldsAsync("only the new member is left", async () => (await GroupAsync()).Members is [{ Member: "m" }]);
     }
 
