@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Core;
 using Akka.Actor;
 using Akka.Event;
 
@@ -15,10 +16,14 @@ namespace ActorCluster.ReadModels;
 /// <param name="log">Hears what became of it.</param>
 internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, ActorSystem system, ILoggingAdapter log)
 {
-    private static readonly TimeSpan FoundWithin = TimeSpan.FromSeconds(5);
+    private const int MaxRounds = 10;
+    private const int AttemptsOfMember = 2;
 
-    /// <summary>A donor copies its whole file before it sends the first piece.</summary>
-    private static readonly TimeSpan PieceWithin = TimeSpan.FromMinutes(2);
+    /// <summary>A donor copies its whole file before it sends the first piece. While its node lives, it has ten minutes.</summary>
+    private const int AttemptsOfPiece = 120;
+
+    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(3);
 
     /// <summary>Ends with or without a file.</summary>
     /// <exception cref="ReadUnavailableException">This node has not caught up with a leader yet.</exception>
@@ -27,31 +32,55 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         await parts.CatchUpAsync(Consistency.Linearizable, stop);
         var controls = new LocalControls(parts);
         var losses = await Task.WhenAll(parts.Progress.Models.Select(state => controls.LostAsync(state.Model)));
-        if (losses.FirstOrDefault(loss => loss is not null) is not { } lost)
+        if (losses.FirstOrDefault(loss => loss is not null) is { } lost && !await TryAdoptAsync(lost, stop))
         {
-            return;
+            log.Warning("The read models are built from what is left, because {0} and no member has handed over its tables", lost);
         }
+    }
 
-        var reports = await new ReadModelControls(parts, system).ListAsync(stop);
-        var donors =
-            from peer in parts.Peers()
-            let tables = reports.ReadModels.Where(model => model is { Database: "sqlite", Position: > 0 } && model.Node == peer.Name.Name)
-            where tables.Any()
-            let known = tables.Where(model => parts.Progress.Find(model.Name) is not null)
-            orderby known.Count() descending, known.Sum(model => model.Skipped + model.Lag)
-            select peer;
-        foreach (var (name, address) in donors)
+    /// <summary>After a failure all members are asked anew: the donor may be back, or a better one.</summary>
+    private async Task<bool> TryAdoptAsync(string lost, CancellationToken stop)
+    {
+        List<NodeId> failed = [];
+        for (var round = 0; round < MaxRounds; round++)
         {
-            if (await CopyAsync(address!, stop) is not { } problem)
+            var (name, address) = (await DonorsAsync(stop)).FirstOrDefault(donor => failed.Count(donor.Name.Equals) < AttemptsOfMember);
+            if (address is not null)
             {
-                log.Info("The tables of the read models are copied from {0}, because {1}", name, lost);
-                return;
+                log.Info("The read models wait for a copy of the tables of {0}, because {1}", name, lost);
+                if (await CopyAsync(address, stop) is not { } problem)
+                {
+                    log.Info("The tables of the read models are copied from {0}", name);
+                    return true;
+                }
+
+                log.Warning("The tables of the read models cannot be copied from {0}: {1}", name, problem);
+                failed.Add(name);
+            }
+            else if (failed.Count == 0)
+            {
+                return false;
             }
 
-            log.Warning("The tables of the read models cannot be copied from {0}: {1}", name, problem);
+            await Task.Delay(Pause, parts.Progress.Time, stop);
+            await parts.CatchUpAsync(Consistency.Linearizable, stop);
         }
 
-        log.Warning("The read models are built from what is left, because {0} and no member has handed over its tables", lost);
+        return false;
+    }
+
+    /// <summary>The members that have tables; first those that lack the least.</summary>
+    private async Task<IEnumerable<(NodeId Name, Address? Address)>> DonorsAsync(CancellationToken stop)
+    {
+        var reports = (await new ReadModelControls(parts, system).ListAsync(stop)).ReadModels
+            .Where(model => model is { Database: "sqlite", Position: > 0 } && parts.Progress.Find(model.Name) is not null)
+            .ToLookup(model => model.Node);
+        return
+            from peer in parts.Peers()
+            let tables = reports[peer.Name.Name]
+            where tables.Any()
+            orderby tables.Count() descending, tables.Sum(model => model.Skipped + model.Lag)
+            select peer;
     }
 
     /// <returns>Null, or why it has failed.</returns>
@@ -60,11 +89,13 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         var scratch = $"{databaseFile}.incoming";
         try
         {
+            var parent = system.ActorSelection($"{member}/user/{ReadModelsActor.Name}");
             var donor = await system.ActorSelection($"{member}/user/{ReadModelsActor.Name}/{TableDonorActor.Name}")
-                .ResolveOne(FoundWithin, stop);
-            if (await ReceiveAsync(donor, scratch, stop) is { } refusal)
+                .ResolveOne(AnswersWithin, stop);
+            var first = await parent.ResolveOne(AnswersWithin, stop);
+            if (await ReceiveAsync(donor, async () => first.Equals(await parent.ResolveOne(AnswersWithin, stop)), scratch, stop) is { } why)
             {
-                return refusal;
+                return why;
             }
 
             // A write-ahead log of the lost file must not be applied to this one.
@@ -82,13 +113,13 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         }
     }
 
-    /// <returns>Null, or the donor's refusal.</returns>
-    private async Task<string?> ReceiveAsync(IActorRef donor, string path, CancellationToken stop)
+    /// <returns>Null, or why the file is not whole.</returns>
+    private async Task<string?> ReceiveAsync(IActorRef donor, Func<Task<bool>> isSameProcess, string path, CancellationToken stop)
     {
         await using var file = File.Create(path);
         for (var request = new PieceRequest(parts.ClusterId(), Guid.NewGuid(), 0); ; request = request with { Offset = file.Position })
         {
-            switch (await donor.Ask<object>(JsonSerializer.SerializeToUtf8Bytes(request), PieceWithin, stop))
+            switch (await AskAsync(donor, isSameProcess, request, stop))
             {
                 case byte[] { Length: > 0 } piece:
                     await file.WriteAsync(piece, stop);
@@ -99,6 +130,25 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
                     return null;
                 case var refusal:
                     return $"{refusal}";
+            }
+        }
+    }
+
+    /// <returns>The donor's answer, or a text.</returns>
+    private static async Task<object> AskAsync(IActorRef donor, Func<Task<bool>> isSameProcess, PieceRequest piece, CancellationToken stop)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await donor.Ask<object>(JsonSerializer.SerializeToUtf8Bytes(piece), AnswersWithin, stop);
+            }
+            catch (AskTimeoutException) when (attempt < AttemptsOfPiece)
+            {
+                if (!await isSameProcess())
+                {
+                    return "it has started again";
+                }
             }
         }
     }

@@ -7,7 +7,7 @@ namespace ActorCluster.ReadModels;
 /// <summary>Asks a <see cref="TableDonorActor"/> for a piece of its file. It travels as JSON.</summary>
 /// <param name="Cluster">The asking node's cluster.</param>
 /// <param name="Transfer">The same for all pieces of one copy.</param>
-/// <param name="Offset">Where the piece begins; 0 has a new copy made.</param>
+/// <param name="Offset">Where the piece begins. A request may be repeated.</param>
 internal sealed record PieceRequest(ulong Cluster, Guid Transfer, long Offset);
 
 /// <summary>
@@ -64,7 +64,7 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
 
         try
         {
-            if (request.Offset == 0)
+            if (request.Offset == 0 && !_copies.ContainsKey(request.Transfer))
             {
                 _copies[request.Transfer] = MakeCopy();
             }
