@@ -12,11 +12,14 @@ internal static class BesideEtcdCommand
     {
         ["put"] = loads => loads.KeysAsync("put", keys: 1000),
         ["get"] = loads => loads.KeysAsync("get", keys: 1000),
+        ["one-client"] = loads => loads.OneClientAsync(),
+        ["memory"] = loads => Task.FromResult(loads.Memory()),
         ["one-key"] = loads => loads.WatchAsync(keys: 1, puts: 4000),
         ["many-keys"] = loads => loads.WatchAsync(keys: 1000, puts: 20_000),
         ["leases"] = loads => loads.KeepAliveAsync(),
         ["million"] = loads => loads.MillionAsync(),
         ["put-wide"] = loads => loads.KeysAsync("put", keys: 1_000_000),
+        ["compact"] = loads => loads.CompactAsync(),
     };
 
     public static Command Create()

@@ -25,6 +25,38 @@ internal sealed class EtcdLoads(IReadOnlyList<string> endpoints, IReadOnlyList<P
         return $"{Count / seconds:N0} {operation}s a second, {processor / Count * 1e6:N0} us of processor time each";
     }
 
+    /// <summary>One put after the other, at each member in turn.</summary>
+    public async Task<string> OneClientAsync()
+    {
+        var medians = new List<double>();
+        foreach (var calls in _calls.Take(endpoints.Count))
+        {
+            medians.Add(await MedianMsAsync(1000, i => calls.PutAsync(KeyOf(i), Value)));
+        }
+
+        return $"a put takes {string.Join(" / ", medians.Order().Select(ms => $"{ms:F2}"))} ms at the median";
+    }
+
+    /// <summary>A compaction of 1,000 new revisions, among the keys that earlier loads have left.</summary>
+    public async Task<string> CompactAsync()
+    {
+        List<double> ms = [];
+        for (var round = 0; round < 5; round++)
+        {
+            await EachAsync(1000, (calls, _) => calls.PutAsync(KeyOf(Random.Shared.Next(1_000_000)), Value));
+            var revision = (await _calls[0].Kv.RangeAsync(new() { Key = Bytes(KeyOf(0)) })).Header.Revision;
+            ms.Add(await MedianMsAsync(1, _ => _calls[0].Kv.CompactAsync(new() { Revision = revision, Physical = true }).ResponseAsync));
+        }
+
+        return $"five compactions take {string.Join(", ", ms.Select(each => $"{each:F0}"))} ms";
+    }
+
+    public string Memory()
+    {
+        servers.ToList().ForEach(server => server.Refresh());
+        return $"{string.Join(" / ", servers.Select(server => server.WorkingSet64 / 1_000_000))} MB";
+    }
+
     /// <summary>1,000 watches, spread over so many keys.</summary>
     public async Task<string> WatchAsync(int keys, int puts)
     {
@@ -103,6 +135,19 @@ internal sealed class EtcdLoads(IReadOnlyList<string> endpoints, IReadOnlyList<P
     public void Dispose() => Array.ForEach(_calls, calls => calls.Dispose());
 
     private static string KeyOf(int number) => $"key/{number:D7}";
+
+    private static async Task<double> MedianMsAsync(int count, Func<int, Task> call)
+    {
+        var ms = new double[count];
+        for (var i = 0; i < count; i++)
+        {
+            var began = Stopwatch.GetTimestamp();
+            await call(i);
+            ms[i] = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+        }
+
+        return ms.Order().ElementAt(count / 2);
+    }
 
     private Task EachAsync(int count, Func<EtcdCalls, int, Task> call) =>
         Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Clients }, (i, _) => new(call(_calls[i % Streams], i)));

@@ -7,8 +7,8 @@ using Failure = ActorCluster.Machine.Wire.Failure;
 namespace ActorCluster.Kv;
 
 /// <summary>
-/// /user/compaction: while this node leads, has old versions of keys forgotten, so that they do not fill the memory. Each time copies the list
-/// of kept changes, so it waits until a quarter more is there than is to be kept.
+/// /user/compaction: while this node leads, has old versions of keys forgotten, so that they do not fill the memory. Each time copies
+/// the list of kept changes, so it waits until a quarter more is there than is to be kept.
 /// </summary>
 internal sealed class CompactionActor : ReceiveActor, IWithTimers
 {
