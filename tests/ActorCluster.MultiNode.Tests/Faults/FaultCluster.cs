@@ -103,7 +103,7 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     {
         var answers = await Task.WhenAll(asked.Select(async node =>
             (Node: node, Status: await AskAsync(node, "/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser))));
-        var newest = answers.Where(answer => answer.Status is not null).MaxBy(answer => answer.Status!.RaftTerm).Status;
+        var newest = answers.Select(answer => answer.Status).OfType<StatusResponse>().MaxBy(status => status.RaftTerm);
         return answers.FirstOrDefault(answer => answer.Status is { } status && status.RaftTerm == newest!.RaftTerm && status.Leader == status.Header.MemberId).Node;
     });
 

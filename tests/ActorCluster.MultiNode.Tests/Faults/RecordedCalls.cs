@@ -141,7 +141,8 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         }
         catch (GrpcException e) when (e is not Client.Wire.UnreachableException)
         {
-            return new CallResult(asked with { Outcome = IsRefusal(e) ? OperationOutcome.Failed : OperationOutcome.Unknown }, $"{e.Code}: {e.Message}");
+            var outcome = IsRefusal(e) ? OperationOutcome.Failed : OperationOutcome.Unknown;
+            return new CallResult(asked with { Outcome = outcome }, $"{e.Code}: {e.Message} {e.Detail}".TrimEnd());
         }
         catch (OperationCanceledException)
         {

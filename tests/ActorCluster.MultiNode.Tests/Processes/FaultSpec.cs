@@ -41,7 +41,10 @@ public sealed class FaultSpec
             await leader.KillAsync();
             await load.WhenWritingAsync(150);
             await AssertAsync(cluster, load);
-            Assert.DoesNotContain(load.Errors, error => !error.StartsWith(leader.Client, StringComparison.Ordinal));
+
+            // A bounded read must fail if the election takes longer than its age.
+            var unexpected = load.Errors.Where(error => !error.Contains("allow a greater age", StringComparison.Ordinal));
+            Assert.All(unexpected, error => Assert.StartsWith(leader.Client, error, StringComparison.Ordinal));
             leader.Start();
             await cluster.WhenServingAsync();
         }

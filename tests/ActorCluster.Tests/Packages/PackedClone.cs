@@ -9,7 +9,8 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>The packages that <c>dotnet pack</c> makes in a fresh clone of this repository, which has what is not committed yet, too.</summary>
 public sealed partial class PackedClone : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
+    /// <summary>Packing has a low priority. On a slow machine it gets no core until the tests of processes have ended.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(50);
 
     /// <summary>A folder for all that the tests make.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("actorcluster-packages-").FullName;
