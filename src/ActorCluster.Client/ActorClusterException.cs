@@ -39,7 +39,7 @@ public static class ErrorCodes
     /// <summary>There is no such revision yet.</summary>
     public const string FutureRevision = "future_revision";
 
-    /// <summary>The keys have outgrown their quota. Nothing was done.</summary>
+    /// <summary>A quota, or the limit on topics, groups or sagas, is reached. Nothing was done.</summary>
     public const string NoSpace = "no_space";
 
     /// <summary>The request has more bytes than a node takes.</summary>

@@ -28,6 +28,7 @@ public sealed partial class ClusterNode : IReplica
     private readonly NodeFault _fault;
     private readonly InFlightRequests _requests;
     private readonly UpgradeGate _upgrades;
+    private readonly NodeCapacity _capacity;
     private readonly NodeFeatures _features;
     private readonly IActorRef _member;
     private readonly ulong _namedClusterId;
@@ -57,6 +58,11 @@ public sealed partial class ClusterNode : IReplica
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
         _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
         _upgrades = new UpgradeGate(OtherMembersAsync, LogFormatOfAsync, _requests.ExecuteAsync);
+        _capacity = new NodeCapacity(
+            settings,
+            _view,
+            (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token),
+            _upgrades.ExecuteAsync);
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
         system.RegisterOnTermination(stopping.Cancel);
@@ -178,10 +184,7 @@ public sealed partial class ClusterNode : IReplica
 
     /// <inheritdoc />
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-        _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } full && CommandCodec.TryDecode(command, out var decoded, out _)
-        && decoded.Operations.Any(KeySpace.IsNeededBy)
-            ? Task.FromResult(Failures.Of(Machine.Wire.Failure.Types.Code.NoSpace, full))
-            : _upgrades.ExecuteAsync(command, cancellationToken);
+        _capacity.ExecuteAsync(command, cancellationToken);
 
     /// <inheritdoc />
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
@@ -214,10 +217,9 @@ public sealed partial class ClusterNode : IReplica
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(Sagas.Stranded.Warnings(withCauses));
         var around = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
-        string[] full = _view.KeySpace.Problem(Settings.Keys.QuotaBytes) is { } problem ? [problem] : [];
         return status with
         {
-            Warnings = [.. status.Warnings, .. around, .. full, .. still, .. Breakers.Warnings(withCauses)],
+            Warnings = [.. status.Warnings, .. around, .. _capacity.Warnings(), .. still, .. Breakers.Warnings(withCauses)],
         };
     }
 }

@@ -17,6 +17,12 @@ public sealed partial class EventStore
 
     internal EventArchive Archive { get; }
 
+    /// <summary>How many topics exist; each <see cref="Topic"/> counts itself. Any thread may read it.</summary>
+    internal int TopicCount { get; set; }
+
+    /// <summary>The same for their groups.</summary>
+    internal int GroupCount { get; set; }
+
     /// <summary>The topics whose readers should look again after the last operation.</summary>
     internal IReadOnlyList<Topic> Touched => _touched;
 

@@ -22,13 +22,29 @@ internal sealed class Topic(string name, EventStore store)
     public TopicOptions Options { get; set; } = TopicOptions.Default;
 
     /// <summary>False after its deletion, and while only groups wait for it.</summary>
-    public bool Exists { get; set; }
+    public bool Exists
+    {
+        get;
+        set
+        {
+            store.TopicCount += (value ? 1 : 0) - (field ? 1 : 0);
+            field = value;
+        }
+    }
 
     /// <summary>The last generation that was given to a member of any of its groups.</summary>
     public long Generation { get; set; }
 
     /// <summary>Any thread may read it.</summary>
-    public ImmutableSortedDictionary<string, ConsumerGroup> Groups => _groups;
+    public ImmutableSortedDictionary<string, ConsumerGroup> Groups
+    {
+        get => _groups;
+        private set
+        {
+            store.GroupCount += value.Count - _groups.Count;
+            _groups = value;
+        }
+    }
 
     /// <summary>When <see cref="Maintain"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
     public long DueUnixMs => Math.Min(
@@ -39,11 +55,11 @@ internal sealed class Topic(string name, EventStore store)
 
     public ConsumerGroup AddGroup(string group, long position)
     {
-        _groups = _groups.SetItem(group, new ConsumerGroup(this, group, position));
+        Groups = _groups.SetItem(group, new ConsumerGroup(this, group, position));
         return _groups[group];
     }
 
-    public void RemoveGroup(string group) => (_groups, _slowest) = (_groups.Remove(group), null);
+    public void RemoveGroup(string group) => (Groups, _slowest) = (_groups.Remove(group), null);
 
     /// <summary>A repeated publish is no conflict: its own events have moved the last offset.</summary>
     public Rejection? Check(Publish publish, long nowUnixMs) =>
@@ -138,7 +154,7 @@ internal sealed class Topic(string name, EventStore store)
     {
         Log.Trim(Log.Last);
         Ids.Forget(long.MaxValue);
-        (Exists, Options, _groups, _slowest) = (false, TopicOptions.Default, _groups.Clear(), null);
+        (Exists, Options, Groups, _slowest) = (false, TopicOptions.Default, _groups.Clear(), null);
     }
 
     public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. _groups.Keys], Options);

@@ -11,6 +11,21 @@ public sealed class StateCounts
 
     internal StateCounts(EventStore events, SagaStore sagas) => (this.events, this.sagas) = (events, sagas);
 
+    /// <summary>How many topics there are.</summary>
+    public int Topics => events.TopicCount;
+
+    /// <summary>How many consumer groups all topics have together.</summary>
+    public int Groups => events.GroupCount;
+
+    /// <summary>How many sagas are neither completed nor compensated.</summary>
+    public int UnfinishedSagas => SagasOf(SagaStatus.Running) + SagasOf(SagaStatus.Compensating) + SagasOf(SagaStatus.Stuck);
+
+    /// <summary>Whether a topic exists.</summary>
+    public bool HasTopic(string topic) => events.TopicOf(topic).Exists;
+
+    /// <summary>Whether a consumer group exists.</summary>
+    public bool HasGroup(string topic, string group) => events.TopicOf(topic).Groups.ContainsKey(group);
+
     /// <summary>The last offset of each topic.</summary>
     public IReadOnlyDictionary<string, Offset> LastOffsets() => events.LastOffsets();
 

@@ -169,6 +169,12 @@ public sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWait
 /// <param name="MaxFetchBytes">And at most this many bytes of them, or one event.</param>
 public sealed record EventSettings(TimeSpan RedeliverAfter, int MaxFetchEvents, int MaxFetchBytes)
 {
+    /// <summary>No topic is created while there are so many; 0: no limit.</summary>
+    internal int MaxTopics { get; init; }
+
+    /// <summary>The same for the consumer groups of all topics together.</summary>
+    internal int MaxGroups { get; init; }
+
     /// <summary>The secrets that web hooks can name.</summary>
     internal IReadOnlyDictionary<string, SecretSource> Secrets { get; init; } = new Dictionary<string, SecretSource>();
 }
@@ -187,6 +193,9 @@ public sealed record SagaSettings(
 
     /// <summary>Completed and compensated sagas are deleted after this time; zero: never.</summary>
     public TimeSpan KeepEnded { get; init; }
+
+    /// <summary>No client starts a saga while so many are neither completed nor compensated; 0: no limit.</summary>
+    internal int MaxUnfinished { get; init; }
 
     internal IReadOnlyDictionary<string, SecretSource> Secrets { get; init; } = new Dictionary<string, SecretSource>();
 }

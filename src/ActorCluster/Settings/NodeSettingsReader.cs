@@ -197,6 +197,8 @@ internal static partial class NodeSettingsReader
             reader.Integer("max-fetch-events", 1, 100_000),
             (int)reader.Size("max-fetch-bytes", 1, 64 << 20))
         {
+            MaxTopics = reader.Integer("max-topics", 0, int.MaxValue),
+            MaxGroups = reader.Integer("max-groups", 0, int.MaxValue),
             Secrets = ReadSecrets(reader.Section("secrets")),
         };
         reader.RefuseUnknown();
@@ -214,6 +216,7 @@ internal static partial class NodeSettingsReader
             reader.Duration("step-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)))
         {
             KeepEnded = reader.Duration("keep-ended", TimeSpan.Zero, TimeSpan.FromDays(3650)),
+            MaxUnfinished = reader.Integer("max-unfinished", 0, int.MaxValue),
             Secrets = ReadSecrets(reader.Section("secrets")),
             CompensateFor = reader.Duration("compensate-for", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(365)),
         };

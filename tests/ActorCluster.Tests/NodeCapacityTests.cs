@@ -1,0 +1,103 @@
+using System.Text;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Sagas;
+using Xunit;
+using Answer = ActorCluster.Machine.Wire.Answer;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Tests;
+
+public sealed class NodeCapacityTests
+{
+    private const string Waiting = """{"name": "waiting", "steps": [{"name": "wait", "signal": "go"}]}""";
+
+    private const string Parent = """
+        {"name": "parent", "steps": [
+          {"name": "wait", "signal": "go"},
+          {"name": "child", "saga": {"definition": {"name": "child", "steps": [
+            {"name": "tell", "action": {"publish": {"topic": "of-child", "type": "told"}}}
+          ]}}}
+        ]}
+        """;
+
+    private static readonly NewEvent[] One = [new("type", "key", "1"u8.ToArray())];
+
+    [Fact]
+    public async Task A_topic_above_the_limit_is_refused_until_another_is_deleted()
+    {
+        await using var cluster = await LocalCluster.StartAsync("events.max-topics = 2");
+        var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);
+        (await first.Topics.PublishAsync("a", One)).EnsureSuccess();
+        await AssertFullAsync("events.max-topics is 2", () => first.Topics.PublishAllAsync([new("b", One), new("c", One)]));
+        Assert.Empty(WarningsOf(first));
+        await first.Topics.PublishAllAsync([new("a", One), new("b", One), new("b", One)]);
+
+        AssertFull("events.max-topics is 2", await first.Topics.PublishAsync("c", One));
+        await AssertFullAsync("events.max-topics is 2", () => first.Topics.ConfigureAsync("c", new()));
+        await AssertFullAsync("events.max-topics is 2", () => first.Topics.ConfigureGroupAsync("c", "g", new()));
+        Assert.Contains("events.max-topics is 2", Assert.Single(WarningsOf(first)));
+        (await first.Topics.PublishAsync("a", One)).EnsureSuccess();
+        await first.Keys.PutAsync("key", "1"u8.ToArray());
+
+        await second.Topics.DeleteAsync("b");
+        (await first.Topics.PublishAsync("c", One)).EnsureSuccess();
+        Assert.Equal(["a", "c"], (await second.Topics.ListAsync()).Select(topic => topic.Topic));
+    }
+
+    [Fact]
+    public async Task The_groups_of_all_topics_count_together_also_after_a_restart()
+    {
+        await using var cluster = await StartOneAsync("events.max-groups = 2");
+        (await cluster.Nodes[0].Topics.PublishAsync("a", One)).EnsureSuccess();
+        await cluster.Nodes[0].Topics.ConfigureGroupAsync("a", "g", new());
+        await cluster.Nodes[0].Topics.ConfigureGroupAsync("b", "g", new());
+        await cluster.KillAsync(cluster.Nodes[0]);
+        await cluster.StartNodesAsync([new("n1")]);
+
+        var topics = cluster.Nodes[0].Topics;
+        await AssertFullAsync("events.max-groups is 2", () => topics.ConfigureGroupAsync("a", "h", new()));
+        await AssertFullAsync("events.max-groups is 2", () => ReceiveAsync("h"));
+        AssertFull("events.max-groups is 2", await topics.FetchAsync("a", "h", "m", 1, TimeSpan.Zero));
+        await ReceiveAsync("g");
+
+        await topics.DeleteAsync("b");
+        await ReceiveAsync("h");
+
+        Task ReceiveAsync(string group) => topics.Calls.ReceiveAsync(new ReceiveEvents("a", group, "m", 1), TimeSpan.Zero, default);
+    }
+
+    [Fact]
+    public async Task At_the_limit_a_start_can_be_repeated_and_a_running_saga_ends()
+    {
+        await using var cluster = await StartOneAsync("sagas.max-unfinished = 1, events.max-topics = 1");
+        var sagas = cluster.Nodes[0].Sagas;
+        await cluster.Nodes[0].Topics.ConfigureAsync("only", new());
+        (await StartAsync("first", Parent)).EnsureSuccess();
+        AssertFull("sagas.max-unfinished is 1", await StartAsync("second", Waiting));
+        (await StartAsync("first", Parent)).EnsureSuccess();
+
+        (await sagas.SignalAsync("first", "go")).EnsureSuccess();
+        Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("first").WaitAsync(LocalCluster.Patience))!.Status);
+        (await StartAsync("second", Waiting)).EnsureSuccess();
+
+        Task<Answer> StartAsync(string id, string definition) => sagas.StartAsync(id, Encoding.UTF8.GetBytes(definition), "{}");
+    }
+
+    private static Task<LocalCluster> StartOneAsync(string settings) =>
+        LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], settings);
+
+    private static IEnumerable<string> WarningsOf(ClusterNode node) => node.Status().Warnings.Where(text => text.Contains("no room"));
+
+    private static void AssertFull(string limit, Answer answer)
+    {
+        Assert.Equal(Code.NoSpace, answer.Failure?.Code);
+        Assert.Contains(limit, answer.Failure!.Message);
+    }
+
+    private static async Task AssertFullAsync(string limit, Func<Task> call)
+    {
+        var refusal = await Assert.ThrowsAsync<CommandFailedException>(call);
+        Assert.Equal(Code.NoSpace, refusal.Code);
+        Assert.Contains(limit, refusal.Message);
+    }
+}
