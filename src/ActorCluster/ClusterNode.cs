@@ -62,7 +62,7 @@ public sealed partial class ClusterNode : IReplica
             settings,
             _view,
             (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token),
-            _upgrades.ExecuteAsync);
+            new TxnLimit(settings.Requests.MaxOperations, _upgrades.ExecuteAsync).ExecuteAsync);
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
         system.RegisterOnTermination(stopping.Cancel);

@@ -74,6 +74,9 @@ public sealed record ReadRange(KeyRange Keys) : KvOperation
 public sealed record Txn(
     IReadOnlyList<KeyCompare> Compares, IReadOnlyList<KvOperation> Success, IReadOnlyList<KvOperation> Failure) : KvOperation
 {
+    /// <summary>The most comparisons, and the most operations in one branch, with all that is nested. Only the outermost counts.</summary>
+    public int MaxOperations { get; init; } = KvRules.MaxTxnOperations;
+
     /// <summary>Whether it changes nothing, whichever branch is done.</summary>
     public bool IsReadOnly => Success.Concat(Failure).All(operation => operation is ReadRange or Txn { IsReadOnly: true });
 }

@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Kv;
 /// </summary>
 public static class KvRules
 {
-    /// <summary>The most comparisons, and the most operations in one branch, of a transaction with all that is nested in it.</summary>
+    /// <summary>The default of <see cref="Txn.MaxOperations"/>.</summary>
     public const int MaxTxnOperations = 128;
 
     /// <summary>The refusal of a lease of more than 9 billion seconds.</summary>
@@ -31,7 +31,7 @@ public static class KvRules
         new(RejectionReason.Compacted, "etcdserver: mvcc: required revision has been compacted");
 
     /// <summary>What is wrong with the form of an operation, or null.</summary>
-    public static Rejection? Check(KvOperation operation) => Check(operation, MaxTxnOperations);
+    public static Rejection? Check(KvOperation operation) => Check(operation, (operation as Txn)?.MaxOperations ?? MaxTxnOperations);
 
     /// <summary>
     /// What is wrong with operations of one command together, or null: they make one revision, so no key may be written twice.

@@ -71,10 +71,11 @@ internal sealed class KvService
     private async ValueTask<IMessage> TxnAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
         var request = TxnRequest.Parser.ParseFrom(bytes);
-        Require(KvRequests.Validate(request));
+        var most = node.Settings.Requests.MaxOperations;
+        Require(KvRequests.Validate(request, most));
         if (KvTranslation.ToCore(request) is { IsReadOnly: true } reading)
         {
-            return await ReadAsync(reading, IsSerializable(request), cancellation);
+            return await ReadAsync(reading with { MaxOperations = most }, IsSerializable(request), cancellation);
         }
 
         var answer = await ExecuteAsync(CommandBytes.Txn(Contiguous(bytes).Span), cancellation);

@@ -32,11 +32,13 @@ public static class KvRequests
 
     public static Failure? Validate(RangeRequest request) => Check(KvTranslation.ToCore(request));
 
-    public static Failure? Validate(TxnRequest request)
+    public static Failure? Validate(TxnRequest request) => Validate(request, KvRules.MaxTxnOperations);
+
+    internal static Failure? Validate(TxnRequest request, int maxOperations)
     {
         try
         {
-            return Check(KvTranslation.ToCore(request));
+            return Check(KvTranslation.ToCore(request) with { MaxOperations = maxOperations });
         }
         catch (FormatException)
         {

@@ -160,7 +160,7 @@ public sealed record SnapshotSettings(int Entries, long Bytes);
 /// <param name="MaxBytes">The largest command.</param>
 /// <param name="MaxWaiting">Commands that wait at one node for their answer; more are refused.</param>
 /// <param name="MaxWaitingBytes">Bytes of all these commands together.</param>
-/// <param name="MaxOperations">Operations in one command or transaction.</param>
+/// <param name="MaxOperations">Comparisons, and operations in one branch, of a transaction on keys.</param>
 public sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWaiting, long MaxWaitingBytes, int MaxOperations);
 
 /// <summary>Topics and consumer groups.</summary>

@@ -6,6 +6,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Events;
 using ActorCluster.Kv;
 using ActorCluster.Sagas;
+using ActorCluster.StateMachine;
 using Google.Protobuf;
 
 namespace ActorCluster.Machine;
@@ -95,6 +96,8 @@ public static class CommandCodec
         Wire.Operation.PutFieldNumber => KvTranslation.DecodePut(bytes),
         Wire.Operation.DeleteRangeFieldNumber => KvTranslation.ToCore(Kv.Wire.DeleteRangeRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.TxnFieldNumber => KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)),
+        LogFormat.LongTxnKind =>
+            KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)) with { MaxOperations = int.MaxValue },
         Wire.Operation.LeasesFieldNumber => LeaseTranslation.ToCore(Kv.Wire.ChangeLeases.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AlarmFieldNumber => KvTranslation.ToCore(Kv.Wire.AlarmRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AuthFieldNumber => AuthTranslation.ToCore(Auth.Wire.ChangeAuth.Parser.ParseFrom(bytes.Span)),

@@ -10,7 +10,13 @@ internal static class LogFormat
     public const int First = 1;
 
     /// <summary>Adds the leases and journals of Akka.NET's actors.</summary>
-    public const int Known = 2;
+    public const int Actors = 2;
+
+    /// <summary>Adds <see cref="LongTxnKind"/>.</summary>
+    public const int Known = 3;
+
+    /// <summary>The kind of operation of a transaction that <see cref="TxnLimit"/> has admitted with more than 128 operations.</summary>
+    public const int LongTxnKind = 1500;
 
     /// <summary>The lowest format that has all operations of a command; null if the bytes are cut off or no protobuf.</summary>
     public static int? NeededBy(ReadOnlyMemory<byte> command)
@@ -42,10 +48,11 @@ internal static class LogFormat
 
     private static int OfKind(int kind) => kind switch
     {
-        Machine.Wire.Operation.ActorsFieldNumber => 2,
+        Machine.Wire.Operation.ActorsFieldNumber => Actors,
+        LongTxnKind => 3,
 
         // Later releases number their kinds here, so that this one can tell them from a caller's mistake.
-        >= 1500 and < 2000 => Known + 1,
+        > LongTxnKind and < 2000 => Known + 1,
         _ => First,
     };
 }

@@ -6,7 +6,7 @@ namespace ActorCluster.StateMachine;
 
 /// <summary>
 /// Keeps commands of a new <see cref="LogFormat"/> out of the log while a member runs a release that cannot apply them. The gate opens for
-/// good once no member is known to be older. A silent member counts with its last answer, and not at all if it has never answered.
+/// a format once no member is known to be older. A silent member counts with its last answer, and not at all if it has never answered.
 /// </summary>
 /// <param name="others">The other members, once this node is in touch with a majority.</param>
 /// <param name="formatOf">Asks a member; null if it does not answer.</param>
@@ -17,43 +17,51 @@ internal sealed class UpgradeGate(
     Func<ReadOnlyMemory<byte>, CancellationToken, Task<Answer>> execute)
 {
     private readonly Lock _gate = new();
-    private NodeId[] _lastOlder = [];
-    private Task<NodeId[]>? _older;
-    private volatile bool _isOpen;
+    private Dictionary<NodeId, int?> _lastFormats = [];
+    private Task<Dictionary<NodeId, int?>>? _formats;
+    private volatile int _openFor = LogFormat.First;
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken token) => LogFormat.NeededBy(command) switch
     {
         null or > LogFormat.Known => Task.FromResult(Failures.Invalid(CommandCodec.NotACommand)),
-        > LogFormat.First when !_isOpen => AskFirstAsync(command, token),
+        { } needed when needed > _openFor => AskFirstAsync(command, needed, token),
         _ => execute(command, token),
     };
 
-    private async Task<Answer> AskFirstAsync(ReadOnlyMemory<byte> command, CancellationToken token)
+    private async Task<Answer> AskFirstAsync(ReadOnlyMemory<byte> command, int needed, CancellationToken token)
     {
-        Task<NodeId[]> asked;
+        Task<Dictionary<NodeId, int?>> asked;
         lock (_gate)
         {
-            asked = _older = _older is { IsCompleted: false } ? _older : FindOlderAsync();
+            asked = _formats = _formats is { IsCompleted: false } ? _formats : AskAllAsync();
         }
 
         try
         {
-            return await asked.WaitAsync(token) is [_, ..] names
-                ? Failures.Of(Failure.Types.Code.Unavailable, $"this needs a later release at {string.Join(", ", names)}: upgrade first")
-                : await execute(command, token);
+            var older = (await asked.WaitAsync(token)).Where(member => member.Value < needed).Select(member => member.Key).ToList();
+            if (older.Count > 0)
+            {
+                var reason = $"this needs a later release at {string.Join(", ", older)}: upgrade first";
+                return Failures.Of(Failure.Types.Code.Unavailable, reason);
+            }
         }
         catch (ReadUnavailableException alone)
         {
             return Failures.Of(Failure.Types.Code.Unavailable, alone.Message);
         }
+
+        lock (_gate)
+        {
+            _openFor = Math.Max(_openFor, needed);
+        }
+
+        return await execute(command, token);
     }
 
-    private async Task<NodeId[]> FindOlderAsync()
+    private async Task<Dictionary<NodeId, int?>> AskAllAsync()
     {
         var members = await Task.WhenAll((await others()).Select(async name => (Name: name, Format: await formatOf(name))));
-        var older = members.Where(member => member.Format is { } format ? format < LogFormat.Known : _lastOlder.Contains(member.Name));
-        _lastOlder = [.. older.Select(member => member.Name)];
-        _isOpen = _lastOlder.Length == 0;
-        return _lastOlder;
+        _lastFormats = members.ToDictionary(member => member.Name, member => member.Format ?? _lastFormats.GetValueOrDefault(member.Name));
+        return _lastFormats;
     }
 }

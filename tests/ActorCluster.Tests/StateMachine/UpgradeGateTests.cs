@@ -9,8 +9,11 @@ namespace ActorCluster.Tests.StateMachine;
 
 public sealed class UpgradeGateTests
 {
-    /// <summary>One empty operation of kind 1500.</summary>
-    internal static readonly byte[] OfLaterRelease = Convert.FromHexString("1203E25D00");
+    /// <summary>One empty operation of kind 1999.</summary>
+    internal static readonly byte[] OfLaterRelease = Convert.FromHexString("1203FA7C00");
+
+    /// <summary>One empty operation of <see cref="LogFormat.LongTxnKind"/>.</summary>
+    private static readonly byte[] LongTxn = Convert.FromHexString("1203E25D00");
 
     private static readonly ReadOnlyMemory<byte> New = CommandBytes.Of(new Operation { Put = new() }, new Operation { Actors = new() });
 
@@ -33,6 +36,17 @@ public sealed class UpgradeGateTests
         Assert.NotNull((await _gate.ExecuteAsync(New, default)).Failure);
         _formatOfPeer = LogFormat.Known;
         Assert.Equal(2, (await _gate.ExecuteAsync(New, default)).Index);
+    }
+
+    [Fact]
+    public async Task What_an_older_member_can_apply_passes_and_does_not_open_the_gate_for_more()
+    {
+        _formatOfPeer = LogFormat.Actors;
+        Assert.Contains("n2: upgrade", (await _gate.ExecuteAsync(LongTxn, default)).Failure.Message);
+        Assert.Equal(1, (await _gate.ExecuteAsync(New, default)).Index);
+        Assert.Contains("n2: upgrade", (await _gate.ExecuteAsync(LongTxn, default)).Failure.Message);
+        _formatOfPeer = LogFormat.Known;
+        Assert.Equal(2, (await _gate.ExecuteAsync(LongTxn, default)).Index);
     }
 
     [Fact]

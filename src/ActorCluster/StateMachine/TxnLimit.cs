@@ -1,0 +1,95 @@
+using ActorCluster.Core.Kv;
+using ActorCluster.Kv;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine.Wire;
+using Google.Protobuf;
+
+namespace ActorCluster.StateMachine;
+
+/// <summary>
+/// Holds transactions to <c>actorcluster.requests.max-operations</c> before they enter the log, because applying an entry must not depend
+/// on a node's settings. In the log a plain transaction has at most <see cref="KvRules.MaxTxnOperations"/>: earlier releases refused a
+/// longer one there, and their logs must give the same state. So a longer one goes in as <see cref="LogFormat.LongTxnKind"/>.
+/// </summary>
+/// <param name="maxOperations">The setting.</param>
+/// <param name="execute">The way into the log.</param>
+internal sealed class TxnLimit(int maxOperations, Func<ReadOnlyMemory<byte>, CancellationToken, Task<Answer>> execute)
+{
+    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
+    {
+        Failure? refusal;
+        try
+        {
+            refusal = maxOperations != KvRules.MaxTxnOperations && HasTxn(command) ? Admit(ref command) : null;
+        }
+        catch (Exception cause) when (cause is FormatException or InvalidProtocolBufferException)
+        {
+            return Task.FromResult(Failures.Invalid(Machine.CommandCodec.NotACommand));
+        }
+
+        return refusal is null ? execute(command, cancellation) : Task.FromResult(new Answer { Failure = refusal });
+    }
+
+    private static bool HasTxn(ReadOnlyMemory<byte> command)
+    {
+        for (var fields = new WireReader(command); fields.Next();)
+        {
+            if (fields.Field != Command.OperationsFieldNumber)
+            {
+                fields.Skip();
+                continue;
+            }
+
+            var kinds = new WireReader(fields.Bytes());
+            if (kinds.Next() && kinds.Field == Operation.TxnFieldNumber)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>The kind has no name in machine.proto, so that no client can send it. The parser keeps it as an unknown field.</summary>
+    private static Operation AsLong(TxnRequest txn)
+    {
+        using var bytes = new MemoryStream();
+        using (var writer = new CodedOutputStream(bytes, leaveOpen: true))
+        {
+            writer.WriteTag(LogFormat.LongTxnKind, WireFormat.WireType.LengthDelimited);
+            writer.WriteMessage(txn);
+        }
+
+        return Operation.Parser.ParseFrom(bytes.ToArray());
+    }
+
+    private Failure? Admit(ref ReadOnlyMemory<byte> command)
+    {
+        var wire = Command.Parser.ParseFrom(command.Span);
+        var hasLong = false;
+
+        // A saga that has begun must be able to end.
+        var most = wire.Operations[0].AdvanceSaga is null ? maxOperations : Math.Max(maxOperations, KvRules.MaxTxnOperations);
+        for (var i = 0; i < wire.Operations.Count; i++)
+        {
+            if (wire.Operations[i].Txn is not { } request)
+            {
+                continue;
+            }
+
+            var txn = KvTranslation.ToCore(request);
+            if (KvRules.Check(txn with { MaxOperations = most }) is { } rejection)
+            {
+                return Failures.Of(rejection);
+            }
+
+            if (KvRules.Check(txn) is not null)
+            {
+                (wire.Operations[i], hasLong) = (AsLong(request), true);
+            }
+        }
+
+        command = hasLong ? wire.ToByteArray() : command;
+        return null;
+    }
+}
