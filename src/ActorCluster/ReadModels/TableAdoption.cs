@@ -1,5 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Core;
+using ActorCluster.Core.Kv;
+using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
@@ -18,6 +20,9 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
 {
     private const int MaxRounds = 10;
     private const int AttemptsOfMember = 2;
+
+    /// <summary>While no member with whole tables has answered, a silent one is asked again so often.</summary>
+    private const int RoundsForSilent = 2;
 
     /// <summary>A donor copies its whole file before it sends the first piece. While its node lives, it has ten minutes.</summary>
     private const int AttemptsOfPiece = 120;
@@ -44,8 +49,13 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         List<NodeId> failed = [];
         for (var round = 0; round < MaxRounds; round++)
         {
-            var (name, address) = (await DonorsAsync(stop)).FirstOrDefault(donor => failed.Count(donor.Name.Equals) < AttemptsOfMember);
-            if (address is not null)
+            var (donors, isAnySilent) = await DonorsAsync(stop);
+            var (name, address, lacking) = donors.FirstOrDefault(donor => failed.Count(donor.Name.Equals) < AttemptsOfMember);
+            if (isAnySilent && round < RoundsForSilent && (address is null || lacking > 0))
+            {
+                log.Info("The read models wait for a member that has not answered, because {0}", lost);
+            }
+            else if (address is not null)
             {
                 log.Info("The read models wait for a copy of the tables of {0}, because {1}", name, lost);
                 if (await CopyAsync(address, stop) is not { } problem)
@@ -69,19 +79,40 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         return false;
     }
 
-    /// <summary>The members that have tables; first those that lack the least.</summary>
-    private async Task<IEnumerable<(NodeId Name, Address? Address)>> DonorsAsync(CancellationToken stop)
+    /// <summary>
+    /// The members that have tables; first those that lack the least. Tables that are behind lack only what the source has lost since, as
+    /// this node knows it: a member that is catching up may not know yet.
+    /// </summary>
+    private async Task<(IEnumerable<(NodeId Name, Address? Address, long Lacking)> Donors, bool IsAnySilent)> DonorsAsync(
+        CancellationToken stop)
     {
-        var reports = (await new ReadModelControls(parts, system).ListAsync(stop)).ReadModels
-            .Where(model => model is { Database: "sqlite", Position: > 0 } && parts.Progress.Find(model.Name) is not null)
+        var all = await new ReadModelControls(parts, system).ListAsync(stop);
+        var lostThrough = new Dictionary<string, long>();
+        foreach (var state in parts.Progress.Models)
+        {
+            lostThrough[state.Model.Name] = await LostThroughAsync(state.Model);
+        }
+
+        var reports = all.ReadModels.Where(model => model is { Database: "sqlite", Position: > 0 } && lostThrough.ContainsKey(model.Name))
             .ToLookup(model => model.Node);
-        return
+        var donors =
             from peer in parts.Peers()
             let tables = reports[peer.Name.Name]
             where tables.Any()
-            orderby tables.Count() descending, tables.Sum(model => model.Skipped + model.Lag)
-            select peer;
+            let lacking = tables.Sum(model => model.Skipped + Math.Max(0, lostThrough[model.Name] - model.Position))
+            orderby tables.Count() descending, lacking, tables.Sum(model => model.Position) descending
+            select (peer.Name, peer.Address, lacking);
+        return (donors, all.Unreachable.Count > 0);
     }
+
+    /// <summary>The last position whose change a source does not have any more. A mirror of keys needs no old ones.</summary>
+    private async Task<long> LostThroughAsync(IReadModel model) => model.Source.Kind switch
+    {
+        SourceKind.Topic => await new TopicSource(model.Source.Name, parts).RemovedAsync(),
+        SourceKind.Keys when model is not ReadModelSettings { Rules.IsMirror: true } =>
+            (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Oldest.Value - 1,
+        _ => 0,
+    };
 
     /// <returns>Null, or why it has failed.</returns>
     private async Task<string?> CopyAsync(Address member, CancellationToken stop)

@@ -27,6 +27,9 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
 
     private readonly Dictionary<Guid, FileStream> _copies = [];
 
+    /// <summary>Requests are repeated while a copy is being made. If it fails, each of them must not begin another.</summary>
+    private readonly Dictionary<Guid, string> _failures = [];
+
     public ITimerScheduler Timers { get; set; } = null!;
 
     private string Scratch => $"{databaseFile}.outgoing";
@@ -62,6 +65,11 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
             return "it belongs to another cluster";
         }
 
+        if (_failures.TryGetValue(request.Transfer, out var failure))
+        {
+            return failure;
+        }
+
         try
         {
             if (request.Offset == 0 && !_copies.ContainsKey(request.Transfer))
@@ -74,13 +82,22 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
         catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
         {
             End(request.Transfer);
-            return cause.Message;
+            Timers.StartSingleTimer(request.Transfer, new Abandoned(request.Transfer), AbandonedAfter);
+            return _failures[request.Transfer] = cause.Message;
         }
     }
 
     /// <summary>The projections go on meanwhile. The copy has no name, so nothing is left of it when it is closed.</summary>
     private FileStream MakeCopy()
     {
+        // The journal is on the same disk, and must not meet it full.
+        var file = new FileInfo(databaseFile);
+        var (needed, free) = (file.Length + (file.Length / 10), new DriveInfo(file.DirectoryName!).AvailableFreeSpace);
+        if (free < needed)
+        {
+            throw new IOException($"it has no room for a copy: it needs {needed} bytes, and {free} are free");
+        }
+
         try
         {
             SqliteDatabase.CopyFile(databaseFile, Scratch);
@@ -103,6 +120,7 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
 
     private void End(Guid transfer)
     {
+        _failures.Remove(transfer);
         _copies.Remove(transfer, out var copy);
         copy?.Dispose();
     }

@@ -10,38 +10,88 @@ using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;
 
-/// <summary>A node adopts tables from a member that is played by two actors of this system.</summary>
+/// <summary>A node adopts tables from members that two actors of this system play. The first five of ten events are gone.</summary>
 public sealed class FailingDonorSpec : TestKit
 {
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+
+    private string DatabaseFile => Path.Combine(_folder, "read-models.db");
+
     [Fact]
     public async Task A_copy_that_breaks_off_is_begun_anew()
     {
-        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
-        var (file, replica) = (Path.Combine(folder, "read-models.db"), new FakeReplica(Sys));
-        var topics = new Topics(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(5), 500, 1 << 20), TimeProvider.System);
-        await topics.PublishAsync("t", [new("", "", "1"u8.ToArray()), new("", "", "2"u8.ToArray())]);
-        await topics.ConfigureAsync("t", new TopicOptions { MaxEvents = 1 });
-        var models = ModelBench.Declare("""m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""");
-        var parts = SteppedNode.PartsOf(replica, file, new ProjectionProgress(models, TimeSpan.Zero, TimeProvider.System)) with
+        await AdoptAsync(unanswered: 0, Report("n2", position: 10));
+        Assert.Equal([DatabaseFile], Directory.GetFiles(_folder));
+        Assert.Equal([2, 2], await File.ReadAllBytesAsync(DatabaseFile));
+    }
+
+    [Fact]
+    public async Task A_member_that_misses_one_question_is_copied()
+    {
+        await AdoptAsync(unanswered: 1, Report("n2", position: 10));
+        Assert.True(File.Exists(DatabaseFile));
+    }
+
+    [Theory]
+    [InlineData(10, 1)]
+    [InlineData(1, 0)]
+    public Task A_member_that_only_lags_is_preferred_to_one_that_lacks_events(long position, long skipped) =>
+        EventFilter.Info(contains: "are copied from n3").ExpectOneAsync(
+            () => AdoptAsync(unanswered: 0, Report("n2", position) with { Skipped = skipped }, Report("n3", 7) with { Lag = 3 }));
+
+    [Fact]
+    public async Task A_donor_without_room_refuses_at_once_and_does_not_try_that_transfer_again()
+    {
+        await using (var sparse = File.Create(DatabaseFile))
         {
-            Peers = () => [(new("n2"), TestActor.Path.Address)],
+            sparse.SetLength(2 * new DriveInfo(_folder).AvailableFreeSpace);
+        }
+
+        var donor = Sys.ActorOf(TableDonorActor.Props(DatabaseFile, () => 1).WithDispatcher("akka.actor.default-dispatcher"));
+        var request = JsonSerializer.SerializeToUtf8Bytes(new PieceRequest(1, Guid.NewGuid(), 0));
+        var refusal = await donor.Ask<string>(request, LocalCluster.Patience);
+        Assert.Contains("no room", refusal);
+
+        File.Delete(DatabaseFile);
+        Assert.Equal(refusal, await donor.Ask<string>(request, LocalCluster.Patience));
+    }
+
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static ReadModelReport Report(string node, long position) =>
+        new("m", node, "running") { Database = "sqlite", Position = position };
+
+    private async Task AdoptAsync(int unanswered, params ReadModelReport[] reports)
+    {
+        var replica = new FakeReplica(Sys);
+        var topics = new Topics(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(5), 500, 1 << 20), TimeProvider.System);
+        await topics.PublishAsync("t", Enumerable.Repeat(new Core.Events.NewEvent("", "", "1"u8.ToArray()), 10));
+        await topics.ConfigureAsync("t", new TopicOptions { MaxEvents = 5 });
+        var models = ModelBench.Declare("""m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""");
+        var parts = SteppedNode.PartsOf(replica, DatabaseFile, new ProjectionProgress(models, TimeSpan.Zero, TimeProvider.System)) with
+        {
+            Peers = () => [.. reports.Select(report => (new Core.NodeId(report.Node), (Address?)TestActor.Path.Address))],
         };
-        Sys.ActorOf(Props.Create<Member>(), ReadModelsActor.Name);
-
-        await new TableAdoption(parts, file, Sys, Log).RunAsync(default).WaitAsync(LocalCluster.Patience);
-
-        Assert.Equal([file], Directory.GetFiles(folder));
-        Assert.Equal([2, 2], await File.ReadAllBytesAsync(file));
-        Directory.Delete(folder, recursive: true);
+        Sys.ActorOf(Props.Create(() => new Member(unanswered, reports)), ReadModelsActor.Name);
+        await new TableAdoption(parts, DatabaseFile, Sys, Log).RunAsync(default).WaitAsync(LocalCluster.Patience);
     }
 
     private sealed class Member : ReceiveActor
     {
-        public Member()
+        public Member(int unanswered, ReadModelReport[] reports)
         {
             Context.ActorOf(Props.Create<Donor>(), TableDonorActor.Name);
-            var report = new ReadModelReport("m", "n2", "running") { Database = "sqlite", Position = 2 };
-            Receive<byte[]>(_ => Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(new ModelAnswer([report]))));
+            Receive<byte[]>(_ =>
+            {
+                if (unanswered-- <= 0)
+                {
+                    Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(new ModelAnswer([.. reports])));
+                }
+            });
         }
     }
 
