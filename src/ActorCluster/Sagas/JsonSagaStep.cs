@@ -97,7 +97,9 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         if (IsWrite(node))
         {
             Check(node, at, known);
-            return (null, new SagaWrite(node!, at));
+            var write = new SagaWrite(node!, at);
+            _checks.Add(input => write.ProblemWith(input) is { } problem ? $"{at}: {problem}" : null);
+            return (null, write);
         }
 
         var call = new HttpStepCall(at, Request(node, at), known) { Undoes = undoes };

@@ -80,6 +80,12 @@ internal static partial class SagaTemplate
     public static string FillKnownText(string text, string? input, string unknown) =>
         Placeholder().Replace(text, match => Text(Known(match, input, unknown)));
 
+    /// <summary>Why the name of a key cannot be filled from an input that has all its values; null if it can.</summary>
+    public static string? KeyProblem(string key, string? input) =>
+        Placeholder().Matches(key).FirstOrDefault(match => Known(match, input, "").ValueKind == JsonValueKind.Null) is { } found
+            ? NamesNothing(found)
+            : null;
+
     /// <summary>The name of the step whose output a placeholder takes; null where it takes none.</summary>
     public static string? StepOf(Match placeholder)
     {
@@ -109,8 +115,10 @@ internal static partial class SagaTemplate
 
     /// <summary>A value that names something. DELETE /payments/null would be answered as if a payment had been undone.</summary>
     private static string Name(Match match, JsonElement value) => value.ValueKind == JsonValueKind.Null
-        ? throw SagaStepFailedException.Uncallable($"{match.Value} is null, which names nothing")
+        ? throw SagaStepFailedException.Uncallable(NamesNothing(match))
         : Text(value);
+
+    private static string NamesNothing(Match match) => $"{match.Value} is null, which names nothing";
 
     private static bool HasDotSegment(string url) => Segments(url).Any(segment => segment is "." or "..");
 

@@ -19,6 +19,7 @@ internal sealed class SagaWrite
 
     private readonly List<Func<SagaStepContext, Compare>> _conditions = [];
     private readonly List<Func<SagaStepContext, RequestOp>> _changes = [];
+    private readonly List<string> _keys = [];
     private readonly Func<SagaStepContext, Publish>? _publish;
 
     /// <exception cref="FormatException">It is no such action.</exception>
@@ -46,6 +47,10 @@ internal sealed class SagaWrite
     /// <summary>The first of its operations is a transaction.</summary>
     public bool HasKeys => _conditions.Count + _changes.Count > 0;
 
+    /// <summary>Why an input that has all values names no key; null if it does.</summary>
+    public string? ProblemWith(string? input) =>
+        _keys.Select(key => SagaTemplate.KeyProblem(key, input)).FirstOrDefault(problem => problem is not null);
+
     /// <exception cref="SagaStepFailedException">A value is missing.</exception>
     public IReadOnlyList<Operation> Fill(SagaStepContext context)
     {
@@ -66,10 +71,10 @@ internal sealed class SagaWrite
         return operations;
     }
 
-    private static Func<SagaStepContext, Compare> ReadCondition(JsonNode? node, string place)
+    private Func<SagaStepContext, Compare> ReadCondition(JsonNode? node, string place)
     {
         var fields = Object(node, place, ["key", "exists", "equals"]);
-        var key = Text(fields, "key", place);
+        var key = ReadKey(fields, place);
         if (fields.Count != 2)
         {
             throw new FormatException($"{place}: give either 'exists' or 'equals'");
@@ -84,19 +89,25 @@ internal sealed class SagaWrite
         return context => new() { Key = Key(key, context), Target = Compare.Types.CompareTarget.Version, Result = result, Version = 0 };
     }
 
-    private static Func<SagaStepContext, RequestOp> ReadPut(JsonNode? node, string place)
+    private Func<SagaStepContext, RequestOp> ReadPut(JsonNode? node, string place)
     {
         var fields = Object(node, place, ["key", "value"]);
-        var key = Text(fields, "key", place);
+        var key = ReadKey(fields, place);
         return fields.TryGetPropertyValue("value", out var value)
             ? context => new() { RequestPut = new PutRequest { Key = Key(key, context), Value = Value(value, context) } }
             : throw new FormatException($"{place}: 'value' is needed");
     }
 
-    private static Func<SagaStepContext, RequestOp> ReadDelete(JsonNode? node, string place)
+    private Func<SagaStepContext, RequestOp> ReadDelete(JsonNode? node, string place)
     {
-        var key = Text(Object(node, place, ["key"]), "key", place);
+        var key = ReadKey(Object(node, place, ["key"]), place);
         return context => new() { RequestDeleteRange = new DeleteRangeRequest { Key = Key(key, context) } };
+    }
+
+    private string ReadKey(JsonObject fields, string place)
+    {
+        _keys.Add(Text(fields, "key", place));
+        return _keys[^1];
     }
 
     private static Func<SagaStepContext, Publish> ReadPublish(JsonNode? node, string place)

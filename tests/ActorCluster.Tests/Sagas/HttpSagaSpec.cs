@@ -210,7 +210,11 @@ public sealed class HttpSagaSpec : TestKit
     public async Task Null_names_no_key()
     {
         const string Definition = """{"name": "x", "steps": [{"name": "a", "action": {"keys": {"delete": [{"key": "k/{input.id}"}]}}}]}""";
-        Assert.Contains("{input.id} is null", (await RunAsync(Definition, """{"id":null}""")).History[^1].Error);
+        Assert.Contains("{input.id} is null", (await StartAsync(Definition, """{"id":null}""")).Failure?.Message);
+
+        // A step with a condition is checked only when it runs.
+        var conditional = Definition.Replace("\"action\"", """ "when": {"value": "{saga.id}", "exists": true}, "action" """);
+        Assert.Contains("{input.id} is null", (await RunAsync(conditional, """{"id":null}""")).History[^1].Error);
     }
 
     [Fact]
