@@ -120,7 +120,8 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             Print(await PostAsync(path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}"));
             _expected += events.Count;
         }
-        catch (GrpcException e) when (events.Count > 1 && e.Code == GrpcStatusCode.InvalidArgument)
+        catch (Exception e) when (events.Count > 1
+            && e is GrpcException { Code: GrpcStatusCode.InvalidArgument } or ActorClusterException { Code: ErrorCodes.Invalid })
         {
             // None of them is published. Those before the one that is refused have to be.
             foreach (var each in events)

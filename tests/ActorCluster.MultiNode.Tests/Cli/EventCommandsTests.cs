@@ -57,4 +57,17 @@ public sealed class EventCommandsTests
         Assert.Equal((exitCode, 2 - exitCode), (run.ExitCode, node.Calls.Count));
         Assert.Contains(output, exitCode == 0 ? run.Output : run.Error);
     }
+
+    [Fact]
+    public async Task A_repeated_request_that_is_refused_still_publishes_the_lines_before_the_bad_one()
+    {
+        var good = ScriptedNode.Json(201, """{"firstOffset": 7, "lastOffset": 7}""");
+        var bad = ScriptedNode.Json(400, """{"code": "invalid", "error": "no good"}""");
+        IEnumerable<string> calls = [];
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Lose, context => (calls.Last().Contains("second") ? bad : good)(context));
+        calls = node.Calls;
+        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "--id=x", "-e", node.Address), "first\nsecond\n");
+        Assert.Equal((2, "7"), (run.ExitCode, run.Output.Trim()));
+    }
 }
