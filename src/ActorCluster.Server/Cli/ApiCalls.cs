@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Core;
 using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
@@ -10,6 +11,20 @@ internal static class ApiCalls
 {
     // An answer wraps what was published in a few levels of its own.
     private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = JsonText.MaxDepth + 10 };
+
+    /// <summary>A name as it stands in a path.</summary>
+    /// <exception cref="FormatException">It is no name; says why.</exception>
+    public static string PathName(string what, string name)
+    {
+        if (Names.Check(what, name) is { } rejection)
+        {
+            throw new FormatException(rejection.Message);
+        }
+
+        return name is "." or ".."
+            ? throw new FormatException($"{what} '{name}': an HTTP path cannot hold the names . and ..; choose another one")
+            : Uri.EscapeDataString(name);
+    }
 
     /// <summary>Sends and gives the answer's JSON.</summary>
     /// <exception cref="GrpcException">The answer is a failure; its message is the answer's.</exception>

@@ -4,11 +4,10 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Core.Events;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary>What the commands for topics and groups share. A wrong value is a <see cref="FormatException"/>.</summary>
+/// <summary>The options that the commands for topics and groups share. A wrong value is a <see cref="FormatException"/>.</summary>
 internal static partial class EventOptions
 {
     public const string Starts = "first, last, now, an offset, or a time like 2030-01-31T12:00:00Z";
@@ -39,7 +38,7 @@ internal static partial class EventOptions
 
     public static Argument<string> Topic { get; } = new("topic") { Description = "The topic" };
 
-    public static string TopicPath(this ParseResult parsed) => $"/v1/topics/{SubscribeCommand.NameOf("topic", parsed.GetValue(Topic)!)}";
+    public static string TopicPath(this ParseResult parsed) => $"/v1/topics/{ApiCalls.PathName("topic", parsed.GetValue(Topic)!)}";
 
     public static Option<string?> Text(string name, string description) => new(name) { Description = description };
 
@@ -56,67 +55,6 @@ internal static partial class EventOptions
         : text;
 
     public static string Json(object body) => JsonSerializer.Serialize(body, TopicsClient.BodyOptions);
-
-    /// <summary>Makes a command of a request, whose answer is printed as JSON or for people.</summary>
-    public static Command Calling(
-        this Command command, HttpMethod method, Func<ParseResult, string> path, Func<ParseResult, object>? body,
-        Action<JsonElement> print) =>
-        command.Printing(
-            (client, parsed, cancellation) =>
-                client.CallAsync(method, path(parsed), body is null ? null : Json(body(parsed)), cancellation),
-            print);
-
-    public static Command Printing(
-        this Command command, Func<ClusterClient, ParseResult, CancellationToken, Task<JsonElement>> ask, Action<JsonElement> print)
-    {
-        var output = CommandRun.OutputOption();
-        command.Options.Add(output);
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
-        {
-            var answer = await ask(client, parsed, cancellation);
-            if (parsed.GetValue(output) == "json")
-            {
-                Console.WriteLine(answer.GetRawText());
-            }
-            else
-            {
-                print(answer);
-            }
-
-            return ExitCodes.Ok;
-        });
-        return command;
-    }
-
-    public static void PrintConfigured(JsonElement answer) =>
-        Console.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : "it exists; its options were replaced");
-
-    /// <summary>A row for each object; of a list its length.</summary>
-    public static void PrintTable(JsonElement rows, params string[] fields)
-    {
-        var table = Tables.Of(fields);
-        foreach (var row in rows.EnumerateArray())
-        {
-            table.AddTexts(fields.Select(field => row.GetProperty(field))
-                .Select(cell => cell.ValueKind == JsonValueKind.Array ? $"{cell.GetArrayLength()}" : TextOf(cell)));
-        }
-
-        Tables.Print(table);
-    }
-
-    /// <summary>A line for each of these fields, and for each option.</summary>
-    public static void PrintFields(JsonElement json, params string[] fields)
-    {
-        var options = json.GetProperty("options").EnumerateObject().Select(option => (option.Name, option.Value));
-        foreach (var (name, value) in fields.Select(field => (field, json.GetProperty(field))).Concat(options))
-        {
-            Console.WriteLine($"{name,-18} {TextOf(value)}");
-        }
-    }
-
-    private static string TextOf(JsonElement json) =>
-        PlainText.OneLine(
-            json.ValueKind switch { JsonValueKind.String => json.GetString()!, JsonValueKind.Null => "-", _ => json.GetRawText() });
 
     private static long? Amount(string name, string? text, Dictionary<string, long> units, string example)
     {

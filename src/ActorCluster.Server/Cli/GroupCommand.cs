@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
+using static ActorCluster.Server.Cli.EventAnswers;
 using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
@@ -100,7 +101,7 @@ internal static class GroupCommand
         List<JsonObject> groups = [];
         foreach (var topic in topics)
         {
-            var path = $"/v1/topics/{SubscribeCommand.NameOf("topic", topic)}/groups";
+            var path = $"/v1/topics/{ApiCalls.PathName("topic", topic)}/groups";
             foreach (var group in (await client.CallAsync(HttpMethod.Get, path, null, cancellation)).GetProperty("groups").EnumerateArray())
             {
                 groups.Add(JsonObject.Create(group)!);
@@ -129,5 +130,5 @@ internal static class GroupCommand
     }
 
     private static string PathOf(ParseResult parsed) =>
-        $"{parsed.TopicPath()}/groups/{SubscribeCommand.NameOf("group", parsed.GetValue(Group)!)}";
+        $"{parsed.TopicPath()}/groups/{ApiCalls.PathName("group", parsed.GetValue(Group)!)}";
 }

@@ -72,7 +72,7 @@ internal static class RegisterCommand
         return ExitCodes.Ok;
     }
 
-    private static string PathOf(ParseResult parsed) => "/v1/registers/" + SubscribeCommand.NameOf("register", parsed.GetValue(Key)!);
+    private static string PathOf(ParseResult parsed) => "/v1/registers/" + ApiCalls.PathName("register", parsed.GetValue(Key)!);
 
     private static async Task<byte[]> BytesOf(string value, CancellationToken cancellation)
     {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
@@ -12,7 +11,6 @@ internal static class SagaCommand
 {
     /// <summary>A node lists no more at once.</summary>
     private const int LargestPage = 10_000;
-    private const int LongestAnswer = 100;
 
     private static readonly string[] Ended = ["completed", "compensated", "stuck"];
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -38,7 +36,7 @@ internal static class SagaCommand
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var body = $"{{\"definition\":{Definition(parsed.GetValue(definition)!)},\"input\":{Json(parsed.GetValue(input)!, "the input")}";
-            if (parsed.GetValue(id) is { } given) body += $",\"id\":{JsonSerializer.Serialize(SubscribeCommand.NameOf("--id", given))}";
+            if (parsed.GetValue(id) is { } given) body += $",\"id\":{JsonSerializer.Serialize(ApiCalls.PathName("--id", given))}";
             var options = new { delay = parsed.GetValue(delay), startAt = parsed.GetValue(at), version = parsed.GetValue(version) };
             body += $",{JsonSerializer.Serialize(options)[1..^1]}";
             var saga = await StartAsync(client, body + "}", parsed.GetValue(definition)!, cancellation);
@@ -56,7 +54,7 @@ internal static class SagaCommand
         var command = new Command("again", "Starts a new saga with the definition and the input of an earlier one") { earlier, input, id, wait, Output };
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
-            var body = $"{{\"like\":{JsonSerializer.Serialize(SubscribeCommand.NameOf("id", parsed.GetValue(earlier)!))}";
+            var body = $"{{\"like\":{JsonSerializer.Serialize(ApiCalls.PathName("id", parsed.GetValue(earlier)!))}";
             if (parsed.GetValue(input) is { } other)
             {
                 body += $",\"input\":{Json(other, "the input")}";
@@ -64,7 +62,7 @@ internal static class SagaCommand
 
             if (parsed.GetValue(id) is { } given)
             {
-                body += $",\"id\":{JsonSerializer.Serialize(SubscribeCommand.NameOf("--id", given))}";
+                body += $",\"id\":{JsonSerializer.Serialize(ApiCalls.PathName("--id", given))}";
             }
 
             var saga = await client.CallAsync(HttpMethod.Post, "/v1/sagas", body + "}", cancellation);
@@ -84,7 +82,7 @@ internal static class SagaCommand
         }
 
         saga = await EndAsync(client, saga.GetProperty("id").GetString()!, cancellation);
-        Print(parsed, saga);
+        SagaPrinter.Print(saga, asJson: parsed.GetValue(Output) == "json");
         return saga.GetProperty("status").GetString() == Ended[0] ? ExitCodes.Ok : ExitCodes.Failed;
     }
 
@@ -113,7 +111,7 @@ internal static class SagaCommand
                 return await FollowAsync(client, parsed, wait, saga, cancellation);
             }
 
-            Print(parsed, saga);
+            SagaPrinter.Print(saga, asJson: parsed.GetValue(Output) == "json");
             return ExitCodes.Ok;
         });
         return command;
@@ -153,7 +151,7 @@ internal static class SagaCommand
 
             var table = Tables.Of("id", "definition", "status", "step", "attempt");
             foreach (var saga in answer.GetProperty("sagas").EnumerateArray())
-                table.AddTexts(new[] { "id", "definition", "status", "step", "attempt" }.Select(name => Text(saga, name)));
+                table.AddTexts(new[] { "id", "definition", "status", "step", "attempt" }.Select(name => SagaPrinter.Text(saga, name)));
             Tables.Print(table);
             if (answer.TryGetProperty("next", out var next) && next.GetString() is { } id)
                 Console.Error.WriteLine($"There are more: --after {PlainText.OneLine(id)}");
@@ -194,88 +192,5 @@ internal static class SagaCommand
         {
             throw new FormatException($"{what} is not JSON: {JsonText.ProblemIn(Encoding.UTF8.GetBytes(given)) ?? JsonText.ProblemOf(e)}");
         }
-    }
-
-    /// <summary>What users and services wrote, with nothing in it that a terminal obeys.</summary>
-    internal static string Text(JsonElement json, string name) => PlainText.OneLine(json.GetProperty(name).ToString());
-
-    /// <summary>A time in UTC; with its date, unless the whole history is of today.</summary>
-    internal static string Time(DateTimeOffset at, DateTimeOffset first, DateTimeOffset now) =>
-        at.ToString(first.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
-
-    private static DateTimeOffset TimeOf(JsonElement entry) => DateTimeOffset.FromUnixTimeMilliseconds(entry.GetProperty("atUnixMs").GetInt64());
-
-    /// <summary>One of the steps that a saga is at, as a line.</summary>
-    private static string NextOf(JsonElement next, DateTimeOffset now)
-    {
-        var due = DateTimeOffset.FromUnixTimeMilliseconds(next.GetProperty("dueUnixMs").GetInt64());
-        var (step, time) = (Text(next, "step"), $"{Time(due, due, now)} UTC");
-        var call = $"{DirectionOf(next)} of {step}, attempt {Text(next, "attempt")}";
-        return Text(next, "waiting") switch
-        {
-            "" => due > now ? $"next: {call}, at {time}" : $"now: {call}",
-            "start" => $"next: it begins at {time}",
-            "limit" => "next: it begins when its definition's limits allow",
-            "timer" => $"next: {step} sleeps until {time}",
-            "person" => $"next: {step} is stuck",
-            var kind => $"next: {step} waits for {kind} {Text(next, "subject")}{(due > DateTimeOffset.UnixEpoch ? $", until {time}" : "")}",
-        };
-    }
-
-    private static string DirectionOf(JsonElement entry) => entry.GetProperty("compensating").GetBoolean() ? "compensation" : "action";
-
-    /// <summary>What went wrong in an attempt, or else the beginning of its output.</summary>
-    private static string AnswerOf(JsonElement saga, JsonElement entry)
-    {
-        if ((Text(entry, "error"), Text(entry, "outcome"), DirectionOf(entry)) is not ("", "succeeded", "action"))
-        {
-            return Text(entry, "error");
-        }
-
-        var output = Text(saga.GetProperty("outputs"), entry.GetProperty("step").GetString()!);
-        var shown = string.Concat(output.EnumerateRunes().Take(LongestAnswer));
-        return shown.Length < output.Length ? $"{shown}…" : output;
-    }
-
-    private static void Print(ParseResult parsed, JsonElement saga)
-    {
-        if (parsed.GetValue(Output) == "json")
-        {
-            Console.WriteLine(saga.GetRawText());
-            return;
-        }
-
-        Console.WriteLine($"{Text(saga, "id")}  {Text(saga, "definition")}  {Text(saga, "status")}");
-        if (saga.TryGetProperty("stuck", out _)) Console.WriteLine($"stuck at {Text(saga, "stuck")}");
-        if (saga.TryGetProperty("version", out var version) && version.GetInt32() > 1)
-        {
-            Console.WriteLine($"version {version}");
-        }
-
-        if (saga.TryGetProperty("parent", out _))
-        {
-            Console.WriteLine($"child of {Text(saga, "parent")}");
-        }
-
-        foreach (var next in saga.TryGetProperty("next", out var all) ? all.EnumerateArray().ToArray() : [])
-        {
-            Console.WriteLine(NextOf(next, DateTimeOffset.UtcNow));
-        }
-
-        var table = Tables.Of("at", "step", "direction", "attempt", "outcome", "answer");
-        table.Columns[^1].NoWrap = false; // What services answer can be long, and would leave the others no room.
-        JsonElement[] history = [.. saga.GetProperty("history").EnumerateArray()];
-        foreach (var entry in history)
-        {
-            table.AddTexts(
-                Time(TimeOf(entry), TimeOf(history[0]), DateTimeOffset.UtcNow),
-                Text(entry, "step"),
-                DirectionOf(entry),
-                Text(entry, "attempt"),
-                Text(entry, "outcome"),
-                AnswerOf(saga, entry));
-        }
-
-        Tables.Print(table);
     }
 }

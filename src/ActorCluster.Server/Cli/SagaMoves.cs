@@ -71,7 +71,7 @@ internal static class SagaMoves
             var path = $"/v1/sagas/{Uri.EscapeDataString(parsed.GetValue(s_id)!)}";
             var saga = await client.CallAsync(HttpMethod.Delete, path, null, cancellation);
             var isJson = parsed.GetValue(SagaCommand.Output) == "json";
-            Console.WriteLine(isJson ? saga.GetRawText() : $"{SagaCommand.Text(saga, "id")}  deleted");
+            Console.WriteLine(isJson ? saga.GetRawText() : $"{SagaPrinter.Text(saga, "id")}  deleted");
             return ExitCodes.Ok;
         });
         return command;
@@ -101,7 +101,7 @@ internal static class SagaMoves
             Console.WriteLine(
                 parsed.GetValue(SagaCommand.Output) == "json"
                     ? saga.GetRawText()
-                    : $"{SagaCommand.Text(saga, "id")}  {SagaCommand.Text(saga, "status")}");
+                    : $"{SagaPrinter.Text(saga, "id")}  {SagaPrinter.Text(saga, "status")}");
             return ExitCodes.Ok;
         });
         return command;

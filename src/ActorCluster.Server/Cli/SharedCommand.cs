@@ -95,7 +95,7 @@ internal static class SharedCommand
         command.Options.Add(Output);
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
-            var path = $"/v1/shared/{kind}s/{SubscribeCommand.NameOf(kind, parsed.GetValue(Name)!)}?level={parsed.GetValue(Level)}";
+            var path = $"/v1/shared/{kind}s/{ApiCalls.PathName(kind, parsed.GetValue(Name)!)}?level={parsed.GetValue(Level)}";
             if (parsed.GetValue(Within) is { } within)
             {
                 path += "&within=" + Uri.EscapeDataString(within);

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Server.Client;
 
@@ -11,12 +9,7 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster subscribe TOPIC [--group G]</c>: events, a line of JSON each.</summary>
 internal static class SubscribeCommand
 {
-    private const int Batch = 100;
-    private const int WaitMs = 20_000;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
-    // Of a slow reader: before the events are handed to another member.
-    private static readonly TimeSpan AcknowledgeWithin = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     public static Command Create()
     {
@@ -36,8 +29,8 @@ internal static class SubscribeCommand
         };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
-            var name = NameOf("topic", parsed.GetValue(topic)!);
-            var path = parsed.GetValue(group) is { } g ? $"/v1/topics/{name}/groups/{NameOf("group", g)}" : null;
+            var name = ApiCalls.PathName("topic", parsed.GetValue(topic)!);
+            var path = parsed.GetValue(group) is { } g ? $"/v1/topics/{name}/groups/{ApiCalls.PathName("group", g)}" : null;
             var start = EventOptions.Start(from.Name, parsed.GetValue(from));
             if (parsed.GetValue(exclusive) && (path is null || parsed.GetValue(from) is not null))
             {
@@ -61,7 +54,7 @@ internal static class SubscribeCommand
             using var output = new OutputPipe();
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             var watch = EndWithReaderAsync(output, ending);
-            var printer = new Printer(output, parsed.GetValue(count), first);
+            var printer = new EventPrinter(output, parsed.GetValue(count), first);
             var self = Member(parsed.GetValue(member));
             var exitCode = ExitCodes.Ok;
             try
@@ -72,11 +65,11 @@ internal static class SubscribeCommand
                 }
                 else if (!isShared)
                 {
-                    await ConsumeAsync(client, path, self, printer, ending.Token, cancellation);
+                    await new ExclusiveMember(client, path, self, printer).RunAsync(ending.Token, cancellation);
                 }
                 else
                 {
-                    exitCode = await new SubscribeMember(client, path, self, printer).RunAsync(start, ending.Token, cancellation);
+                    exitCode = await new SharingMember(client, path, self, printer).RunAsync(start, ending.Token, cancellation);
                 }
             }
             catch (OperationCanceledException) when (output.IsClosed)
@@ -89,20 +82,6 @@ internal static class SubscribeCommand
             return exitCode;
         });
         return command;
-    }
-
-    /// <summary>A name as it stands in a path.</summary>
-    /// <exception cref="FormatException">It is no name; says why.</exception>
-    public static string NameOf(string what, string name)
-    {
-        if (Names.Check(what, name) is { } rejection)
-        {
-            throw new FormatException(rejection.Message);
-        }
-
-        return name is "." or ".."
-            ? throw new FormatException($"{what} '{name}': an HTTP path cannot hold the names . and ..; choose another one")
-            : Uri.EscapeDataString(name);
     }
 
     /// <summary>Whether a group has what an exclusive member would pass over: members, options or redriven events.</summary>
@@ -133,33 +112,6 @@ internal static class SubscribeCommand
         return (await client.CallAsync(HttpMethod.Get, path, null, cancellation)).GetProperty("offset").GetInt64();
     }
 
-    internal sealed class Printer(OutputPipe output, long limit, long from)
-    {
-        private long printed;
-        private bool isClosed;
-
-        public long Next { get; private set; } = from;
-
-        public bool IsDone => isClosed || (limit > 0 && printed >= limit);
-
-        public int Left => limit > 0 ? (int)Math.Min(Batch, limit - printed) : Batch;
-
-        /// <summary>Prints an event.</summary>
-        /// <returns>False: the output's reader has gone without reading it.</returns>
-        public async Task<bool> PrintAsync(string json, long offset, CancellationToken cancellation)
-        {
-            if (!output.WriteLine(json) || !await output.IsReadAsync(cancellation))
-            {
-                isClosed = true;
-                return false;
-            }
-
-            Next = offset + 1;
-            printed++;
-            return true;
-        }
-    }
-
     private static string Member(string? given) => given ?? $"{Environment.MachineName}-{Environment.ProcessId}";
 
     private static async Task EndWithReaderAsync(OutputPipe output, CancellationTokenSource ending)
@@ -176,7 +128,7 @@ internal static class SubscribeCommand
     }
 
     // Goes on behind the last event when a node dies; another endpoint may take over.
-    private static async Task FollowAsync(ClusterClient client, string topic, Printer printer, CancellationToken cancellation)
+    private static async Task FollowAsync(ClusterClient client, string topic, EventPrinter printer, CancellationToken cancellation)
     {
         while (!printer.IsDone && !cancellation.IsCancellationRequested)
         {
@@ -201,47 +153,9 @@ internal static class SubscribeCommand
         }
     }
 
-    /// <summary>Acknowledges what was read from the output.</summary>
-    /// <param name="ending">Ends the waiting for events.</param>
-    /// <param name="cancellation">Ends everything, acknowledgements too.</param>
-    private static async Task ConsumeAsync(
-        ClusterClient client, string path, string member, Printer printer, CancellationToken ending, CancellationToken cancellation)
-    {
-        while (!printer.IsDone && !ending.IsCancellationRequested)
-        {
-            try
-            {
-                var waitMs = Math.Min(WaitMs, (client.AnswersWithin / 2)?.TotalMilliseconds ?? WaitMs);
-                var fetch = JsonSerializer.Serialize(new { member, max = printer.Left, waitMs = (int)waitMs });
-                var fetched = await client.CallAsync(HttpMethod.Post, path + "/fetch", fetch, ending);
-                if (fetched.TryGetProperty("noLeader", out _))
-                {
-                    await MoveOnAsync(client, "the node knows no leader", ending);
-                }
-
-                var began = Stopwatch.GetTimestamp();
-                var (seen, last) = (0L, 0L);
-                foreach (var e in fetched.GetProperty("events").EnumerateArray())
-                {
-                    last = e.GetProperty("offset").GetInt64();
-                    if (Stopwatch.GetElapsedTime(began) > AcknowledgeWithin || !await printer.PrintAsync(e.GetRawText(), last, cancellation)) break;
-                    seen = last;
-                }
-
-                if (seen > 0) await client.CallAsync(HttpMethod.Post, path + "/ack", JsonSerializer.Serialize(new { member, offset = seen }), cancellation);
-                if (seen < last && printer.IsDone) await ReleaseAsync(client, path, member, cancellation);
-                else if (fetched.GetProperty("busyWith").ValueKind == JsonValueKind.String) await Task.Delay(Pause, ending);
-            }
-            catch (Exception e) when (e is IOException or HttpRequestException)
-            {
-                await MoveOnAsync(client, e.Message, ending);
-            }
-        }
-    }
-
-    /// <summary>Lets others have the events that this member was handed and nobody saw: it fetches them again for a moment only.</summary>
-    private static Task ReleaseAsync(ClusterClient client, string path, string member, CancellationToken cancellation) =>
-        client.CallAsync(HttpMethod.Post, path + "/fetch", JsonSerializer.Serialize(new { member, max = 1, redeliverAfterMs = 1 }), cancellation);
+    /// <summary>How long a member waits for events in one request.</summary>
+    internal static int LongestWaitMs(ClusterClient client) =>
+        (int)Math.Min(ActorCluster.Client.BatchRules.Wait.TotalMilliseconds, (client.AnswersWithin / 2)?.TotalMilliseconds ?? int.MaxValue);
 
     internal static async Task MoveOnAsync(ClusterClient client, string cause, CancellationToken cancellation)
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Server.Client;
+using static ActorCluster.Server.Cli.EventAnswers;
 using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;

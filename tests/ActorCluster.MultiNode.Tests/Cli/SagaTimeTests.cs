@@ -12,7 +12,7 @@ public sealed class SagaTimeTests
     [InlineData("2026-03-02T00:00:01Z", "2026-03-01T23:59:00Z", "2026-03-02T00:00:02Z", "2026-03-02 00:00:01")]
     [InlineData("2026-03-01T12:00:00Z", "2026-03-01T12:00:00Z", "2026-03-02T12:00:00Z", "2026-03-01 12:00:00")]
     public void A_history_that_is_not_all_of_today_has_dates(string at, string first, string now, string shown) =>
-        Assert.Equal(shown, SagaCommand.Time(Read(at), Read(first), Read(now)));
+        Assert.Equal(shown, SagaPrinter.Time(Read(at), Read(first), Read(now)));
 
     private static DateTimeOffset Read(string time) => DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
 }

@@ -8,9 +8,8 @@ using ActorCluster.Server.Client;
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>subscribe --group</c>: a member that shares a group's events, and acknowledges what was read from its output.</summary>
-internal sealed class SubscribeMember(ClusterClient client, string path, string member, SubscribeCommand.Printer printer)
+internal sealed class SharingMember(ClusterClient client, string path, string member, EventPrinter printer)
 {
-    private const int WaitMs = 20_000;
     private const int AcknowledgeWithinMs = 5000;
 
     private static readonly TimeSpan LongestExtension = TimeSpan.FromMinutes(5);
@@ -55,7 +54,7 @@ internal sealed class SubscribeMember(ClusterClient client, string path, string 
 
     private async Task ReceiveAsync(string from, CancellationToken ending, CancellationToken cancellation)
     {
-        var longestWaitMs = (int)Math.Min(WaitMs, (client.AnswersWithin / 2)?.TotalMilliseconds ?? WaitMs);
+        var longestWaitMs = SubscribeCommand.LongestWaitMs(client);
         try
         {
             for (var rejoin = true; !printer.IsDone || _printed.Count > 0;)

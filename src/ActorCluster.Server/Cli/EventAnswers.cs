@@ -1,0 +1,70 @@
+using System.CommandLine;
+using System.Text.Json;
+using ActorCluster.Server.Client;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary>How the commands for topics and groups get their answers and print them.</summary>
+internal static class EventAnswers
+{
+    /// <summary>Makes a command of a request, whose answer is printed as JSON or for people.</summary>
+    public static Command Calling(
+        this Command command, HttpMethod method, Func<ParseResult, string> path, Func<ParseResult, object>? body,
+        Action<JsonElement> print) =>
+        command.Printing(
+            (client, parsed, cancellation) =>
+                client.CallAsync(method, path(parsed), body is null ? null : EventOptions.Json(body(parsed)), cancellation),
+            print);
+
+    public static Command Printing(
+        this Command command, Func<ClusterClient, ParseResult, CancellationToken, Task<JsonElement>> ask, Action<JsonElement> print)
+    {
+        var output = CommandRun.OutputOption();
+        command.Options.Add(output);
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            var answer = await ask(client, parsed, cancellation);
+            if (parsed.GetValue(output) == "json")
+            {
+                Console.WriteLine(answer.GetRawText());
+            }
+            else
+            {
+                print(answer);
+            }
+
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    public static void PrintConfigured(JsonElement answer) =>
+        Console.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : "it exists; its options were replaced");
+
+    /// <summary>A row for each object; of a list its length.</summary>
+    public static void PrintTable(JsonElement rows, params string[] fields)
+    {
+        var table = Tables.Of(fields);
+        foreach (var row in rows.EnumerateArray())
+        {
+            table.AddTexts(fields.Select(field => row.GetProperty(field))
+                .Select(cell => cell.ValueKind == JsonValueKind.Array ? $"{cell.GetArrayLength()}" : TextOf(cell)));
+        }
+
+        Tables.Print(table);
+    }
+
+    /// <summary>A line for each of these fields, and for each option.</summary>
+    public static void PrintFields(JsonElement json, params string[] fields)
+    {
+        var options = json.GetProperty("options").EnumerateObject().Select(option => (option.Name, option.Value));
+        foreach (var (name, value) in fields.Select(field => (field, json.GetProperty(field))).Concat(options))
+        {
+            Console.WriteLine($"{name,-18} {TextOf(value)}");
+        }
+    }
+
+    private static string TextOf(JsonElement json) =>
+        PlainText.OneLine(
+            json.ValueKind switch { JsonValueKind.String => json.GetString()!, JsonValueKind.Null => "-", _ => json.GetRawText() });
+}

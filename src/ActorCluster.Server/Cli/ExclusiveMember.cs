@@ -1,0 +1,69 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ActorCluster.Server.Client;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>subscribe --group --exclusive</c>: a member that gets all events, and acknowledges what its output's reader took.</summary>
+internal sealed class ExclusiveMember(ClusterClient client, string path, string member, EventPrinter printer)
+{
+    // Of a slow reader: before the events are handed to another member.
+    private static readonly TimeSpan AcknowledgeWithin = TimeSpan.FromSeconds(5);
+
+    /// <param name="ending">Ends the waiting for events.</param>
+    /// <param name="cancellation">Ends everything, acknowledgements too.</param>
+    public async Task RunAsync(CancellationToken ending, CancellationToken cancellation)
+    {
+        while (!printer.IsDone && !ending.IsCancellationRequested)
+        {
+            try
+            {
+                await TakeNextAsync(ending, cancellation);
+            }
+            catch (Exception e) when (e is IOException or HttpRequestException)
+            {
+                await SubscribeCommand.MoveOnAsync(client, e.Message, ending);
+            }
+        }
+    }
+
+    private async Task TakeNextAsync(CancellationToken ending, CancellationToken cancellation)
+    {
+        var fetched = await PostAsync("fetch", new { member, max = printer.Left, waitMs = SubscribeCommand.LongestWaitMs(client) }, ending);
+        if (fetched.TryGetProperty("noLeader", out _))
+        {
+            await SubscribeCommand.MoveOnAsync(client, "the node knows no leader", ending);
+        }
+
+        var began = Stopwatch.GetTimestamp();
+        var (seen, last) = (0L, 0L);
+        foreach (var each in fetched.GetProperty("events").EnumerateArray())
+        {
+            last = each.GetProperty("offset").GetInt64();
+            if (Stopwatch.GetElapsedTime(began) > AcknowledgeWithin || !await printer.PrintAsync(each.GetRawText(), last, cancellation))
+            {
+                break;
+            }
+
+            seen = last;
+        }
+
+        if (seen > 0)
+        {
+            await PostAsync("ack", new { member, offset = seen }, cancellation);
+        }
+
+        if (seen < last && printer.IsDone)
+        {
+            // Other members get the events that were not printed, once this one has fetched them again for a moment only.
+            await PostAsync("fetch", new { member, max = 1, redeliverAfterMs = 1 }, cancellation);
+        }
+        else if (fetched.GetProperty("busyWith").ValueKind == JsonValueKind.String)
+        {
+            await Task.Delay(SubscribeCommand.Pause, ending);
+        }
+    }
+
+    private Task<JsonElement> PostAsync(string action, object body, CancellationToken cancellation) =>
+        client.CallAsync(HttpMethod.Post, $"{path}/{action}", JsonSerializer.Serialize(body), cancellation);
+}
