@@ -9,9 +9,6 @@ namespace ActorCluster.Client;
 /// <param name="options">How it takes part.</param>
 internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptions options)
 {
-    private const int WaitMs = 20_000;
-    private static readonly TimeSpan ReleaseWithin = TimeSpan.FromSeconds(2);
-
     private readonly string _name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
     private readonly Attempts _fetches = new(calls, Repetition.Idempotent);
     private long _fetched;
@@ -24,7 +21,7 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
     /// <returns>The events, and whether another member has some.</returns>
     public async Task<(IReadOnlyList<ConsumedEvent> Events, bool IsBusy)> FetchAsync(CancellationToken cancellation)
     {
-        var request = Fetch(options.MaxEvents, options.RedeliverAfter, WaitMs);
+        var request = Fetch(options.MaxEvents, options.RedeliverAfter, (int)BatchRules.Wait.TotalMilliseconds);
         var turn = calls.Turn;
         var answer = await _fetches.RunAsync(node => node.SendAsync(request, cancellation), cancellation).ConfigureAwait(false);
         if (answer.TryGetProperty("noLeader", out _))
@@ -59,7 +56,7 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
             return;
         }
 
-        using var patience = new CancellationTokenSource(ReleaseWithin);
+        using var patience = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
             var request = Fetch(max: 1, TimeSpan.FromMilliseconds(1), waitMs: 0);

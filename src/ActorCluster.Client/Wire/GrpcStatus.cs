@@ -27,6 +27,11 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
     public const string DetailHeader = "actorcluster-detail";
 
     public const string NoLeaderText = "etcdserver: no leader";
+    public const string TimedOutText = "etcdserver: request timed out";
+    public const string TooLargeText = "etcdserver: request is too large";
+    public const string NoSpaceText = "etcdserver: mvcc: database space exceeded";
+    public const string CompactedText = "etcdserver: mvcc: required revision has been compacted";
+    public const string SessionExpiredText = "mutex: session is expired";
     public const string NoUserText = "etcdserver: user name is empty";
     public const string WrongPasswordText = "etcdserver: authentication failed, invalid user ID or password";
 

@@ -9,7 +9,7 @@ namespace ActorCluster.Events;
 /// <summary>Changes of topics and groups, and waiting for events. Failures are a <see cref="CommandFailedException"/>.</summary>
 internal sealed class GroupCalls(IReplica replica, Signals signals, EventSettings settings, TimeProvider time)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
     private readonly KeylessReceives _keyless = new();
 
@@ -21,8 +21,9 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
 
     /// <summary>Whether the same call can succeed later: a leader was lost, or the cluster is overloaded.</summary>
     public static bool IsPassing(Exception failure) =>
-        failure is ReadUnavailableException
-            or CommandFailedException { Code: Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests };
+        failure is ReadUnavailableException || IsPassing((failure as CommandFailedException)?.Code);
+
+    public static bool IsPassing(Code? code) => code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests;
 
     public async Task<T> AskAsync<T>(EventQuery query, ReadDemand level, CancellationToken cancellationToken)
         where T : QueryResult

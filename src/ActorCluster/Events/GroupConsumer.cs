@@ -12,10 +12,7 @@ namespace ActorCluster.Events;
 internal sealed class GroupConsumer(
     Topics topics, Signals signals, EventSettings settings, TimeProvider time, string topic, string group, string member)
 {
-    private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RedeliveryPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ReleaseWithin = TimeSpan.FromSeconds(2);
 
     private long _fetched;
     private long _acknowledged;
@@ -61,7 +58,8 @@ internal sealed class GroupConsumer(
     private async Task<IReadOnlyList<Wire.Event>> FetchAsync(CancellationToken cancellationToken)
     {
         var answer = await RepeatAsync(
-            () => topics.FetchAsync(topic, group, member, settings.MaxFetchEvents, FetchWait, null, cancellationToken), cancellationToken);
+            () => topics.FetchAsync(topic, group, member, settings.MaxFetchEvents, Client.BatchRules.Wait, null, cancellationToken),
+            cancellationToken);
         var events = answer.Results[0].Fetched.Events;
         _fetched = events is [.., var last] ? last.Offset : _fetched;
         return events;
@@ -75,7 +73,7 @@ internal sealed class GroupConsumer(
             return;
         }
 
-        using var patience = new CancellationTokenSource(ReleaseWithin, time);
+        using var patience = new CancellationTokenSource(Client.BatchRules.LeaveWithin, time);
         try
         {
             await topics.FetchAsync(topic, group, member, maxEvents: 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(1), patience.Token);
@@ -92,14 +90,12 @@ internal sealed class GroupConsumer(
         while (true)
         {
             var answer = await call();
-            var isPassing = answer.Failure?.Code
-                is Failure.Types.Code.Unavailable or Failure.Types.Code.OutcomeUnknown or Failure.Types.Code.TooManyRequests;
-            if (!isPassing || signals.IsClosed)
+            if (!GroupCalls.IsPassing(answer.Failure?.Code) || signals.IsClosed)
             {
                 return answer.EnsureSuccess();
             }
 
-            await Task.Delay(RetryPause, time, cancellationToken);
+            await Task.Delay(GroupCalls.RetryPause, time, cancellationToken);
         }
     }
 }

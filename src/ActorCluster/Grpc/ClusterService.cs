@@ -98,8 +98,8 @@ internal sealed class ClusterService(ClusterNode node)
     {
         var (code, message) = (answer.Outcome, answer.Refusal) switch
         {
-            (ChangeOutcome.NotLeader, _) => (GrpcStatusCode.Unavailable, "etcdserver: no leader"),
-            (ChangeOutcome.Unknown, _) => (GrpcStatusCode.Unavailable, GrpcErrors.TimedOutText),
+            (ChangeOutcome.NotLeader, _) => (GrpcStatusCode.Unavailable, GrpcException.NoLeaderText),
+            (ChangeOutcome.Unknown, _) => (GrpcStatusCode.Unavailable, GrpcException.TimedOutText),
             (_, ChangeRefusal.NoSuchMember) => (GrpcStatusCode.NotFound, "etcdserver: member not found"),
             (_, ChangeRefusal.InUse) when change is AddLearner && answer.Configuration.Members.Count >= Configuration.MaxMembers =>
                 (GrpcStatusCode.FailedPrecondition, answer.Text),

@@ -37,6 +37,6 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
             }
         }
 
-        return (own, node.Header(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, "mutex: session is expired")));
+        return (own, node.Header(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText)));
     }
 }

@@ -70,7 +70,7 @@ internal sealed class GatewayCall
             throw new GrpcException(
                 GrpcStatusCode.InvalidArgument,
                 cause is BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge }
-                    ? GrpcErrors.TooLargeText
+                    ? GrpcException.TooLargeText
                     : $"the body is no {_route.Request.Name} in JSON, with keys and values in base64: {cause.Message}");
         }
         finally

@@ -12,20 +12,17 @@ namespace ActorCluster.Grpc;
 /// </summary>
 internal static class GrpcErrors
 {
-    public const string TimedOutText = "etcdserver: request timed out";
-    public const string TooLargeText = "etcdserver: request is too large";
-
     public static GrpcException Of(Failure failure) => failure.Code switch
     {
         Code.Invalid when failure.Message == KvRules.TtlTooLarge => new(GrpcStatusCode.OutOfRange, failure.Message),
-        Code.NoSpace => new(GrpcStatusCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded") { Detail = failure.Message },
+        Code.NoSpace => new(GrpcStatusCode.ResourceExhausted, GrpcException.NoSpaceText) { Detail = failure.Message },
         Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
         Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
         Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
         Code.Compacted or Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
         Code.Unavailable => new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = failure.Message },
         Code.OutcomeUnknown => TimedOut(failure.Message),
-        Code.TooLarge => new(GrpcStatusCode.InvalidArgument, TooLargeText) { Detail = failure.Message },
+        Code.TooLarge => new(GrpcStatusCode.InvalidArgument, GrpcException.TooLargeText) { Detail = failure.Message },
         Code.TooManyRequests => new(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests") { Detail = failure.Message },
         _ => new(GrpcStatusCode.Unknown, failure.Message),
     };
@@ -40,5 +37,6 @@ internal static class GrpcErrors
         _ => RequestOutcome.Refused,
     };
 
-    private static GrpcException TimedOut(string detail) => new(GrpcStatusCode.Unavailable, TimedOutText) { Detail = detail };
+    private static GrpcException TimedOut(string detail) =>
+        new(GrpcStatusCode.Unavailable, GrpcException.TimedOutText) { Detail = detail };
 }

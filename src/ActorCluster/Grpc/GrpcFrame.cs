@@ -49,7 +49,7 @@ internal static class GrpcFrame
     }
 
     /// <summary>The refusal of a message that is larger than a node takes.</summary>
-    internal static GrpcException TooLarge(int maxBytes) => new(GrpcStatusCode.InvalidArgument, GrpcErrors.TooLargeText)
+    internal static GrpcException TooLarge(int maxBytes) => new(GrpcStatusCode.InvalidArgument, GrpcException.TooLargeText)
     {
         Detail = $"the request has more than {maxBytes} bytes; actorcluster.requests.max-bytes sets the limit",
     };

@@ -138,7 +138,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             TransferOutcome.Done => new MoveLeaderResponse { Header = node.Header(status.Revision, answer.Term.Value) },
             TransferOutcome.NotLeader => throw NotLeader(answer.Leader),
             TransferOutcome.NoSuchVoter => throw BadTarget($"{to} is no voter"),
-            TransferOutcome.NotTaken => throw new GrpcException(GrpcStatusCode.Unavailable, GrpcErrors.TimedOutText)
+            TransferOutcome.NotTaken => throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText)
             {
                 Detail = $"{to} did not take over; {Leads(answer.Leader)}",
             },

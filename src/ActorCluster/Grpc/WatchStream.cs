@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
@@ -139,7 +140,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     private string? RefusalOf(WatchCreateRequest request) => ClientWatch.KeysOf(request) switch
     {
         var keys when !keys.Contains(keys.Key.Span) => "mvcc: watcher range is empty",
-        _ when request.StartRevision < 0 => "etcdserver: mvcc: required revision has been compacted",
+        _ when request.StartRevision < 0 => GrpcException.CompactedText,
         _ when request.WatchId != 0 && _watches.ContainsKey(request.WatchId) => "mvcc: duplicate watch ID provided on the WatchStream",
         _ => null,
     };
