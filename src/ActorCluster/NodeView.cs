@@ -18,7 +18,7 @@ internal sealed class NodeView(NodeId name)
     private static readonly TimeSpan WarningLasts = TimeSpan.FromSeconds(10);
 
     private volatile MemberPart _member = new("recovering", Term.Zero, null, LogIndex.Zero, LogIndex.Zero, Configuration.None, LogIndex.Zero, LogIndex.Zero);
-    private volatile StalenessTracker? _ages;
+    private volatile StalenessTracker? _staleness;
     private volatile Warning? _warning;
     private volatile IReadOnlyList<Era> _eras = [];
     private Configuration? _lastShown;
@@ -37,7 +37,7 @@ internal sealed class NodeView(NodeId name)
     public ActorStores.QuerySignals QuerySignals { get; } = new();
 
     /// <summary>What can be proved of the age of this node's state; null before the journal is read. Another one with each start of the rules.</summary>
-    public StalenessTracker? Ages { get => _ages; set => _ages = value; }
+    public StalenessTracker? Staleness { get => _staleness; set => _staleness = value; }
 
     /// <summary>The cluster's id as the journal has it; 0 before that is read, and where the journal is of a version that did not say it. Written by the member's actor.</summary>
     public ulong ClusterId { get => Volatile.Read(ref _clusterId); set => Volatile.Write(ref _clusterId, value); }

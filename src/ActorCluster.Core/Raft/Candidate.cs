@@ -92,7 +92,7 @@ public sealed class Candidate : Role
             case TimeoutNow asked:
                 return IsPreVote && !Member.Time.Promise.BindsAtTransfer(Term, asked.SentAt) ? StandAtOnce(Member, asked.SentAt) : this;
             case ReadIndexRequest read:
-                Effects.Send(from, new ReadIndexReply(Term, read.ReadId, null));
+                Outputs.Send(from, new ReadIndexReply(Term, read.ReadId, null));
                 return this;
             case NotAMember gone:
                 Member.HearOfRemoval(gone);
@@ -119,7 +119,7 @@ public sealed class Candidate : Role
 
     private protected override Role Read(Input.ReadRequested read)
     {
-        Effects.Decide(read.ReadId, null);
+        Outputs.Decide(read.ReadId, null);
         return this;
     }
 
@@ -139,14 +139,14 @@ public sealed class Candidate : Role
     /// <summary>Asks everybody who has not answered with a yes.</summary>
     private Candidate Ask()
     {
-        if (waitsForItself) Effects.SendAfterPersist(Self, new VoteReply(Term, true));
+        if (waitsForItself) Outputs.SendAfterPersist(Self, new VoteReply(Term, true));
         foreach (var voter in Member.Configuration.Electorate)
         {
             if (voter == Self || votes.Contains(voter)) continue;
             var vote = new VoteRequest(Term, Log.Last, transfer is not null, transfer ?? Stamp.None);
-            if (IsPreVote) Effects.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
-            else if (asksAtOnce) Effects.Send(voter, vote);
-            else Effects.SendAfterPersist(voter, vote);
+            if (IsPreVote) Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
+            else if (asksAtOnce) Outputs.Send(voter, vote);
+            else Outputs.SendAfterPersist(voter, vote);
         }
 
         return this;

@@ -40,7 +40,7 @@ public sealed class Follower : Role
         if (!Member.MayStand)
         {
             // Who has no vote does not stand; it waits for a leader as long as it takes, and asks whether it is a member still.
-            foreach (var voter in Member.Configuration.Electorate.Where(voter => voter != Self)) Effects.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
+            foreach (var voter in Member.Configuration.Electorate.Where(voter => voter != Self)) Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
             WaitAnew();
             return this;
         }
@@ -74,7 +74,7 @@ public sealed class Follower : Role
                 return this;
             case ReadIndexRequest read:
                 // Not the leader: the sender should ask whom it now knows of.
-                Effects.Send(from, new ReadIndexReply(Term, read.ReadId, null));
+                Outputs.Send(from, new ReadIndexReply(Term, read.ReadId, null));
                 return this;
             case ReadIndexReply reply:
                 TakeReadIndex(from, reply);
@@ -109,12 +109,12 @@ public sealed class Follower : Role
     {
         if (leader is not { } known)
         {
-            Effects.Decide(read.ReadId, null);
+            Outputs.Decide(read.ReadId, null);
             return this;
         }
 
         reads.Add((read.ReadId, ticks + Member.Options.MinElectionTimeoutTicks, Member.Time.Clock.Now));
-        Effects.Send(known, new ReadIndexRequest(Term, read.ReadId, read.MayUseLease));
+        Outputs.Send(known, new ReadIndexRequest(Term, read.ReadId, read.MayUseLease));
         return this;
     }
 
@@ -138,7 +138,7 @@ public sealed class Follower : Role
 
     private protected override void Leave()
     {
-        foreach (var (readId, _, _) in reads) Effects.Decide(readId, null);
+        foreach (var (readId, _, _) in reads) Outputs.Decide(readId, null);
         reads.Clear();
     }
 
@@ -150,11 +150,11 @@ public sealed class Follower : Role
         {
             // All that was acknowledged before it was asked is at or below what the leader says after that.
             if (Member.Time.Clock.IsSteady && reads[at].AskedAt >= Member.Time.Clock.SteadySince) Member.Time.Learn(index, reads[at].AskedAt);
-            Effects.Decide(reply.ReadId, index, new ReadProof(from, reply.Term, reply.FromLease));
+            Outputs.Decide(reply.ReadId, index, new ReadProof(from, reply.Term, reply.FromLease));
         }
         else
         {
-            Effects.Decide(reply.ReadId, null);
+            Outputs.Decide(reply.ReadId, null);
         }
 
         reads.RemoveAt(at);
@@ -165,7 +165,7 @@ public sealed class Follower : Role
         if (reads.Count == 0) return;
         foreach (var (readId, deadline, _) in reads)
         {
-            if (ticks >= deadline) Effects.Decide(readId, null);
+            if (ticks >= deadline) Outputs.Decide(readId, null);
         }
 
         reads.RemoveAll(read => ticks >= read.Deadline);
@@ -231,7 +231,7 @@ public sealed class Follower : Role
             }
 
             incoming.OfferedIn = Term;
-            if (incoming.Take(chunk) is { } piece) Effects.Store(piece);
+            if (incoming.Take(chunk) is { } piece) Outputs.Store(piece);
         }
 
         Answer(from, chunk.Snapshot);
@@ -240,8 +240,8 @@ public sealed class Follower : Role
     /// <summary>Says how much of a snapshot is here. That all through its last entry is here is a promise, and waits for the disk.</summary>
     private void Answer(NodeId to, SnapshotInfo snapshot)
     {
-        if (snapshot.Last.Index <= Member.Commit) Effects.SendAfterPersist(to, new SnapshotReply(Term, snapshot.Id, snapshot.Size, IsComplete: true));
-        else Effects.Send(to, new SnapshotReply(Term, snapshot.Id, Member.Incoming is { } incoming && incoming.Snapshot.IsSameFile(snapshot) ? incoming.Next : 0, false));
+        if (snapshot.Last.Index <= Member.Commit) Outputs.SendAfterPersist(to, new SnapshotReply(Term, snapshot.Id, snapshot.Size, IsComplete: true));
+        else Outputs.Send(to, new SnapshotReply(Term, snapshot.Id, Member.Incoming is { } incoming && incoming.Snapshot.IsSameFile(snapshot) ? incoming.Next : 0, false));
     }
 
     /// <summary>
@@ -265,10 +265,10 @@ public sealed class Follower : Role
             // A heartbeat is answered without waiting for the disk as well, so that a slow flush costs the leader neither its quorum nor its reads.
             // That answer acknowledges nothing: what a crash could still take away must not look as if it were here for good.
             var atOnce = stamps with { Promises = stamps.Promises && Member.KeepsPromises };
-            Effects.Send(from, new AppendReply(Term, true, LogIndex.Zero, Term.Zero, LogIndex.Zero, append.Round, atOnce));
+            Outputs.Send(from, new AppendReply(Term, true, LogIndex.Zero, Term.Zero, LogIndex.Zero, append.Round, atOnce));
         }
 
-        Effects.SendAfterPersist(from, new AppendReply(Term, true, match, Term.Zero, LogIndex.Zero, append.Round, stamps));
+        Outputs.SendAfterPersist(from, new AppendReply(Term, true, match, Term.Zero, LogIndex.Zero, append.Round, stamps));
     }
 
     /// <summary>Says where the logs part (§5.3): the whole conflicting term at once, instead of one index for each round trip.</summary>
@@ -278,6 +278,6 @@ public sealed class Follower : Role
         var reply = previous > Log.Last.Index
             ? new AppendReply(Term, false, previous, Term.Zero, Log.Last.Index.Next, append.Round, stamps)
             : new AppendReply(Term, false, previous, Log.TermAt(previous), Log.FirstOfTermAt(previous), append.Round, stamps);
-        Effects.SendAfterPersist(from, reply);
+        Outputs.SendAfterPersist(from, reply);
     }
 }

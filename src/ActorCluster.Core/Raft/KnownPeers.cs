@@ -1,7 +1,7 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>What becomes of a message after a look at its sender's identity.</summary>
-internal enum Verdict
+internal enum IdentityVerdict
 {
     /// <summary>It is heard.</summary>
     Hear,
@@ -117,25 +117,29 @@ public sealed class KnownPeers
         peers.TryGetValue(memberId, out var known) ? new MemberIdentity(ClusterId, memberId, known.DataId, known.Boot) : default;
 
     /// <summary>What becomes of a message.</summary>
-    internal (Verdict Verdict, RefusalReason Reason) Judge(NodeId from, in MemberIdentity identity, Configuration configuration)
+    internal (IdentityVerdict Verdict, RefusalReason Reason) Judge(NodeId from, in MemberIdentity identity, Configuration configuration)
     {
-        if (ClusterId != 0 && identity.ClusterId != 0 && identity.ClusterId != ClusterId) return (Verdict.Refuse, RefusalReason.OtherCluster);
+        if (ClusterId != 0 && identity.ClusterId != 0 && identity.ClusterId != ClusterId)
+        {
+            return (IdentityVerdict.Refuse, RefusalReason.OtherCluster);
+        }
+
 
         if (configuration.Find(from) is { } info && info.Id == identity.MemberId && info.DataId != Guid.Empty)
         {
-            if (info.DataId != identity.DataId) return (Verdict.Refuse, RefusalReason.OtherData);
-            if (DataOf(identity.MemberId) != identity.DataId) return (Verdict.Meet, default);
+            if (info.DataId != identity.DataId) return (IdentityVerdict.Refuse, RefusalReason.OtherData);
+            if (DataOf(identity.MemberId) != identity.DataId) return (IdentityVerdict.Meet, default);
         }
 
-        if (!peers.TryGetValue(identity.MemberId, out var known)) return (Verdict.Meet, default);
-        if (known.DataId != identity.DataId || known.Name != from) return (Verdict.Refuse, RefusalReason.OtherData);
-        if (known.Boot == identity.Boot) return (Verdict.Hear, default);
+        if (!peers.TryGetValue(identity.MemberId, out var known)) return (IdentityVerdict.Meet, default);
+        if (known.DataId != identity.DataId || known.Name != from) return (IdentityVerdict.Refuse, RefusalReason.OtherData);
+        if (known.Boot == identity.Boot) return (IdentityVerdict.Hear, default);
         return (identity.Boot.Count - known.Boot.Count) switch
         {
-            <= 0 => (Verdict.Refuse, RefusalReason.OlderCopy),
-            1 when identity.Before == known.Boot.Nonce => (Verdict.Meet, default),
-            1 => (Verdict.Refuse, RefusalReason.OlderCopy),
-            _ => (Verdict.Ask, default),
+            <= 0 => (IdentityVerdict.Refuse, RefusalReason.OlderCopy),
+            1 when identity.Before == known.Boot.Nonce => (IdentityVerdict.Meet, default),
+            1 => (IdentityVerdict.Refuse, RefusalReason.OlderCopy),
+            _ => (IdentityVerdict.Ask, default),
         };
     }
 

@@ -18,7 +18,7 @@ public sealed partial class Leader
         var (next, refusal, text) = Begin(proposed.Change);
         if (next is null)
         {
-            Effects.Decide(new ChangeDecision(proposed.RequestId, ChangeOutcome.Refused, refusal, text));
+            Outputs.Decide(new ChangeDecision(proposed.RequestId, ChangeOutcome.Refused, refusal, text));
             return this;
         }
 
@@ -99,7 +99,7 @@ public sealed partial class Leader
             return;
         }
 
-        if (changing is { } requestId) Effects.Decide(new ChangeDecision(requestId, ChangeOutcome.Done, null, ""));
+        if (changing is { } requestId) Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Done, null, ""));
         changing = null;
         // The last word to those that are gone: their removal is committed. One that misses it is told once it asks for votes.
         if (Array.TrueForAll(peers, IsMember)) return;
@@ -117,7 +117,7 @@ public sealed partial class Leader
     {
         if (Log.ConfigurationIndex > Member.Commit || Member.Configuration.IsVoter(Self) || Member.Commit < termStart) return this;
         foreach (var peer in peers) SendEmpty(peer);
-        if (Nearest() is { } next) Effects.Send(next.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
+        if (Nearest() is { } next) Outputs.Send(next.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
         return Follow(null);
     }
 }

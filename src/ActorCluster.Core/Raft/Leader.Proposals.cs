@@ -33,7 +33,7 @@ public sealed partial class Leader
         for (var i = 0; i < taken; i++)
             batch[i] = new Entry(new EntryId(Term, last + i + 1), EntryKind.Command, proposed.Commands[i]);
         Append(batch);
-        Effects.Take(taken);
+        Outputs.Take(taken);
         return this;
     }
 

@@ -99,7 +99,7 @@ public sealed partial class Leader
         var bytes = peer.BytesAllowed(Member.Options.Compaction.MaxChunkBytes);
         if (bytes == 0) return;
         var chunk = transfer.Take(Term, bytes, Member.Options);
-        Effects.Send(peer.Peer, chunk);
+        Outputs.Send(peer.Peer, chunk);
         peer.Sent(chunk);
     }
 
@@ -108,7 +108,7 @@ public sealed partial class Leader
     private void SendTo(Progress peer, AppendRequest request)
     {
         var stamps = lease.Stamps(peer.Stamps, successor is not null, VouchesForEarlierTerms);
-        Effects.Send(peer.Peer, request.Stamps == stamps ? request : request with { Stamps = stamps });
+        Outputs.Send(peer.Peer, request.Stamps == stamps ? request : request with { Stamps = stamps });
         peer.Sent(request);
     }
 }

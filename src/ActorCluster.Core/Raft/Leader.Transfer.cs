@@ -89,6 +89,6 @@ public sealed partial class Leader
     {
         if (successor is not { } peer || peer.Match != Log.Last.Index) return;
         lease.GiveUp();
-        Effects.Send(peer.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
+        Outputs.Send(peer.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
     }
 }

@@ -167,7 +167,7 @@ public sealed partial class Leader : Role
     {
         if (Freshness is { } freshness) Member.Time.Learn(freshness.Index, freshness.At);
         foreach (var read in reads.TakeAll()) Answer(read, null);
-        if (changing is { } requestId) Effects.Decide(new ChangeDecision(requestId, ChangeOutcome.Unknown, null, ""));
+        if (changing is { } requestId) Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Unknown, null, ""));
         changing = null;
     }
 
@@ -274,8 +274,8 @@ public sealed partial class Leader : Role
 
     private void Answer(ReadIndexQueue.Waiting read, LogIndex? index, bool fromLease = false)
     {
-        if (read.From == Self) Effects.Decide(read.ReadId, index, index is null ? null : new ReadProof(Self, Term, fromLease));
-        else Effects.Send(read.From, new ReadIndexReply(Term, read.ReadId, index, fromLease));
+        if (read.From == Self) Outputs.Decide(read.ReadId, index, index is null ? null : new ReadProof(Self, Term, fromLease));
+        else Outputs.Send(read.From, new ReadIndexReply(Term, read.ReadId, index, fromLease));
     }
 
     private Progress ProgressOf(MemberInfo member) => new(member.Name, termStart, reads.Round, Member.Options);

@@ -30,7 +30,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     public IncomingSnapshot? Incoming { get; set; }
 
     /// <summary>Gathers what the current step asks for.</summary>
-    public OutputBuilder Effects { get; } = new();
+    public OutputBuilder Outputs { get; } = new();
 
     public Configuration Configuration => Log.Configuration;
 
@@ -119,7 +119,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     {
         if (appended.Previous.Index < Commit) throw Broken(4, $"entries after {appended.Previous} would replace what is committed");
         Log.Apply(appended);
-        Effects.Append(appended);
+        Outputs.Append(appended);
     }
 
     /// <summary>A snapshot of what is committed is on this member's disk: the log keeps its tail and what the snapshot does not hold (§7).</summary>
@@ -139,7 +139,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         if (end <= Log.Base.Index) return;
         var compacted = new JournalEvent.Compacted(Log.IdAt(end), Log.ConfigurationAt(end), HardState, recovered.MemberId) { Met = recovered.KnownPeers.Events };
         Log.Compact(compacted);
-        Effects.Append(compacted);
+        Outputs.Append(compacted);
     }
 
     /// <summary>The leader's snapshot is on this member's disk and takes the place of a log that lacks its last entry (§7).</summary>
@@ -149,10 +149,10 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         if (last.Index <= Commit) throw Broken(4, $"{snapshot} would replace what is committed");
         var installed = new JournalEvent.SnapshotInstalled(snapshot.Id, snapshot.At);
         Log.Install(installed);
-        Effects.Append(installed);
+        Outputs.Append(installed);
         Newest = snapshot;
         CommitThrough(last.Index);
-        Effects.Restore(snapshot);
+        Outputs.Restore(snapshot);
     }
 
     /// <summary>Everything through the index is committed.</summary>

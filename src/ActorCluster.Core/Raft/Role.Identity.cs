@@ -19,7 +19,7 @@ public abstract partial class Role
     {
         var known = Member.Identities.All.Known(refused.MemberId);
         if (Member.Configuration.Find(from) is { } info && info.Id == refused.MemberId && info.DataId != Guid.Empty) known = known with { DataId = info.DataId };
-        Effects.Send(from, new IdentityRefused(Term, reason, refused, known with { ClusterId = Member.Identity.ClusterId, MemberId = refused.MemberId }));
+        Outputs.Send(from, new IdentityRefused(Term, reason, refused, known with { ClusterId = Member.Identity.ClusterId, MemberId = refused.MemberId }));
     }
 
     /// <summary>Whether the member that is being heard has shown an identity under which its vote would count.</summary>
@@ -42,22 +42,22 @@ public abstract partial class Role
         var (verdict, reason) = Member.Identities.All.Judge(from, identity, Member.Configuration);
         switch (verdict)
         {
-            case Verdict.Refuse:
+            case IdentityVerdict.Refuse:
                 Refuse(from, reason, identity);
                 return this;
-            case Verdict.Ask when message is Hello hello && Member.Identities.All.Follows(identity, hello.Nonces):
+            case IdentityVerdict.Ask when message is Hello hello && Member.Identities.All.Follows(identity, hello.Nonces):
                 Meet(from, identity);
                 return this;
-            case Verdict.Ask when message is Hello:
+            case IdentityVerdict.Ask when message is Hello:
                 Refuse(from, RefusalReason.OlderCopy, identity);
                 return this;
-            case Verdict.Ask:
-                Effects.Send(from, new WhoAreYou(Term));
+            case IdentityVerdict.Ask:
+                Outputs.Send(from, new WhoAreYou(Term));
                 return this;
-            case Verdict.Meet:
+            case IdentityVerdict.Meet:
                 Meet(from, identity);
                 return Hear(received);
-            case Verdict.Hear:
+            case IdentityVerdict.Hear:
                 return Hear(received);
             default:
                 throw new ArgumentOutOfRangeException(nameof(received), verdict, "a verdict that nobody knows");
@@ -80,7 +80,7 @@ public abstract partial class Role
 
     private void Meet(NodeId from, in MemberIdentity identity)
     {
-        Effects.Append(Member.Identities.Meet(from, identity));
+        Outputs.Append(Member.Identities.Meet(from, identity));
         if (!IsOfAnother(from, identity)) Restarted(from);
 
         // What was said to it before it was there is lost.
@@ -104,7 +104,7 @@ public abstract partial class Role
         foreach (var other in Member.Configuration.Members.Where(other => other.Name != Self)) SayHello(other.Name);
     }
 
-    private void SayHello(NodeId to) => Effects.Send(to, new Hello(Term, Member.Identities.All.Nonces));
+    private void SayHello(NodeId to) => Outputs.Send(to, new Hello(Term, Member.Identities.All.Nonces));
 
     private bool IsOfAnother(NodeId from, in MemberIdentity identity) => Member.Configuration.Find(from) is { } info && info.Id != identity.MemberId;
 

@@ -41,15 +41,15 @@ public abstract partial class Role
     /// <summary>Whether this member refuses to elect anybody now, because it leads or has just heard its leader (thesis §4.2.3).</summary>
     private protected abstract bool StandsByItsLeader { get; }
 
-    private protected OutputBuilder Effects => Member.Effects;
+    private protected OutputBuilder Outputs => Member.Outputs;
 
     /// <summary>Takes one input.</summary>
     /// <exception cref="InvariantViolation">A rule of safety does not hold: the member must stop with the state that broke it.</exception>
     public Output Step(Input input)
     {
         if (Term != Member.HardState.Term) throw Member.Broken(10, $"a role of term {Term} is asked to act");
-        Effects.Begin(Member);
-        if (Member.Refused is not null) return Effects.Finish(Member, this);
+        Outputs.Begin(Member);
+        if (Member.Refused is not null) return Outputs.Finish(Member, this);
         if (!Member.HasGreeted) Greet();
         var next = input switch
         {
@@ -68,7 +68,7 @@ public abstract partial class Role
             _ => throw new ArgumentOutOfRangeException(nameof(input), input, "an input that no role knows"),
         };
         if (next.Term != Member.HardState.Term) throw Member.Broken(10, $"a role of term {next.Term} follows one of term {Term}");
-        return Effects.Finish(Member, next);
+        return Outputs.Finish(Member, next);
     }
 
     private protected abstract Role Tick();
@@ -123,7 +123,7 @@ public abstract partial class Role
     /// <summary>Only a leader changes the members; the others say that they do not lead.</summary>
     private protected virtual Role Change(Input.ConfigurationProposed proposed)
     {
-        Effects.Decide(new ChangeDecision(proposed.RequestId, ChangeOutcome.NotLeader, null, ""));
+        Outputs.Decide(new ChangeDecision(proposed.RequestId, ChangeOutcome.NotLeader, null, ""));
         return this;
     }
 
@@ -145,7 +145,7 @@ public abstract partial class Role
     {
         var free = request.Term > Term || (request.Term == Term && MayVoteFor(from));
         var granted = free && !Member.IsNewcomer && !StandsByItsLeader && !Member.Time.Promise.Binds(from) && IsUpToDate(request.Last);
-        Effects.Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
+        Outputs.Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
         TellIfRemoved(from);
     }
 
@@ -158,7 +158,7 @@ public abstract partial class Role
         var granted = Member.HardState.VotedFor == from
             || (MayVoteFor(from) && !Member.IsNewcomer && !StandsByItsLeader && !IsBoundAgainst(from, request) && IsUpToDate(request.Last));
         if (granted) Member.HardState = new HardState(Term, from);
-        Effects.SendAfterPersist(from, new VoteReply(Term, granted));
+        Outputs.SendAfterPersist(from, new VoteReply(Term, granted));
         return granted;
     }
 
@@ -167,7 +167,7 @@ public abstract partial class Role
     {
         var (index, committed) = Log.ConfigurationEntryAt(Member.Commit);
         if (index > LogIndex.Zero && !Has(committed, from) && !Has(Member.Configuration, from))
-            Effects.Send(from, new NotAMember(Term, Log.IdAt(index), Member.Speaker.MemberId));
+            Outputs.Send(from, new NotAMember(Term, Log.IdAt(index), Member.Speaker.MemberId));
     }
 
     private Role Flushed(EntryId last)
@@ -223,13 +223,13 @@ public abstract partial class Role
             case AppendRequest or SnapshotChunk:
                 // Tells the sender of the higher term, and of nothing else: should it lead that term by the time it hears this,
                 // neither the index nor the round may look like an answer to what it asked in it.
-                Effects.Send(from, new AppendReply(Term, false, LogIndex.Zero, Term.Zero, LogIndex.Zero, Round: 0));
+                Outputs.Send(from, new AppendReply(Term, false, LogIndex.Zero, Term.Zero, LogIndex.Zero, Round: 0));
                 return this;
             case VoteRequest:
-                Effects.Send(from, new VoteReply(Term, false));
+                Outputs.Send(from, new VoteReply(Term, false));
                 return this;
             case PreVoteRequest:
-                Effects.Send(from, new PreVoteReply(Term, false));
+                Outputs.Send(from, new PreVoteReply(Term, false));
                 return this;
             case ReadIndexRequest or ReadIndexReply or NotAMember:
                 // Told apart by their ids, or about what is committed: right in whatever term they were sent.

@@ -74,7 +74,7 @@ internal sealed class HttpGuard(ClusterNode node)
     }
 
     private static bool IsStream(HttpContext context, AccessRule rule) =>
-        rule.IsStream && EventView.IsStream(context.Request);
+        rule.IsStream && EventSelection.IsStream(context.Request);
 
     private static Task RefuseAsync(HttpContext context, AccessRefusedException refusal)
     {

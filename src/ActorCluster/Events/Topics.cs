@@ -152,13 +152,13 @@ public sealed partial class Topics : ITopics
                 continue;
             }
 
-            var standing = (GroupResult)read.Result!;
+            var groupState = (GroupResult)read.Result!;
             var left = wait - time.GetElapsedTime(began);
-            var busy = BusyFor(member, standing.Delivery);
-            if (busy is null && standing.Last > standing.Position)
+            var busy = BusyFor(member, groupState.Delivery);
+            if (busy is null && groupState.Last > groupState.Position)
                 return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ToWire(fetch)), cancellationToken);
             if (left <= TimeSpan.Zero)
-                return Nothing(read, new Fetched([], standing.Position, busy));
+                return Nothing(read, new Fetched([], groupState.Position, busy));
             var woken = news.WaitAsync(busy is null || left < BusyPause ? left : BusyPause, time, cancellationToken);
             if (busy is not null)
             {

@@ -18,7 +18,7 @@ internal static class EventStream
     /// <param name="lastId">Where a client goes on that loses the connection before its first event; null: where it began.</param>
     /// <param name="view">Which of them go out, and how.</param>
     public static async Task WriteAsync(
-        HttpContext context, IAsyncEnumerable<IReadOnlyList<Event>> pages, long? lastId, EventView view)
+        HttpContext context, IAsyncEnumerable<IReadOnlyList<Event>> pages, long? lastId, EventSelection view)
     {
         var (gone, body) = (context.RequestAborted, context.Response.BodyWriter);
         context.Response.ContentType = "text/event-stream";

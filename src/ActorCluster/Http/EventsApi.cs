@@ -72,13 +72,13 @@ internal sealed class EventsApi(ClusterNode node)
             start = StartAt.Offset(Math.Max(start.Kind == StartKind.Offset ? start.Value : 0, seen + 1));
         }
 
-        var view = new EventView(context);
+        var view = new EventSelection(context);
         var isMoving = start.Kind is not (StartKind.First or StartKind.Offset);
         var from = isMoving
             ? ((OffsetResult)(await node.ReadAsync(context, new OffsetQuery(topic, start))).Result!).Offset
             : new Offset(Math.Max(1, start.Value));
         var isExact = start.Kind == StartKind.Offset;
-        if (!EventView.IsStream(context.Request))
+        if (!EventSelection.IsStream(context.Request))
         {
             await PageAsync(context, from, isExact, view);
             return;
@@ -118,7 +118,7 @@ internal sealed class EventsApi(ClusterNode node)
     }
 
     /// <summary>A client that sends <c>hasleader</c> knows other nodes: its stream ends when this one can get no new events.</summary>
-    private async Task StreamAsync(HttpContext context, Offset from, bool isExact, long? lastId, EventView view)
+    private async Task StreamAsync(HttpContext context, Offset from, bool isExact, long? lastId, EventSelection view)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         var pages = node.Topics.PagesAsync(context.Topic(), from, skipsRemoved: !isExact, ended.Token);
@@ -139,7 +139,7 @@ internal sealed class EventsApi(ClusterNode node)
         }
     }
 
-    private async Task PageAsync(HttpContext context, Offset from, bool isExact, EventView view)
+    private async Task PageAsync(HttpContext context, Offset from, bool isExact, EventSelection view)
     {
         var max = (int)Math.Clamp(context.QueryNumber("max") ?? EventRequests.DefaultPage, 1, node.Settings.Events.MaxFetchEvents);
         var scanned = view.IsFiltered ? node.Settings.Events.MaxFetchEvents : max;

@@ -16,7 +16,7 @@ internal sealed class EventFilter(FilterSettings settings)
 
     /// <param name="view">The event.</param>
     /// <param name="withItem">False leaves out the conditions on an element of a list.</param>
-    public bool Takes(EventView view, bool withItem = true) =>
+    public bool Takes(ParsedEvent view, bool withItem = true) =>
         (settings.Types.Count == 0 || settings.Types.Contains(view.Event.Type))
         && Array.TrueForAll(_conditions, each => (!withItem && ConditionText.IsOfItem(each.Text.Path))
             || each.Text.Values.Any(value => Holds(each.Text.Operator, Compare(each.Path.Find(view, value is string), value))));

@@ -14,7 +14,7 @@ internal sealed class EventPath(string text)
 
     /// <summary>A long, a string or a <see cref="JsonElement"/>; null if the event has nothing there.</summary>
     /// <exception cref="UnfitValueException">The event's data cannot be read.</exception>
-    public object? Find(EventView view, bool wantsText = false) => text switch
+    public object? Find(ParsedEvent view, bool wantsText = false) => text switch
     {
         ['$', ..] => _path.Find(view.Json),
         "" => 1L,
@@ -35,7 +35,7 @@ internal sealed class EventPath(string text)
 }
 
 /// <summary>An event whose JSON is parsed when a path first needs it.</summary>
-internal sealed class EventView(Event source) : IDisposable
+internal sealed class ParsedEvent(Event source) : IDisposable
 {
     private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = JsonText.MaxDepth };
 

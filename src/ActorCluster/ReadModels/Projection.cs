@@ -75,7 +75,7 @@ public abstract class Projection<T> : Projection
             throw new JsonException("its data is not UTF-8");
         }
 
-        var text = EventView.WithoutMark(source.Data);
+        var text = ParsedEvent.WithoutMark(source.Data);
         var data = isOfKey && typeof(T) == typeof(string)
             ? (T)(object)Encoding.UTF8.GetString(text.Span)
             : ApplicationJson.Convert(json => JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(text).Span, json), Json, PlainJson)

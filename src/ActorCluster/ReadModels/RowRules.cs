@@ -74,7 +74,7 @@ internal sealed class RowRules
     public string? Read(Event source, EditKind kind, List<RowEdit> edits)
     {
         var before = edits.Count;
-        using var view = new EventView(source);
+        using var view = new ParsedEvent(source);
         try
         {
             Read(view, kind, edits);
@@ -87,7 +87,7 @@ internal sealed class RowRules
         }
     }
 
-    private void Read(EventView view, EditKind kind, List<RowEdit> edits)
+    private void Read(ParsedEvent view, EditKind kind, List<RowEdit> edits)
     {
         var deletes = _delete?.Takes(view) == true;
         if (deletes ? _model.Rules.IsMirror : _filter?.Takes(view, withItem: false) == false)
@@ -128,7 +128,7 @@ internal sealed class RowRules
         }
     }
 
-    private RowEdit Edit(EventView view, EditKind kind)
+    private RowEdit Edit(ParsedEvent view, EditKind kind)
     {
         var values = new object?[_columns.Length];
         foreach (var i in kind == EditKind.Delete ? Scope : Shape.All)
@@ -155,7 +155,7 @@ internal sealed class RowRules
         return new RowEdit(kind, values);
     }
 
-    private object? ValueOf(EventView view, int i)
+    private object? ValueOf(ParsedEvent view, int i)
     {
         var (path, filter, subtract) = _columns[i];
         var subtracts = subtract?.Takes(view) == true;

@@ -37,7 +37,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     private readonly PeerDirectory _peers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _greetings;
-    private bool _isMeeting = true;
+    private bool _isGreeting = true;
     private string? _restoreAdvice;
 
     /// <param name="parts">What it works with.</param>
@@ -71,7 +71,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        if (!_isMeeting)
+        if (!_isGreeting)
         {
             return;
         }
@@ -83,7 +83,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         }
 
         Take(_bootstrap.Begin());
-        if (_isMeeting)
+        if (_isGreeting)
         {
             Timers.StartPeriodicTimer("greet", GreetTime.Instance, GreetAgain);
             Greet();
@@ -94,10 +94,10 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case GreetTime when _isMeeting:
+            case GreetTime when _isGreeting:
                 Greet();
                 break;
-            case BootstrapMessage.Greeting greeting when _isMeeting:
+            case BootstrapMessage.Greeting greeting when _isGreeting:
                 if (_bootstrap.Missing.Contains(greeting.Self.Name) && greeting.Backup == _bootstrap.Backup)
                 {
                     // It has just started, and may have missed the earlier greetings. Founders with different backups stay missing,
@@ -107,7 +107,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
                 Take(_bootstrap.Hear(greeting));
                 break;
-            case BootstrapMessage heard when _isMeeting:
+            case BootstrapMessage heard when _isGreeting:
                 Take(_bootstrap.Hear(_restore?.Recognize(heard) ?? heard));
                 break;
             case BootstrapMessage or GreetTime:
@@ -187,7 +187,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 Ask(_parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, exists.Members) });
                 break;
             case BootstrapOutcome.Refused refused:
-                _isMeeting = false;
+                _isGreeting = false;
                 _parts.Fault.Report(refused.Text, null, NodeFailureKind.NotAdmitted);
                 break;
             default:
@@ -197,7 +197,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
     private void Begin(JournalBegun begun)
     {
-        _isMeeting = false;
+        _isGreeting = false;
         _parts.ShowObstacle(null);
         Context.Parent.Tell(begun);
         Context.Stop(Self);
@@ -205,7 +205,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
     private void Ask(NodeSettings settings)
     {
-        _isMeeting = false;
+        _isGreeting = false;
         Timers.CancelAll();
         ClusterJoin.BeginAsync(settings, _parts.Lookup, _parts.Stopping).PipeTo(Self, success: events => new JournalBegun(events));
     }

@@ -150,7 +150,7 @@ internal sealed class InFlightRequests
     public MachineMessage.AnswerReads? OwnWord(ReadRequest read) => read.Level.Consistency switch
     {
         Consistency.Local => new MachineMessage.AnswerReads(LogIndex.Zero, [read]),
-        Consistency.Bounded when _view.Ages is { Latest: { } latest } ages && ages.AgeOf(latest.Index, null) <= read.Level.MaxAge =>
+        Consistency.Bounded when _view.Staleness is { Latest: { } latest } ages && ages.AgeOf(latest.Index, null) <= read.Level.MaxAge =>
             new MachineMessage.AnswerReads(latest.Index, [read], Known: latest),
         _ => null,
     };

@@ -103,7 +103,7 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
         {
             if (now - read.EnqueuedAt >= read.Level.MaxAge)
             {
-                read.FailTooOld(view.Ages?.AgeOf(view.Machine.Applied.Index, null));
+                read.FailTooOld(view.Staleness?.AgeOf(view.Machine.Applied.Index, null));
             }
             else if (!read.IsCompleted)
             {

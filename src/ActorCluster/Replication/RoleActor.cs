@@ -29,7 +29,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             rules.Outbox.Identity = _played.Identity;
             var raft = parts.Settings.Raft;
             var length = new TickLength(raft.Tick, LongestNap: Math.Max(1, raft.ElectionTimeoutTicksMin / 2));
-            _ticks = new TickCounter(length, parts.Scheduler, parts.View.Ages!.Origin);
+            _ticks = new TickCounter(length, parts.Scheduler, parts.View.Staleness!.Origin);
         }
     }
 
@@ -137,7 +137,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             return;
         }
 
-        var shown = Parts.View.Ages!.Look();
+        var shown = Parts.View.Staleness!.Look();
         for (var passed = _ticks.TakePassed(shown.Now); passed > 0 && !IsOver; passed--)
         {
             Rules.Take(Input.Tick.Instance);

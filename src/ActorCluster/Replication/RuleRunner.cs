@@ -58,7 +58,7 @@ internal sealed class RuleRunner(RoleParts parts)
         _handedOn = _handedOn > begins ? _handedOn : begins;
         _ledger.Begin(log.Last, newest);
         _journal = begin.Journal;
-        parts.View.Ages = new StalenessTracker(parts.Scheduler, settings.Raft.Tick, settings.Raft.Time);
+        parts.View.Staleness = new StalenessTracker(parts.Scheduler, settings.Raft.Tick, settings.Raft.Time);
         var options = settings.Raft.Options with { Priorities = settings.Priorities };
         Role = Core.Raft.Raft.Start(settings.Name, begin.State, newest, options, begin.Seed, begin.IsNew);
         parts.View.Member = new NodeView.MemberPart(
@@ -178,7 +178,7 @@ internal sealed class RuleRunner(RoleParts parts)
 
         var output = Role.Step(input);
         Role = output.Next;
-        parts.View.Ages!.Show(Role.Freshness);
+        parts.View.Staleness!.Show(Role.Freshness);
         if (output.Persist.Count > 0)
         {
             _journal.Tell(new JournalAppend(_gate.Append(output.PersistedThrough), output.Persist), Outbox.Role);

@@ -61,8 +61,8 @@ internal sealed class WaitingReads(NodeView view)
     private TimeSpan? AgeOf(ReadRequest read, MachineMessage.AnswerReads why, ReplicatedState state) =>
         (why.Proof, read.Level.Consistency) switch
         {
-            (null, _) => view.Ages?.AgeOf(state.Applied.Index, why.Known),
-            (_, Consistency.Bounded) => view.Ages?.Since(read.EnqueuedAt),
+            (null, _) => view.Staleness?.AgeOf(state.Applied.Index, why.Known),
+            (_, Consistency.Bounded) => view.Staleness?.Since(read.EnqueuedAt),
             _ => TimeSpan.Zero,
         };
 

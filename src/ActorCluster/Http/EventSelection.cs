@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http;
 
 /// <summary>Which events a page or a stream has, and in which form, by the query of its request.</summary>
-internal sealed class EventView(HttpContext context)
+internal sealed class EventSelection(HttpContext context)
 {
     private readonly HashSet<string?> _types = [.. context.Request.Query["type"]];
     private readonly HashSet<string?> _keys = [.. context.Request.Query["key"]];
