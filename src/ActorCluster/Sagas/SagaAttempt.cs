@@ -87,7 +87,9 @@ internal sealed class SagaAttempt(
     {
         var error = SagaText.Short(MessageOf(cause), MaxErrorText);
         var failed = cause as SagaStepFailedException;
-        var isRefused = !isRepeated && (failed is null ? IsRefused(cause) : !failed.MayHaveHappened);
+
+        // A step in C# may have done anything before one of its calls was turned away.
+        var isRefused = !isRepeated && (failed is null ? !definition.Json.IsEmpty && IsRefused(cause) : !failed.MayHaveHappened);
         var (attempts, since) = Earlier();
 
         // Where there is no way back, time ends the attempts instead of their number.

@@ -12,6 +12,15 @@ public sealed class CodeStepTests(SagaHost host)
     private readonly string _name = Guid.NewGuid().ToString("N");
 
     [Fact]
+    public async Task A_step_whose_second_call_was_turned_away_is_undone_itself()
+    {
+        SagaStepAction pay = (_, _) => throw new HttpRequestException(HttpRequestError.ConnectionError, "paid, but the ledger is down");
+        SagaStepAction refund = (_, _) => Task.FromResult("");
+        var saga = await RunAsync(SagaDefinition.Named(_name).WithMaxAttempts(1).Step("pay", pay, refund));
+        Assert.Equal([("failed", false), ("succeeded", true)], saga.History.Select(entry => (entry.Outcome, entry.Compensating)));
+    }
+
+    [Fact]
     public async Task Private_setters_fields_tuples_and_get_only_lists_are_kept()
     {
         var definition = Changing(cart => cart.Fill()).Step("again", (cart, _, _) => Task.FromResult(cart));
