@@ -60,7 +60,9 @@ internal sealed class Breaker
             else
             {
                 deadline = isLimited ? _deadlines.Watch(cancellation) : null;
-                result = await made.WaitAsync(cancellation.Token).ConfigureAwait(false);
+
+                // A call with a time limit of its own says itself whether that has passed or its caller has given up.
+                result = await (isLimited ? made.WaitAsync(cancellation.Token) : made).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (caller.IsCancellationRequested)

@@ -40,6 +40,18 @@ public sealed class HttpSagaSpec : TestKit
         Sys.EventStream.Publish(new LeadershipChanged(_replica.Name, new Term(1), IsSelf: true));
     }
 
+    [Fact]
+    public async Task A_call_that_is_not_answered_in_time_counts_for_its_breaker()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        await RunAsync($$"""
+            { "name": "order", "stepTimeout": "1s", "maxAttempts": 1, "steps": [
+              { "name": "pay", "action": { "url": "http://{{silent.LocalEndpoint}}/pay", "breaker": "bank" } } ] }
+            """);
+        await Eventually.HoldsAsync("the breaker has opened", () => _breakers.Status().Single() is { Failed: 1, Openings: 1 });
+    }
+
     [Theory]
     [InlineData("size=300000", "the answer has more than 256 KiB: only its beginning is kept")]
     [InlineData("cut=1&body=12", "the answer broke off, only its beginning is kept")]
