@@ -22,6 +22,9 @@ internal sealed class SagaAttempt(
 {
     public const int MaxErrorText = 1000;
 
+    /// <summary>The note of a line in the history that stands for no call.</summary>
+    public const string NotWaitedFor = "not waited for: somebody asked for the next attempt";
+
     /// <summary>The longest wait that a Retry-After header can ask for.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
 
@@ -155,7 +158,7 @@ internal sealed class SagaAttempt(
         var (attempts, first) = (0, saga.History.Count);
         for (var at = first - 1; at >= 0 && !(IsOwn(saga.History[at]) && saga.History[at].Outcome == "resumed"); at--)
         {
-            if (IsOwn(saga.History[at]) && saga.History[at].Outcome is "retry" or "refused")
+            if (IsOwn(saga.History[at]) && saga.History[at] is { Outcome: "retry" or "refused", Error: not NotWaitedFor })
                 (attempts, first) = (attempts + 1, at);
         }
 

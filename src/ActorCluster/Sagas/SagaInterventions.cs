@@ -194,8 +194,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             return waiting.Find(open.Contains) switch
             {
                 { Wait: SagaWait.Person } stuck => Move(saga, stuck, new StepOutcome.Resumed()),
-                { } early => Move(
-                    saga, early, new StepOutcome.Retry("not waited for: somebody asked for the next attempt", Now()) { IsRefused = true }),
+                { } early => Move(saga, early, new StepOutcome.Retry(SagaAttempt.NotWaitedFor, Now()) { IsRefused = true }),
                 _ when isAsked && saga.Status == SagaStatus.Completed => Refused(saga, "there is nothing to try again"),
                 _ when !isMended && saga.Flow is { Gate: SagaWait.Start } => Move(saga, new StepOutcome.Begun()),
                 _ => Already(saga),

@@ -37,6 +37,19 @@ public class SagaInterventionsSpec : TestKit
     }
 
     [Fact]
+    public async Task An_attempt_that_somebody_asks_for_counts_once()
+    {
+        await StartAsync(SagaDefinition.Named("order").Step("pay", Call("pay", WhenUp)).WithMaxAttempts(3));
+        await WaitsAsync(attempt: 2);
+        await _sagas.RetryAsync("o-1");
+        await WaitsAsync(attempt: 4);
+        _isDown = false;
+        await _sagas.RetryAsync("o-1");
+        Assert.Equal(SagaStatus.Completed, (await EndAsync()).Status);
+        Assert.Equal(["pay 1", "pay 3", "pay 5"], _calls);
+    }
+
+    [Fact]
     public async Task A_saga_that_waits_for_its_next_attempt_makes_it_when_somebody_asks()
     {
         await StartAsync(SagaDefinition.Named("order").Step("pay", Call("pay", WhenUp)));
