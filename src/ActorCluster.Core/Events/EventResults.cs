@@ -84,12 +84,20 @@ public sealed record TopicsResult(IReadOnlyList<TopicInfo> Topics) : QueryResult
 public sealed record TopicInfo(string Topic, Offset Last);
 
 /// <summary>Where a consumer group stands.</summary>
-public sealed record GroupQuery(string Topic, string Group) : Query;
+public sealed record GroupQuery(string Topic, string Group) : Query
+{
+    /// <summary>Asks for <see cref="GroupResult.Exists"/> too.</summary>
+    public bool WithExistence { get; init; }
+}
 
 /// <param name="Position">The last offset it has acknowledged; 0 for a group never heard of.</param>
 /// <param name="Last">The topic's last offset.</param>
 /// <param name="Delivery">What is handed out and not yet acknowledged.</param>
-public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? Delivery) : QueryResult;
+public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? Delivery) : QueryResult
+{
+    /// <summary>False for a group that was never created, or was deleted; null if it was not asked for.</summary>
+    public bool? Exists { get; init; }
+}
 
 /// <summary>Events in the hands of a member.</summary>
 /// <param name="Member">Whose.</param>

@@ -30,7 +30,10 @@ public sealed partial class EventStore
     public GroupResult Ask(GroupQuery query)
     {
         var group = GroupOf(query.Topic, query.Group);
-        return new GroupResult(group.Position, LastOf(query.Topic), group.Delivery);
+        return new GroupResult(group.Position, LastOf(query.Topic), group.Delivery)
+        {
+            Exists = query.WithExistence ? TopicOf(query.Topic).Groups.ContainsKey(query.Group) : null,
+        };
     }
 
     public (QueryResult? Result, Rejection? Rejection) Ask(EventQuery query)

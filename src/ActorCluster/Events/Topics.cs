@@ -141,10 +141,11 @@ public sealed partial class Topics : ITopics
         var fetch = new FetchGroup(topic, group, member, Math.Min(maxEvents, settings.MaxFetchEvents), redeliverAfterMs);
         if (EventRules.Check(fetch) is { } rejection)
             return Failures.Invalid(rejection.Message);
+        var existed = false;
         while (true)
         {
             using var news = signals.Next(topic);
-            if (await ReadAsync(new GroupQuery(topic, group), cancellationToken) is not { } read)
+            if (await ReadAsync(new GroupQuery(topic, group) { WithExistence = true }, cancellationToken) is not { } read)
             {
                 if (time.GetElapsedTime(began) >= wait)
                     return Failures.Unready();
@@ -153,6 +154,12 @@ public sealed partial class Topics : ITopics
             }
 
             var groupState = (GroupResult)read.Result!;
+            if (groupState.Exists == false && await CheckMissingGroupAsync(fetch, groupState, existed, cancellationToken) is { } failure)
+            {
+                return failure;
+            }
+
+            existed = groupState.Exists == true;
             var left = wait - time.GetElapsedTime(began);
             var busy = BusyFor(member, groupState.Delivery);
             if (busy is null && groupState.Last > groupState.Position)
@@ -179,6 +186,37 @@ public sealed partial class Topics : ITopics
     {
         var acknowledge = new Wire.AcknowledgeGroup { Topic = topic, Group = group, Member = member, Offset = offset.Value };
         return replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), new Operation { Acknowledge = acknowledge }), cancellationToken);
+    }
+
+    /// <summary>
+    /// A group that was deleted while its member waited stays deleted. A new one begins with its first fetch of events; but retention
+    /// waits only for groups that exist, so an empty topic that removes what is consumed gets it now, from a member that leaves at once.
+    /// </summary>
+    /// <returns>Why the fetch fails; null if it goes on.</returns>
+    private async Task<Answer?> CheckMissingGroupAsync(FetchGroup fetch, GroupResult state, bool existed, CancellationToken cancellation)
+    {
+        if (existed)
+        {
+            return Failures.Of(Failure.Types.Code.NotFound, $"topic '{fetch.Topic}' has no group '{fetch.Group}'");
+        }
+
+        if (state.Last > state.Position || await ReadAsync(new TopicStatusQuery(fetch.Topic), cancellation)
+            is not { Result: TopicStatuses { Topics: [{ Options.RemoveConsumed: true }] } })
+        {
+            return null;
+        }
+
+        try
+        {
+            var founder = $"{Guid.NewGuid():N}";
+            await Calls.ExecuteAsync([new ReceiveEvents(fetch.Topic, fetch.Group, founder, 1)], CancellationToken.None);
+            await Calls.ExecuteAsync([new LeaveGroup(fetch.Topic, fetch.Group, founder)], CancellationToken.None);
+            return null;
+        }
+        catch (CommandFailedException failed)
+        {
+            return Failures.Of(failed.Code, failed.Message);
+        }
     }
 
     /// <summary>What this node's own state says; null while it has none, because its log is still being read.</summary>

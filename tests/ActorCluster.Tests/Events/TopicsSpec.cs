@@ -27,6 +27,28 @@ public class TopicsSpec : TestKit
     }
 
     [Fact]
+    public async Task A_waiting_member_is_told_that_its_group_was_deleted()
+    {
+        await PublishAsync("a");
+        await topics.FetchAsync("t", "g", "m", 10, TimeSpan.Zero);
+        await topics.AcknowledgeAsync("t", "g", "m", new(1));
+        var waiting = topics.FetchAsync("t", "g", "m", 10, Soon);
+        await topics.DeleteGroupAsync("t", "g");
+        Assert.Equal(Failure.Types.Code.NotFound, (await waiting).Failure?.Code);
+    }
+
+    [Fact]
+    public async Task Retention_waits_for_a_group_whose_first_fetch_found_nothing()
+    {
+        await topics.ConfigureAsync("t", new() { RemoveConsumed = true });
+        await topics.FetchAsync("t", "b", "m", 10, TimeSpan.Zero);
+        await PublishAsync("x");
+        await topics.FetchAsync("t", "a", "m", 10, TimeSpan.Zero);
+        await topics.AcknowledgeAsync("t", "a", "m", new(1));
+        Assert.Equal("1:x", Show((await topics.FetchAsync("t", "b", "m", 10, TimeSpan.Zero)).Results[0].Fetched));
+    }
+
+    [Fact]
     public async Task A_subscriber_gets_what_is_there_and_then_what_comes_from_any_offset_on()
     {
         await PublishAsync("a", "b", "c", "d", "e");
