@@ -32,6 +32,11 @@ internal static class ApiCalls
         this ClusterClient client, HttpMethod method, string path, string? json, CancellationToken cancellation, GrpcMetadata? metadata = null, byte[]? body = null)
     {
         using var response = await client.SendAsync(method, path, json, cancellation, metadata, body);
+        return await ReadAsync(response, cancellation);
+    }
+
+    private static async Task<JsonElement> ReadAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
         await ThrowUnlessOkAsync(response, cancellation);
         try
         {
@@ -42,6 +47,19 @@ internal static class ApiCalls
         {
             throw new GrpcException(GrpcStatusCode.Unknown, $"{PlaceOf(response)} answered something else than JSON; is it a client address of a node? ({JsonText.ProblemOf(e)})");
         }
+    }
+
+    /// <summary>The JSON of an answer to a member of a group, which goes on at another node if this one takes no writes.</summary>
+    /// <exception cref="HttpRequestException">The leader is lost, or the node is overloaded: the call is worth repeating.</exception>
+    /// <exception cref="GrpcException">The answer is another failure.</exception>
+    public static async Task<JsonElement> ReadForMemberAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
+        if (response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout or HttpStatusCode.TooManyRequests)
+        {
+            throw new HttpRequestException($"the cluster takes no writes now, HTTP {(int)response.StatusCode}");
+        }
+
+        return await ReadAsync(response, cancellation);
     }
 
     /// <summary>Lets a good answer pass.</summary>

@@ -10,19 +10,22 @@ internal sealed class ExclusiveMember(ClusterClient client, string path, string 
     // Of a slow reader: before the events are handed to another member.
     private static readonly TimeSpan AcknowledgeWithin = TimeSpan.FromSeconds(5);
 
+    /// <summary>The last offset that was printed, until its acknowledgement is answered; otherwise 0.</summary>
+    private long _unacknowledged;
+
     /// <param name="ending">Ends the waiting for events.</param>
     /// <param name="cancellation">Ends everything, acknowledgements too.</param>
     public async Task RunAsync(CancellationToken ending, CancellationToken cancellation)
     {
-        while (!printer.IsDone && !ending.IsCancellationRequested)
+        while (_unacknowledged > 0 || (!printer.IsDone && !ending.IsCancellationRequested))
         {
             try
             {
-                await TakeNextAsync(ending, cancellation);
+                await (_unacknowledged > 0 ? AcknowledgeAsync(cancellation) : TakeNextAsync(ending, cancellation));
             }
             catch (Exception e) when (e is IOException or HttpRequestException)
             {
-                await SubscribeCommand.MoveOnAsync(client, e.Message, ending);
+                await SubscribeCommand.MoveOnAsync(client, e.Message, _unacknowledged > 0 ? cancellation : ending);
             }
         }
     }
@@ -50,7 +53,8 @@ internal sealed class ExclusiveMember(ClusterClient client, string path, string 
 
         if (seen > 0)
         {
-            await PostAsync("ack", new { member, offset = seen }, cancellation);
+            _unacknowledged = seen;
+            await AcknowledgeAsync(cancellation);
         }
 
         if (seen < last && printer.IsDone)
@@ -64,6 +68,15 @@ internal sealed class ExclusiveMember(ClusterClient client, string path, string 
         }
     }
 
-    private Task<JsonElement> PostAsync(string action, object body, CancellationToken cancellation) =>
-        client.CallAsync(HttpMethod.Post, $"{path}/{action}", JsonSerializer.Serialize(body), cancellation);
+    private async Task AcknowledgeAsync(CancellationToken cancellation)
+    {
+        await PostAsync("ack", new { member, offset = _unacknowledged }, cancellation);
+        _unacknowledged = 0;
+    }
+
+    private async Task<JsonElement> PostAsync(string action, object body, CancellationToken cancellation)
+    {
+        using var response = await client.SendAsync(HttpMethod.Post, $"{path}/{action}", JsonSerializer.Serialize(body), cancellation);
+        return await ApiCalls.ReadForMemberAsync(response, cancellation);
+    }
 }

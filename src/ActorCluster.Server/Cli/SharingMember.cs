@@ -14,7 +14,6 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
 
     private static readonly TimeSpan LongestExtension = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(1.5);
-    private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = JsonText.MaxDepth + 10 };
 
     private readonly List<long> _printed = [];
     private long _generation;
@@ -110,10 +109,17 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
             while (true)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(1 + (delayMs / 3)), printing);
-                await PostAsync("extend", new { member, generation = _generation, upTo = long.MaxValue, delayMs }, false, printing);
+                try
+                {
+                    await PostAsync("extend", new { member, generation = _generation, upTo = long.MaxValue, delayMs }, false, printing);
+                }
+                catch (Exception e) when (e is IOException or HttpRequestException)
+                {
+                    client.MoveOn(); // The next extension is still in time.
+                }
             }
         }
-        catch (Exception e) when (e is IOException or HttpRequestException or GrpcException or OperationCanceledException)
+        catch (Exception e) when (e is GrpcException or OperationCanceledException)
         {
             // If the events are lost by this, their acknowledgement says so.
         }
@@ -166,16 +172,12 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
     private async Task<JsonElement> PostAsync(string verb, object body, bool mayBeFenced, CancellationToken cancellation)
     {
         using var response = await client.SendAsync(HttpMethod.Post, $"{path}/{verb}", EventOptions.Json(body), cancellation);
-        switch (response.StatusCode)
+        if (mayBeFenced && response.StatusCode == HttpStatusCode.Conflict)
         {
-            case HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout or HttpStatusCode.TooManyRequests:
-                throw new HttpRequestException($"the cluster takes no writes now, HTTP {(int)response.StatusCode}");
-            case HttpStatusCode.Conflict when mayBeFenced:
-                await Console.Error.WriteLineAsync("the group has taken events back from this member; they may be printed again");
-                return default;
-            default:
-                await ApiCalls.ThrowUnlessOkAsync(response, cancellation);
-                return JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(cancellation), AnyDepth);
+            await Console.Error.WriteLineAsync("the group has taken events back from this member; they may be printed again");
+            return default;
         }
+
+        return await ApiCalls.ReadForMemberAsync(response, cancellation);
     }
 }

@@ -13,6 +13,7 @@ public sealed class EventCommandsTests
     [Theory]
     [InlineData("", 200, "", "id: 1\ndata: {\"offset\":1}\n\n")]
     [InlineData(" --group g --shared", 503, "{}", Handed)]
+    [InlineData(" --group g --exclusive", 503, "{}", Handed)]
     [InlineData(" --group g --exclusive", 200, """{"events": [], "busyWith": null, "noLeader": true}""", Handed)]
     public async Task A_subscriber_leaves_a_node_that_cannot_serve_it(string options, int status, string useless, string useful)
     {
@@ -23,6 +24,35 @@ public sealed class EventCommandsTests
         await using var well = await ScriptedNode.StartAsync(ScriptedNode.Json(200, useful));
         var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --count 1 -e {cut.Address},{well.Address}{options}".Split(' ')));
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
+    }
+
+    [Fact]
+    public async Task An_exclusive_member_repeats_a_lost_acknowledgement()
+    {
+        await using var node =
+            await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed), ScriptedNode.Lose, ScriptedNode.Json(200, "{}"));
+        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --group g --exclusive --count 1 -e {node.Address}".Split(' ')));
+        Assert.Equal((0, 2), (run.ExitCode, node.Calls.Count(call => call.Contains("/ack"))));
+    }
+
+    [Fact]
+    public async Task A_sharing_member_goes_on_extending_after_a_passing_failure()
+    {
+        // Nobody reads the output, and the event is larger than any pipe.
+        var large = Handed.Replace("30000", "300").Replace("\"offset\":1", $"\"offset\":1,\"data\":\"{new string('x', 200_000)}\"");
+        await using var node =
+            await ScriptedNode.StartAsync(ScriptedNode.Json(200, large), ScriptedNode.Json(503, "{}"), ScriptedNode.Json(200, "{}"));
+        var start = OwnProcess.Command("subscribe", "t", "--group", "g", "--shared", "-e", node.Address);
+        start.RedirectStandardOutput = true;
+        using var consumer = System.Diagnostics.Process.Start(start)!;
+        try
+        {
+            await Eventually.HoldsAsync("it extends again", () => node.Calls.Count(call => call.Contains("/extend")) > 1);
+        }
+        finally
+        {
+            consumer.Kill();
+        }
     }
 
     [Theory]
