@@ -14,7 +14,35 @@ internal interface IRegisterWire;
 /// The member that it is meant for: its name and its address may have come to belong to another one. Of id 0: any of that name.
 /// </param>
 /// <param name="Messages">In order.</param>
-internal sealed record RegisterEnvelope(ulong ClusterId, Voter From, Voter To, IReadOnlyList<PaxosMessage> Messages) : IRegisterWire;
+internal sealed record RegisterEnvelope(ulong ClusterId, Voter From, Voter To, IReadOnlyList<PaxosMessage> Messages) : IRegisterWire
+{
+    /// <summary>Divides messages among envelopes by the size of their values.</summary>
+    public static IEnumerable<List<PaxosMessage>> PartsOf(List<PaxosMessage> messages)
+    {
+        var (first, bytes) = (0, 0L);
+        for (var i = 0; i < messages.Count; i++)
+        {
+            var size = StateIn(messages[i])?.Data?.Length ?? 0;
+            if (bytes > 0 && bytes + size > Replication.Outbox.MaxEnvelopeBytes)
+            {
+                yield return messages[first..i];
+                (first, bytes) = (i, 0);
+            }
+
+            bytes += size;
+        }
+
+        yield return first == 0 ? messages : messages[first..];
+    }
+
+    private static RegisterState? StateIn(PaxosMessage message) => message switch
+    {
+        Accept accept => accept.State,
+        Promise promise => promise.Last?.State,
+        StateRead read => read.Last?.State,
+        _ => null,
+    };
+}
 
 /// <summary>What the acceptor writes at once.</summary>
 internal sealed record RegisterEvents(IReadOnlyList<PaxosEvent> Events) : IRegisterWire;

@@ -33,7 +33,7 @@ internal sealed record RegisterParts(
 
 /// <summary>
 /// /user/registers: this node's proposer of registers, and the way to its acceptor, a child that exists once somebody has used a register.
-/// Each turn ends with one envelope to each peer at most.
+/// Each turn ends with one envelope to each peer, or several if the values are large.
 /// </summary>
 internal sealed class RegistersActor : UntypedActor, IWithTimers
 {
@@ -268,7 +268,10 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             }
             else
             {
-                RefOf(to.Name)?.Tell(new RegisterEnvelope(_parts.View.ClusterId, Own, to, messages), Self);
+                foreach (var part in RegisterEnvelope.PartsOf(messages))
+                {
+                    RefOf(to.Name)?.Tell(new RegisterEnvelope(_parts.View.ClusterId, Own, to, part), Self);
+                }
             }
         }
 

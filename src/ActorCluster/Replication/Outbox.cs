@@ -15,6 +15,9 @@ namespace ActorCluster.Replication;
 /// <param name="clock">Measures how long a lost member is left alone.</param>
 internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clock)
 {
+    /// <summary>An envelope holds no more, or one message: remoting drops what is larger than its frame.</summary>
+    public const long MaxEnvelopeBytes = 4 << 20;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
@@ -67,7 +70,15 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         // The rules take what is left out for lost, as they must anyway.
         if (envelope.Message is not (AppendRequest or SnapshotChunk) || MayTry(envelope.To))
         {
-            To(envelope.To).Messages.Add(envelope.Message);
+            var (parcel, bytes) = (To(envelope.To), BytesOf(envelope.Message));
+            if (bytes > 0 && parcel.Bytes > 0 && parcel.Bytes + bytes > MaxEnvelopeBytes)
+            {
+                Flush(envelope.To, parcel);
+                parcel = To(envelope.To);
+            }
+
+            parcel.Bytes += bytes;
+            parcel.Messages.Add(envelope.Message);
         }
     }
 
@@ -104,6 +115,20 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         {
             Flush(to, parcel);
         }
+    }
+
+    private static long BytesOf(RaftMessage message)
+    {
+        long bytes = message is SnapshotChunk chunk ? chunk.Length : 0;
+        if (message is AppendRequest { Entries: var entries })
+        {
+            for (var i = 0; i < entries.Count; i++)
+            {
+                bytes += entries[i].Weight;
+            }
+        }
+
+        return bytes;
     }
 
     private void Flush(NodeId to, Parcel parcel)
@@ -151,6 +176,8 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     private sealed class Parcel
     {
         public List<RaftMessage> Messages { get; } = [];
+
+        public long Bytes { get; set; }
 
         public ForwardedCommands? Commands { get; set; }
 
