@@ -149,7 +149,7 @@ public sealed class NodeRegisters
 
         if (_waiting.Count < _limits.MaxWaiting)
         {
-            if (Interlocked.Add(ref _bytes, length) <= _limits.MaxWaitingBytes)
+            if (Interlocked.Add(ref _bytes, length) <= Math.Max(_limits.MaxWaitingBytes, length))
             {
                 return null;
             }

@@ -238,7 +238,7 @@ internal sealed class InFlightRequests
         }
 
         var (count, bytes) = (Interlocked.Increment(ref _count), Interlocked.Add(ref _bytes, length));
-        if (count <= _limits.MaxWaiting && bytes <= _limits.MaxWaitingBytes)
+        if (count <= _limits.MaxWaiting && bytes <= Math.Max(_limits.MaxWaitingBytes, length))
         {
             return null;
         }

@@ -29,6 +29,14 @@ public sealed class InFlightRequestsSpec : TestKit
     }
 
     [Fact]
+    public async Task One_command_may_be_larger_than_all_that_may_wait()
+    {
+        var requests = new InFlightRequests(Limited with { Requests = Limited.Requests with { MaxBytes = 200 } }, _view, Sys.Scheduler);
+        Assert.False(requests.ExecuteAsync(new byte[150], default).IsCompleted);
+        Assert.Equal(Failure.Types.Code.TooManyRequests, (await requests.ExecuteAsync(new byte[1], default)).Failure.Code);
+    }
+
+    [Fact]
     public async Task They_are_bounded_in_size_in_number_and_in_bytes()
     {
         Assert.Equal(Failure.Types.Code.TooLarge, (await Execute(71)).Failure.Code);
