@@ -12,13 +12,14 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
     private readonly NodeCalls[] _nodes;
     private int _turn;
 
-    public ClusterCalls(IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null)
+    public ClusterCalls(
+        IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null, TimeSpan? limit = null)
     {
         var handler = Patience.Watch(GrpcClient.HandlerOf(open));
         handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
         _connections = new OpenConnections(handler);
         _http = new HttpMessageInvoker(credentials.Apply(handler));
-        _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http))];
+        _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http, limit))];
         RetryFor = retryFor;
     }
 

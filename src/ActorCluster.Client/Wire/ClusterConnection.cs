@@ -38,20 +38,22 @@ internal class ClusterConnection : IDisposable
     public IReadOnlyList<GrpcClient> Channels { get; }
 
     /// <summary>Calls to the same endpoints that go on at the next one when a node is lost. The caller disposes of them.</summary>
-    public ClusterCalls AcrossNodes(int first = 0) =>
-        new(_endpoints.AtTurn(first), AnswersWithin ?? TimeSpan.FromSeconds(10), Credentials, _open);
+    /// <param name="first">The endpoint to begin with.</param>
+    /// <param name="mayWait">The calls wait for other clients, as for a lock: <see cref="AnswersWithin"/> does not end them.</param>
+    public ClusterCalls AcrossNodes(int first = 0, bool mayWait = true) =>
+        new(_endpoints.AtTurn(first), AnswersWithin ?? TimeSpan.FromSeconds(10), Credentials, _open, mayWait ? null : AnswersWithin);
 
     /// <summary>As <see cref="AcrossNodes"/>, beginning at an endpoint that answers.</summary>
-    public async Task<ClusterCalls> AcrossNodesAsync(CancellationToken cancellation)
+    public async Task<ClusterCalls> AcrossNodesAsync(CancellationToken cancellation, bool mayWait = false)
     {
         try
         {
-            return AcrossNodes(await _choice.ChooseAsync(cancellation));
+            return AcrossNodes(await _choice.ChooseAsync(cancellation), mayWait);
         }
         catch (UnreachableException)
         {
             // The calls wait for a node to come back, and report it if none does.
-            return AcrossNodes();
+            return AcrossNodes(0, mayWait);
         }
     }
 

@@ -8,14 +8,15 @@ namespace ActorCluster.Client.Wire;
 /// <summary>Calls to one endpoint, once each.</summary>
 /// <param name="endpoint">host:port, or an http:// URL.</param>
 /// <param name="http">The connections of all endpoints.</param>
-internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http)
+/// <param name="answersWithin">A call whose answer has not begun after this long has failed; null: while the endpoint lives.</param>
+internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSpan? answersWithin)
 {
     // Data of an event can be 1000 levels deep, and stand in a few levels of the answer's own.
     private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = 1010 };
 
     private readonly Uri _address = Endpoints.ToUri(endpoint);
-    private readonly Patience _patience = new(limit: null);
-    private readonly GrpcClient _grpc = new(endpoint, new Patience(limit: null), http);
+    private readonly Patience _patience = new(answersWithin);
+    private readonly GrpcClient _grpc = new(endpoint, new Patience(answersWithin), http);
 
     /// <summary>Calls a method of etcd's interface, for example "/etcdserverpb.KV/Put".</summary>
     /// <exception cref="CallFailedException">It has failed.</exception>
@@ -104,6 +105,10 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http)
         try
         {
             return await call().ConfigureAwait(false);
+        }
+        catch (GrpcException e) when (e.Code == GrpcStatusCode.DeadlineExceeded)
+        {
+            throw CallFailedException.Of(e);
         }
         catch (JsonException)
         {

@@ -44,7 +44,7 @@ internal static class LockCommand
             throw new FormatException("a lock or an election needs a name");
         }
 
-        using var calls = await client.AcrossNodesAsync(CancellationToken.None);
+        using var calls = await client.AcrossNodesAsync(CancellationToken.None, mayWait: true);
         using var stop = new StopSignal(onlyInput: false);
         using var givenUp = new CancellationTokenSource();
         var taking = new LocksClient(calls).AcquireAsync(name, TimeSpan.FromSeconds(ttlSeconds), value, givenUp.Token);

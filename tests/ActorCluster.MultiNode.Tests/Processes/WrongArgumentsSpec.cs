@@ -111,6 +111,8 @@ public sealed class WrongArgumentsSpec
     [Theory]
     [InlineData("no answer within 1 s", "kv", "get", "a", "--timeout", "1")]
     [InlineData("no answer within 1 s", "query", "select 1", "--timeout", "1")]
+    [InlineData("no answer within 1 s", "readmodel", "list", "--timeout", "1")]
+    [InlineData("no answer within 1 s", "kv", "watch", "a", "--timeout", "1")]
     [InlineData("it accepts connections and does not answer", "kv", "get", "a")]
     public async Task APortThatAcceptsAndStaysSilentIsGivenUpAndNamed(string message, params string[] arguments)
     {
