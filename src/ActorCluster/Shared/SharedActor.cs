@@ -80,8 +80,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 Begin(request);
                 break;
             case SharedListing listing:
-                _listings.Enqueue(listing);
-                _replicator.Tell(GetKeyIds.Instance);
+                List(listing);
                 break;
             case GetKeysIdsResult keys:
                 _listings.Dequeue().TrySetResult([.. keys.Keys.Where(SharedRequest.IsOwn)]);
@@ -107,6 +106,12 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             case SharedHello when Sender.Equals(Self) || Sender.IsNobody():
                 _peers.TellAll(new SharedHello());
                 break;
+            case SharedHello when _failure is null && SharedPeers.IsOutsideGossip(Context.System, Sender.Path.Address):
+                OfferTo(Sender);
+                break;
+            case Offer offer:
+                _peers.NextFor(offer.Peer, offer.Keys).ForEach(get => _replicator.Tell(get));
+                break;
             case SharedHello:
                 // Another node uses shared data: this actor has started, which is all that it takes.
                 break;
@@ -117,6 +122,20 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 Unhandled(message);
                 break;
         }
+    }
+
+    private void List(SharedListing listing)
+    {
+        _listings.Enqueue(listing);
+        _replicator.Tell(GetKeyIds.Instance);
+    }
+
+    /// <summary>The listing fails only if the replicator has stopped; then there is nothing to offer.</summary>
+    private void OfferTo(IActorRef peer)
+    {
+        var listing = new SharedListing();
+        List(listing);
+        _ = listing.Task.PipeTo(Self, success: keys => new Offer(peer, keys), failure: _ => new Offer(peer, []));
     }
 
     private void Begin(SharedRequest request)
@@ -279,6 +298,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     }
 
     private sealed record TimeIsOver(SharedRequest Request) : INoSerializationVerificationNeeded;
+
+    private sealed record Offer(IActorRef Peer, IReadOnlyList<string> Keys) : INoSerializationVerificationNeeded;
 
     private sealed record Spread;
 }

@@ -8,7 +8,21 @@ namespace ActorCluster.Shared;
 /// <summary>Sends shared data to the other members and answers their requests. Runs within <see cref="SharedActor"/>.</summary>
 internal sealed class SharedPeers(SharedParts parts, IActorContext context)
 {
+    /// <summary>States for one hello. The messages of the log wait behind them.</summary>
+    private const int MaxOffered = 20;
+
     private readonly Dictionary<string, SharedState> _changed = new(StringComparer.Ordinal);
+    private readonly Dictionary<Address, string> _offeredThrough = [];
+
+    /// <summary>
+    /// The replicator repairs only the copies of nodes that gossip has found. Two nodes can hear each other without that, for example
+    /// if they have started while the first member is away.
+    /// </summary>
+    public static bool IsOutsideGossip(ActorSystem system, Address peer)
+    {
+        var state = Akka.Cluster.Cluster.Get(system).State;
+        return peer.HasGlobalScope && state.Members.Except(state.Unreachable).All(member => member.Address != peer);
+    }
 
     /// <summary>The replicator's command for a pull. Its response goes to <see cref="Answer"/>.</summary>
     public static Get Read(SharedPull pull, IActorRef sender) =>
@@ -31,6 +45,9 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
             case GetSuccess { Request: FromPeer peer } found:
                 Reply(peer, ((SharedReplica)found.Data).State);
                 break;
+            case GetSuccess { Request: ToPeer to } offered:
+                to.Ref.Tell(new SharedPush(0, to.Key, ((SharedReplica)offered.Data).State));
+                break;
             case NotFound { Request: FromPeer peer }:
                 Reply(peer, null);
                 break;
@@ -38,6 +55,15 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
                 // A merge that needs no confirmation, or that failed: the other node counts without this one.
                 break;
         }
+    }
+
+    /// <summary>The replicator's commands for the states that go to a peer next. Their responses go to <see cref="Answer"/>.</summary>
+    public List<Get> NextFor(IActorRef peer, IReadOnlyList<string> keys)
+    {
+        var after = _offeredThrough.GetValueOrDefault(peer.Path.Address, "");
+        List<string> next = [.. keys.Where(key => string.CompareOrdinal(key, after) > 0).Order(StringComparer.Ordinal).Take(MaxOffered)];
+        _offeredThrough[peer.Path.Address] = next.Count == MaxOffered ? next[^1] : "";
+        return next.ConvertAll(key => new Get(new SharedKey(key), ReadLocal.Instance, new ToPeer(peer, key)));
     }
 
     /// <summary>Keeps a key's latest state for <see cref="SpreadChanges"/>.</summary>
@@ -82,6 +108,8 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
     }
 
     private void Reply(FromPeer peer, SharedState? state) => peer.Ref.Tell(new SharedReply(peer.Request, parts.Settings.Name, state));
+
+    private sealed record ToPeer(IActorRef Ref, string Key);
 
     /// <summary>A request of another member.</summary>
     private sealed class FromPeer(IActorRef peer, long request)

@@ -46,6 +46,21 @@ public sealed class SharedDataSpec
     }
 
     [Fact]
+    public async Task Two_nodes_agree_while_the_first_member_stays_away()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        var (first, second, third) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+        await first.Shared.Counter("c").IncrementAsync(1, SharedLevel.All);
+        await cluster.KillAsync(first);
+        await cluster.KillAsync(third);
+        await second.Shared.Counter("c").IncrementAsync(10, new SharedDemand(SharedLevel.Majority, TimeSpan.FromSeconds(2)));
+        await cluster.KillAsync(second);
+
+        await cluster.StartNodesAsync([second.Name, third.Name]);
+        await Eventually.HoldsAsync("n3 has the count", async () => (await cluster.Nodes[1].Shared.Counter("c").GetAsync()).Value == 11);
+    }
+
+    [Fact]
     public async Task Writes_that_never_pause_reach_the_others_without_gossip()
     {
         await using var cluster = await LocalCluster.StartAsync("}\nakka.cluster.distributed-data { gossip-interval = 1h");
