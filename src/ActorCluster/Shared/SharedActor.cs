@@ -288,7 +288,15 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         foreach (var request in _waiting.Values.ToList())
         {
             Forget(request);
-            Refuse(request);
+            if (request.Change is null)
+            {
+                Refuse(request);
+            }
+            else
+            {
+                // It may be on the disk and at other members already.
+                request.TrySetException(new CommandFailedException(Failures.Stopping().Failure));
+            }
         }
 
         while (_listings.TryDequeue(out var listing))

@@ -61,6 +61,21 @@ public sealed class SharedDataSpec
     }
 
     [Fact]
+    public async Task A_write_that_waits_while_its_node_stops_has_an_unknown_outcome()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        var (writer, other, absent) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+        await absent.StopAsync();
+        await cluster.KillAsync(absent);
+        var waiting = writer.Shared.Counter("c").IncrementAsync(1, new SharedDemand(SharedLevel.All, TimeSpan.FromMinutes(1)));
+        await Eventually.HoldsAsync("it is stored", async () => (await other.Shared.Counter("c").GetAsync()).Value == 1);
+
+        // It stops itself when its node leaves the cluster, which can be before or after the other actors stop.
+        writer.System.Stop(Akka.DistributedData.DistributedData.Get(writer.System).Replicator);
+        await RefusedAsync(Failure.Types.Code.OutcomeUnknown, () => waiting);
+    }
+
+    [Fact]
     public async Task Writes_that_never_pause_reach_the_others_without_gossip()
     {
         await using var cluster = await LocalCluster.StartAsync("}\nakka.cluster.distributed-data { gossip-interval = 1h");
