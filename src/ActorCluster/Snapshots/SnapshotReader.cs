@@ -11,6 +11,9 @@ namespace ActorCluster.Snapshots;
 /// </summary>
 internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
 {
+    /// <summary>An open file keeps its room on the disk after its deletion. A member that checks its own files pauses for less.</summary>
+    private static readonly TimeSpan IdleFor = TimeSpan.FromMinutes(10);
+
     private readonly SnapshotFiles _files = new(folder);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private (SnapshotInfo Info, SnapshotSource File)? _open;
@@ -23,11 +26,16 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
         switch (message)
         {
             case Envelope { Message: SnapshotChunk chunk } envelope:
+                Context.SetReceiveTimeout(IdleFor);
                 if (Fill(chunk) is { } filled)
                 {
                     Sender.Tell(envelope with { Message = filled });
                 }
 
+                break;
+            case ReceiveTimeout:
+                Context.SetReceiveTimeout(null);
+                Close();
                 break;
             default:
                 Unhandled(message);

@@ -24,6 +24,21 @@ public sealed class SnapshotActorSpec : TestKit
     }
 
     [Fact]
+    public void A_reader_that_is_idle_lets_go_of_deleted_files()
+    {
+        var info = Write(State(3), 9);
+        var reader = Sys.ActorOf(SnapshotReader.Props(new DiskFolder(_path)));
+        var piece = new Core.Raft.Envelope(new Core.NodeId("n2"), new SnapshotChunk(new Term(2), info, 0, (int)info.Size, default));
+        reader.Tell(piece, TestActor);
+        ExpectMsg<Core.Raft.Envelope>();
+        File.Delete(Assert.Single(Directory.GetFiles(_path, "*.snapshot")));
+
+        reader.Tell(ReceiveTimeout.Instance);
+
+        EventFilter.Warning(contains: "cannot be read").ExpectOne(() => reader.Tell(piece, TestActor));
+    }
+
+    [Fact]
     public void The_events_of_a_large_snapshot_that_holds_them_itself_go_to_files_while_it_is_read()
     {
         var state = new ReplicatedState();
