@@ -40,7 +40,7 @@ internal class ClusterConnection : IDisposable
     /// <summary>Calls to the same endpoints that go on at the next one when a node is lost. The caller disposes of them.</summary>
     /// <param name="first">The endpoint to begin with.</param>
     /// <param name="mayWait">The calls wait for other clients, as for a lock: <see cref="AnswersWithin"/> does not end them.</param>
-    public ClusterCalls AcrossNodes(int first = 0, bool mayWait = true) =>
+    public ClusterCalls AcrossNodes(int first = 0, bool mayWait = false) =>
         new(_endpoints.AtTurn(first), AnswersWithin ?? TimeSpan.FromSeconds(10), Credentials, _open, mayWait ? null : AnswersWithin);
 
     /// <summary>As <see cref="AcrossNodes"/>, beginning at an endpoint that answers.</summary>

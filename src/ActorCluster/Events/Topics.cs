@@ -154,7 +154,13 @@ public sealed partial class Topics : ITopics
             }
 
             var groupState = (GroupResult)read.Result!;
-            if (groupState.Exists == false && await CheckMissingGroupAsync(fetch, groupState, existed, cancellationToken) is { } failure)
+            if (groupState.Exists == false && existed)
+            {
+                return Failures.Of(Failure.Types.Code.NotFound, $"topic '{topic}' has no group '{group}'");
+            }
+
+            var isNewAtEmptyTopic = groupState.Exists == false && groupState.Last == groupState.Position;
+            if (isNewAtEmptyTopic && await CreateForRetentionAsync(fetch, cancellationToken) is { } failure)
             {
                 return failure;
             }
@@ -189,18 +195,13 @@ public sealed partial class Topics : ITopics
     }
 
     /// <summary>
-    /// A group that was deleted while its member waited stays deleted. A new one begins with its first fetch of events; but retention
-    /// waits only for groups that exist, so an empty topic that removes what is consumed gets it now, from a member that leaves at once.
+    /// Creates the group if its topic removes consumed events. Retention waits only for groups that exist, and a fetch creates no group
+    /// at an empty topic. A member that joins and leaves does, and cannot overwrite options that another client has just set.
     /// </summary>
-    /// <returns>Why the fetch fails; null if it goes on.</returns>
-    private async Task<Answer?> CheckMissingGroupAsync(FetchGroup fetch, GroupResult state, bool existed, CancellationToken cancellation)
+    /// <returns>The failure; null if there is none.</returns>
+    private async Task<Answer?> CreateForRetentionAsync(FetchGroup fetch, CancellationToken cancellation)
     {
-        if (existed)
-        {
-            return Failures.Of(Failure.Types.Code.NotFound, $"topic '{fetch.Topic}' has no group '{fetch.Group}'");
-        }
-
-        if (state.Last > state.Position || await ReadAsync(new TopicStatusQuery(fetch.Topic), cancellation)
+        if (await ReadAsync(new TopicStatusQuery(fetch.Topic), cancellation)
             is not { Result: TopicStatuses { Topics: [{ Options.RemoveConsumed: true }] } })
         {
             return null;
@@ -208,9 +209,9 @@ public sealed partial class Topics : ITopics
 
         try
         {
-            var founder = $"{Guid.NewGuid():N}";
-            await Calls.ExecuteAsync([new ReceiveEvents(fetch.Topic, fetch.Group, founder, 1)], CancellationToken.None);
-            await Calls.ExecuteAsync([new LeaveGroup(fetch.Topic, fetch.Group, founder)], CancellationToken.None);
+            var visitor = $"{Guid.NewGuid():N}";
+            await Calls.ExecuteAsync([new ReceiveEvents(fetch.Topic, fetch.Group, visitor, 1)], CancellationToken.None);
+            await Calls.ExecuteAsync([new LeaveGroup(fetch.Topic, fetch.Group, visitor)], CancellationToken.None);
             return null;
         }
         catch (CommandFailedException failed)

@@ -103,15 +103,21 @@ internal sealed class LocalControls(ReadModelParts parts)
         state.Control = state.Control!.Build < wanted.Build ? wanted : state.Control;
     }
 
-    /// <summary>What new tables could not get from the source any more; null if it has everything.</summary>
-    public async Task<string?> LostAsync(IReadModel model) => model.Source.Kind switch
+    /// <summary>The last position whose change the source has lost; 0 for none. A mirror of keys needs no old changes.</summary>
+    public async Task<long> LostThroughAsync(IReadModel model) => model.Source.Kind switch
     {
-        SourceKind.Topic when await new TopicSource(model.Source.Name, parts).RemovedAsync() is > 0 and var removed =>
-            $"the events through offset {removed} are removed from {model.Source}",
-        SourceKind.Keys when model is not ReadModelSettings { Rules.IsMirror: true }
-            && (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Compacted is { Value: > 1 } compacted =>
-            $"the changes before revision {compacted} are compacted",
-        SourceKind.Sagas when model is ProjectionClass && await ChangeSource.Of(model.Source, parts).HeadAsync(default) > 0 =>
+        SourceKind.Topic => await new TopicSource(model.Source.Name, parts).RemovedAsync(),
+        SourceKind.Keys when model is not ReadModelSettings { Rules.IsMirror: true } =>
+            Math.Max(0, (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Compacted.Value - 1),
+        _ => 0,
+    };
+
+    /// <summary>What new tables could not get from the source any more; null if it has everything.</summary>
+    public async Task<string?> LostAsync(IReadModel model) => (model.Source.Kind, await LostThroughAsync(model)) switch
+    {
+        (SourceKind.Topic, > 0 and var last) => $"the events through offset {last} are removed from {model.Source}",
+        (SourceKind.Keys, > 0 and var last) => $"the changes before revision {last + 1} are compacted",
+        (SourceKind.Sagas, _) when model is ProjectionClass && await ChangeSource.Of(model.Source, parts).HeadAsync(default) > 0 =>
             "deleted sagas and earlier states of sagas are not kept",
         _ => null,
     };

@@ -1,7 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Core;
-using ActorCluster.Core.Kv;
-using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
@@ -80,8 +78,8 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
     }
 
     /// <summary>
-    /// The members that have tables; first those that lack the least. Tables that are behind lack only what the source has lost since, as
-    /// this node knows it: a member that is catching up may not know yet.
+    /// The members that have tables, the most complete first. Lag is no loss while the source still has the changes. This node's state
+    /// decides that, because a member that is catching up may not know of a removal yet.
     /// </summary>
     private async Task<(IEnumerable<(NodeId Name, Address? Address, long Lacking)> Donors, bool IsAnySilent)> DonorsAsync(
         CancellationToken stop)
@@ -90,7 +88,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         var lostThrough = new Dictionary<string, long>();
         foreach (var state in parts.Progress.Models)
         {
-            lostThrough[state.Model.Name] = await LostThroughAsync(state.Model);
+            lostThrough[state.Model.Name] = await new LocalControls(parts).LostThroughAsync(state.Model);
         }
 
         var reports = all.ReadModels.Where(model => model is { Database: "sqlite", Position: > 0 } && lostThrough.ContainsKey(model.Name))
@@ -104,15 +102,6 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
             select (peer.Name, peer.Address, lacking);
         return (donors, all.Unreachable.Count > 0);
     }
-
-    /// <summary>The last position whose change a source does not have any more. A mirror of keys needs no old ones.</summary>
-    private async Task<long> LostThroughAsync(IReadModel model) => model.Source.Kind switch
-    {
-        SourceKind.Topic => await new TopicSource(model.Source.Name, parts).RemovedAsync(),
-        SourceKind.Keys when model is not ReadModelSettings { Rules.IsMirror: true } =>
-            (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Oldest.Value - 1,
-        _ => 0,
-    };
 
     /// <returns>Null, or why it has failed.</returns>
     private async Task<string?> CopyAsync(Address member, CancellationToken stop)

@@ -109,11 +109,11 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             case SharedHello when _failure is null && SharedPeers.IsOutsideGossip(Context.System, Sender.Path.Address):
                 OfferTo(Sender);
                 break;
-            case Offer offer:
-                _peers.NextFor(offer.Peer, offer.Keys).ForEach(get => _replicator.Tell(get));
-                break;
             case SharedHello:
                 // Another node uses shared data: this actor has started, which is all that it takes.
+                break;
+            case Offer offer:
+                _peers.NextFor(offer.Peer, offer.Keys).ForEach(get => _replicator.Tell(get));
                 break;
             case Terminated:
                 Stop("it stops, or their store has failed, which its log explains");
@@ -294,8 +294,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             }
             else
             {
-                // It may be on the disk and at other members already.
-                request.TrySetException(new CommandFailedException(Failures.Stopping().Failure));
+                var text = $"this node cannot use shared data: {reason}; the write may or may not spread: read before repeating it";
+                request.TrySetException(SharedFailure.Of(Failure.Types.Code.OutcomeUnknown, text));
             }
         }
 

@@ -13,7 +13,10 @@ internal static class LogFormat
     public const int Actors = 2;
 
     /// <summary>Adds <see cref="LongTxnKind"/>.</summary>
-    public const int Known = 3;
+    public const int LongTxns = 3;
+
+    /// <summary>The latest format that this release can apply.</summary>
+    public const int Known = LongTxns;
 
     /// <summary>The kind of operation of a transaction that <see cref="TxnLimit"/> has admitted with more than 128 operations.</summary>
     public const int LongTxnKind = 1500;
@@ -49,7 +52,7 @@ internal static class LogFormat
     private static int OfKind(int kind) => kind switch
     {
         Machine.Wire.Operation.ActorsFieldNumber => Actors,
-        LongTxnKind => 3,
+        LongTxnKind => LongTxns,
 
         // Later releases number their kinds here, so that this one can tell them from a caller's mistake.
         > LongTxnKind and < 2000 => Known + 1,
