@@ -12,7 +12,7 @@ namespace ActorCluster;
 
 /// <summary>
 /// Refuses commands that would exceed the quota of keys or the number of topics, groups or sagas. Each node decides before a command
-/// reaches the log, so the limits are no part of the replicated state, and commands that are under way together can pass one.
+/// reaches the log, so the limits are no part of the replicated state. Commands that are under way are not counted.
 /// </summary>
 /// <param name="settings">The limits.</param>
 /// <param name="view">What the state holds.</param>

@@ -86,7 +86,7 @@ public sealed record TopicInfo(string Topic, Offset Last);
 /// <summary>Where a consumer group stands.</summary>
 public sealed record GroupQuery(string Topic, string Group) : Query
 {
-    /// <summary>Asks for <see cref="GroupResult.Exists"/> too.</summary>
+    /// <summary>Asks for <see cref="GroupResult.Exists"/> too. Without it, results equal those that earlier releases gave.</summary>
     public bool WithExistence { get; init; }
 }
 

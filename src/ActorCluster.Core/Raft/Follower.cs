@@ -40,7 +40,11 @@ public sealed class Follower : Role
         if (!Member.MayStand)
         {
             // Who has no vote does not stand; it waits for a leader as long as it takes, and asks whether it is a member still.
-            foreach (var voter in Member.Configuration.Electorate.Where(voter => voter != Self)) Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
+            foreach (var voter in Member.Configuration.Electorate.Where(voter => voter != Self))
+            {
+                Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
+            }
+
             WaitAnew();
             return this;
         }
@@ -240,8 +244,15 @@ public sealed class Follower : Role
     /// <summary>Says how much of a snapshot is here. That all through its last entry is here is a promise, and waits for the disk.</summary>
     private void Answer(NodeId to, SnapshotInfo snapshot)
     {
-        if (snapshot.Last.Index <= Member.Commit) Outputs.SendAfterPersist(to, new SnapshotReply(Term, snapshot.Id, snapshot.Size, IsComplete: true));
-        else Outputs.Send(to, new SnapshotReply(Term, snapshot.Id, Member.Incoming is { } incoming && incoming.Snapshot.IsSameFile(snapshot) ? incoming.Next : 0, false));
+        if (snapshot.Last.Index <= Member.Commit)
+        {
+            Outputs.SendAfterPersist(to, new SnapshotReply(Term, snapshot.Id, snapshot.Size, IsComplete: true));
+        }
+        else
+        {
+            var next = Member.Incoming is { } incoming && incoming.Snapshot.IsSameFile(snapshot) ? incoming.Next : 0;
+            Outputs.Send(to, new SnapshotReply(Term, snapshot.Id, next, IsComplete: false));
+        }
     }
 
     /// <summary>

@@ -1,8 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// What a leader knows of when it was confirmed, and the lease that follows. Every request carries its stamp and every answer gives it back: a quorum of answers to
-/// requests sent at or after a moment confirms that it led at that moment. A lease is asked for only while somebody wants to read by one.
+/// What a leader knows of when it was confirmed, and the lease that follows. Every request carries its stamp and every answer gives it
+/// back: a quorum of answers to requests sent at or after a moment confirms that it led at that moment. A lease is asked for only while
+/// somebody wants to read by one.
 /// </summary>
 internal sealed class LeaderLease
 {

@@ -1,8 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// A member's promise to its leader: until so many ticks of its own have passed it elects nobody else, and does not stand itself. On it a leader's lease rests
-/// (thesis §6.4.1). It outlives roles and terms. It does not outlive a restart, so that a member waits the longest promise after every start.
+/// A member's promise to its leader: until so many ticks of its own have passed it elects nobody else, and does not stand itself. On it a
+/// leader's lease rests (thesis §6.4.1). It outlives roles and terms. It does not outlive a restart, so that a member waits the longest
+/// promise after every start.
 /// </summary>
 internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
 {
@@ -24,7 +25,8 @@ internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
     /// <summary>After a start: something may have been promised, to whom and since when is forgotten.</summary>
     public void AssumeTheLongest() => forgottenUntil = clock.Now + options.PromiseTicks(options.LeaseTicks);
 
-    /// <summary>The leader asks for the promise. False where it is not given: none was asked for, it is too long, or time cannot be told.</summary>
+    /// <summary>The leader asks for the promise.</summary>
+    /// <returns>False if it is not given: none was asked for, it is too long, or the clock is not steady.</returns>
     public bool Give(NodeId leader, Term leadersTerm, RequestStamps stamps)
     {
         if (stamps.LeaseTicks == 0 || stamps.LeaseTicks > options.LeaseTicks || !clock.IsSteady) return false;
@@ -37,9 +39,10 @@ internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
     }
 
     /// <summary>
-    /// The clock that it was counted by cannot be believed: count it anew, and twice as long. Once for each promise: twice as long is enough however long the clock is not
-    /// believed, and a clock that is set again and again must not keep a member from voting for ever. For example, of 40 ticks: given at 0, doubted at 10, it ends at 96, also
-    /// where the clock was believed again at 60 and doubted again at 70.
+    /// The clock that it was counted by cannot be believed: count it anew, and twice as long. Once for each promise: twice as long is
+    /// enough however long the clock is not believed, and a clock that is set again and again must not keep a member from voting for ever.
+    /// For example, of 40 ticks: given at 0, doubted at 10, it ends at 96, also where the clock was believed again at 60 and doubted again
+    /// at 70.
     /// </summary>
     public void Recount()
     {
@@ -53,8 +56,8 @@ internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
     public bool Binds(NodeId candidate) => IsForgotten || (Until > clock.Now && to != candidate);
 
     /// <summary>
-    /// Whether it forbids an election that the leader itself asked for (thesis §4.2.3). That leader relies on no promise that it asked for before; one that it asked for
-    /// later it does rely on: it had given up handing over, and this is a late message.
+    /// Whether it forbids an election that the leader itself asked for (thesis §4.2.3). That leader relies on no promise that it asked for
+    /// before; one that it asked for later it does rely on: it had given up handing over, and this is a late message.
     /// </summary>
     /// <param name="leadersTerm">The term that is handed over.</param>
     /// <param name="transfer">When that leader asked its successor to stand.</param>

@@ -19,7 +19,8 @@ public abstract partial class Role
     {
         var known = Member.Identities.All.Known(refused.MemberId);
         if (Member.Configuration.Find(from) is { } info && info.Id == refused.MemberId && info.DataId != Guid.Empty) known = known with { DataId = info.DataId };
-        Outputs.Send(from, new IdentityRefused(Term, reason, refused, known with { ClusterId = Member.Identity.ClusterId, MemberId = refused.MemberId }));
+        var expected = known with { ClusterId = Member.Identity.ClusterId, MemberId = refused.MemberId };
+        Outputs.Send(from, new IdentityRefused(Term, reason, refused, expected));
     }
 
     /// <summary>Whether the member that is being heard has shown an identity under which its vote would count.</summary>

@@ -61,7 +61,7 @@ internal sealed class Breaker
             {
                 deadline = isLimited ? _deadlines.Watch(cancellation) : null;
 
-                // A call with a time limit of its own says itself whether that has passed or its caller has given up.
+                // Only a call with its own time limit can tell that limit from a caller's cancellation, so it is awaited to its end.
                 result = await (isLimited ? made.WaitAsync(cancellation.Token) : made).ConfigureAwait(false);
             }
         }

@@ -19,7 +19,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
     private const int MaxRounds = 10;
     private const int AttemptsOfMember = 2;
 
-    /// <summary>While no member with whole tables has answered, a silent one is asked again so often.</summary>
+    /// <summary>How often a silent member is asked again while no member with complete tables has answered.</summary>
     private const int RoundsForSilent = 2;
 
     /// <summary>A donor copies its whole file before it sends the first piece. While its node lives, it has ten minutes.</summary>

@@ -27,7 +27,7 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
 
     private readonly Dictionary<Guid, FileStream> _copies = [];
 
-    /// <summary>Requests are repeated while a copy is being made. If it fails, each of them must not begin another.</summary>
+    /// <summary>Why a transfer has failed. Its repeated requests get this answer instead of starting another copy.</summary>
     private readonly Dictionary<Guid, string> _failures = [];
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -90,7 +90,7 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
     /// <summary>The projections go on meanwhile. The copy has no name, so nothing is left of it when it is closed.</summary>
     private FileStream MakeCopy()
     {
-        // The journal is on the same disk, and must not meet it full.
+        // A copy that fills the disk would stop the journal.
         var file = new FileInfo(databaseFile);
         var (needed, free) = (file.Length + (file.Length / 10), new DriveInfo(file.DirectoryName!).AvailableFreeSpace);
         if (free < needed)

@@ -8,6 +8,7 @@ namespace ActorCluster.Replication;
 
 /// <summary>
 /// Gathers what the role says to other members until the role has taken all messages that wait for it, and sends each member one envelope.
+/// A large one is split at <see cref="MaxEnvelopeBytes"/>.
 /// For example: two followers acknowledge a batch, and a read asks for the commit index; each follower hears of all of it at once.
 /// </summary>
 /// <param name="self">This member.</param>
@@ -15,7 +16,7 @@ namespace ActorCluster.Replication;
 /// <param name="clock">Measures how long a lost member is left alone.</param>
 internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clock)
 {
-    /// <summary>An envelope holds no more, or one message: remoting drops what is larger than its frame.</summary>
+    /// <summary>Remoting drops an envelope that exceeds its frame. Only a single message may make an envelope larger than this.</summary>
     public const long MaxEnvelopeBytes = 4 << 20;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);

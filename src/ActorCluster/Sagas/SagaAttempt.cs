@@ -22,7 +22,7 @@ internal sealed class SagaAttempt(
 {
     public const int MaxErrorText = 1000;
 
-    /// <summary>The note of a line in the history that stands for no call.</summary>
+    /// <summary>Marks a line of the history that stands for no call. Stored histories hold this text, so it must not change.</summary>
     public const string NotWaitedFor = "not waited for: somebody asked for the next attempt";
 
     /// <summary>The longest wait that a Retry-After header can ask for.</summary>

@@ -47,7 +47,7 @@ internal sealed class SagaWrite
     /// <summary>The first of its operations is a transaction.</summary>
     public bool HasKeys => _conditions.Count + _changes.Count > 0;
 
-    /// <summary>Why an input that has all values names no key; null if it does.</summary>
+    /// <summary>Names a placeholder in a key whose value in the input is null; null if there is none.</summary>
     public string? ProblemWith(string? input) =>
         _keys.Select(key => SagaTemplate.KeyProblem(key, input)).FirstOrDefault(problem => problem is not null);
 

@@ -100,7 +100,8 @@ internal static partial class NodeSettingsReader
 
         if (rule.MaxResetAfter > TimeSpan.Zero && rule.MaxResetAfter < rule.ResetAfter)
         {
-            reader.Refuse("max-reset-after", rule.MaxResetAfter.ToString(), $"must be 0s, or at least reset-after, which is {rule.ResetAfter}");
+            reader.Refuse(
+                "max-reset-after", rule.MaxResetAfter.ToString(), $"must be 0s, or at least reset-after, which is {rule.ResetAfter}");
         }
 
         reader.RefuseUnknown();

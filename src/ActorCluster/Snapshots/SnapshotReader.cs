@@ -11,7 +11,7 @@ namespace ActorCluster.Snapshots;
 /// </summary>
 internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
 {
-    /// <summary>An open file keeps its room on the disk after its deletion. A member that checks its own files pauses for less.</summary>
+    /// <summary>A deleted file takes disk space while it is open. The wait is long: a receiver pauses to check its own files.</summary>
     private static readonly TimeSpan IdleFor = TimeSpan.FromMinutes(10);
 
     private readonly SnapshotFiles _files = new(folder);
