@@ -129,6 +129,20 @@ public sealed class ProjectionSpec : TestKit
         Assert.Equal("3", await AskAsync("select count(*) from orders", Orders));
     }
 
+    [Fact]
+    public async Task A_query_waits_for_a_table_while_the_failure_of_a_damaged_database_is_not_cleared_yet()
+    {
+        await AskAsync("select 1", Orders with { Name = "other", Table = "other" });
+        var starting = new ProjectionProgress([Orders], TimeSpan.Zero, TimeProvider.System);
+        var state = starting.Models[0];
+        state.Live.Problem = new ProjectionProblem("damaged", null, null, null);
+        state.Control = new ModelControl(state.Declaration, 1, false, "", "", 0);
+
+        var queries = new ReadModelQueries(Database, Patience, Parts(starting), Sys);
+        var late = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select id from orders", null, 1, default));
+        Assert.Contains("has no table yet", late.Message);
+    }
+
     [Theory]
     [InlineData("my orders")]
     [InlineData("orders/2026 ü")]
