@@ -12,7 +12,8 @@ namespace ActorCluster;
 
 /// <summary>
 /// Refuses commands that would exceed the quota of keys or the number of topics, groups or sagas. Each node decides before a command
-/// reaches the log, so the limits are no part of the replicated state. Commands that are under way are not counted.
+/// reaches the log, so the limits are no part of the replicated state. It counts its own commands that are under way, but not
+/// those of other nodes.
 /// </summary>
 /// <param name="settings">The limits.</param>
 /// <param name="view">What the state holds.</param>
@@ -26,6 +27,10 @@ internal sealed class NodeCapacity(
 {
     /// <summary>Three tags with their lengths, and a name of one letter.</summary>
     private const int SmallestOperationBytes = 7;
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<Task> _claims = [];
+    private Growth _claimed;
 
     private readonly Limit _topics =
         new("topics", "events.max-topics", settings.Events.MaxTopics, "delete some", counts => counts.Topics);
@@ -45,8 +50,10 @@ internal sealed class NodeCapacity(
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
-        // Far from all limits the command is not decoded: no operation adds more than one of a kind.
-        var (full, counts, most) = (KeysProblem, view.Counts, bytes.Length / SmallestOperationBytes);
+        // Far from all limits the command is not decoded. No operation adds more than one of a kind, and the margin covers one
+        // addition by every other command that is under way.
+        var (full, counts) = (KeysProblem, view.Counts);
+        var most = (long)(bytes.Length / SmallestOperationBytes) + settings.Requests.MaxWaiting;
         var isNear = _topics.IsExceeded(counts, most) || _groups.IsExceeded(counts, most) || _sagas.IsExceeded(counts, most);
         if ((full is null && !isNear) || !CommandCodec.TryDecode(bytes, out var command, out _))
         {
@@ -59,10 +66,9 @@ internal sealed class NodeCapacity(
         }
 
         // A saga that has begun must be able to end, with its children and its events.
-        var isMove = command.Operations[0] is AdvanceSaga;
-        return isMove || Problem(command, SagasOf(command).Count()) is null
+        return command.Operations[0] is AdvanceSaga
             ? execute(bytes, cancellation)
-            : ConfirmAsync(bytes, command, cancellation);
+            : TryExecute(bytes, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(bytes, command, cancellation);
     }
 
     private static IEnumerable<string> SagasOf(Command command) =>
@@ -83,41 +89,116 @@ internal sealed class NodeCapacity(
         _ => null,
     };
 
-    /// <summary>This node may lag behind a deletion, and a start may be a repetition: only the cluster's present state refuses.</summary>
-    private async Task<Answer> ConfirmAsync(ReadOnlyMemory<byte> bytes, Command command, CancellationToken cancellation)
+    /// <summary>Sends the command if it fits beside those under way, and claims its room until it is answered; otherwise null.</summary>
+    private Task<Answer>? TryExecute(ReadOnlyMemory<byte> bytes, Growth growth, CancellationToken cancellation)
     {
-        int newSagas;
-        try
+        if (growth == default)
         {
-            await read(null, cancellation);
-            var sagas = await Task.WhenAll(SagasOf(command).Select(id => read(new SagaQuery(id), cancellation)));
-            newSagas = sagas.Count(answer => answer.Result is null);
-        }
-        catch (ReadUnavailableException alone)
-        {
-            return Failures.Of(Code.Unavailable, alone.Message);
+            return execute(bytes, cancellation);
         }
 
-        return Problem(command, newSagas) is { } problem ? Failures.Of(Code.NoSpace, problem) : await execute(bytes, cancellation);
+        var claim = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (Problem(_claimed + growth) is not null)
+            {
+                return null;
+            }
+
+            _claimed += growth;
+            _claims.Add(claim.Task);
+        }
+
+        return ExecuteClaimedAsync();
+
+        async Task<Answer> ExecuteClaimedAsync()
+        {
+            try
+            {
+                return await execute(bytes, cancellation);
+            }
+            finally
+            {
+                lock (_gate)
+                {
+                    _claimed -= growth;
+                    _claims.Remove(claim.Task);
+                }
+
+                claim.SetResult();
+            }
+        }
     }
 
-    private string? Problem(Command command, int newSagas)
+    /// <summary>
+    /// Only the cluster's present state refuses: this node may lag behind a deletion, a start may be a repetition, and a command that is
+    /// under way may fail or create the same thing.
+    /// </summary>
+    private async Task<Answer> ConfirmAsync(ReadOnlyMemory<byte> bytes, Command command, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Growth growth;
+            try
+            {
+                await WhenClaimsEnd().WaitAsync(cancellation);
+                await read(null, cancellation);
+                var sagas = await Task.WhenAll(SagasOf(command).Select(id => read(new SagaQuery(id), cancellation)));
+                growth = GrowthBy(command, sagas.Count(answer => answer.Result is null));
+            }
+            catch (ReadUnavailableException alone)
+            {
+                return Failures.Of(Code.Unavailable, alone.Message);
+            }
+
+            if (Problem(growth) is { } problem)
+            {
+                return Failures.Of(Code.NoSpace, problem);
+            }
+
+            if (TryExecute(bytes, growth, cancellation) is { } answer)
+            {
+                return await answer;
+            }
+        }
+    }
+
+    private Task WhenClaimsEnd()
+    {
+        lock (_gate)
+        {
+            return Task.WhenAll(_claims);
+        }
+    }
+
+    private Growth GrowthBy(Command command, int newSagas)
     {
         if (view.Counts is not { } counts)
         {
-            return null;
+            return default;
         }
 
         var topics = command.Operations.Select(TopicMadeBy).Where(topic => topic is not null && !counts.HasTopic(topic));
         var groups = command.Operations.Select(GroupMadeBy).Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
-        return _topics.Problem(counts, topics.Distinct().Count())
-            ?? _groups.Problem(counts, groups.Distinct().Count())
-            ?? _sagas.Problem(counts, newSagas);
+        return new Growth(topics.Distinct().Count(), groups.Distinct().Count(), newSagas);
+    }
+
+    private string? Problem(Growth growth) =>
+        _topics.Problem(view.Counts, growth.Topics)
+            ?? _groups.Problem(view.Counts, growth.Groups)
+            ?? _sagas.Problem(view.Counts, growth.Sagas);
+
+    /// <summary>How many of each kind a command creates.</summary>
+    private readonly record struct Growth(int Topics, int Groups, int Sagas)
+    {
+        public static Growth operator +(Growth a, Growth b) => new(a.Topics + b.Topics, a.Groups + b.Groups, a.Sagas + b.Sagas);
+
+        public static Growth operator -(Growth a, Growth b) => new(a.Topics - b.Topics, a.Groups - b.Groups, a.Sagas - b.Sagas);
     }
 
     private sealed record Limit(string Things, string Key, int Max, string Remedy, Func<StateCounts, int> CountOf)
     {
-        public bool IsExceeded(StateCounts? counts, int more) => Max > 0 && more > 0 && counts is not null && more > Max - CountOf(counts);
+        public bool IsExceeded(StateCounts? counts, long more) => Max > 0 && more > 0 && counts is not null && more > Max - CountOf(counts);
 
         public string? Problem(StateCounts? counts, int more) => IsExceeded(counts, more)
             ? $"no room for {(more == 1 ? "more" : $"{more} more")} {Things}: there are {CountOf(counts!)}, "

@@ -83,6 +83,33 @@ public sealed class NodeCapacityTests
         Task<Answer> StartAsync(string id, string definition) => sagas.StartAsync(id, Encoding.UTF8.GetBytes(definition), "{}");
     }
 
+    [Fact]
+    public async Task Concurrent_requests_at_a_node_do_not_pass_a_limit_together()
+    {
+        await using var cluster = await StartOneAsync("events.max-topics = 50, events.max-groups = 3, sagas.max-unfinished = 4");
+        var (topics, sagas) = (cluster.Nodes[0].Topics, cluster.Nodes[0].Sagas);
+        (await topics.PublishAsync("first", One)).EnsureSuccess();
+        Assert.Equal(49, await AcceptedOfHundredAsync(i => topics.PublishAsync($"t{i}", One)));
+        Assert.Equal(3, await AcceptedOfHundredAsync(i => topics.FetchAsync("first", $"g{i}", "m", 1, TimeSpan.Zero)));
+        Assert.Equal(4, await AcceptedOfHundredAsync(i => sagas.StartAsync($"s{i}", Encoding.UTF8.GetBytes(Waiting), "{}")));
+    }
+
+    [Fact]
+    public async Task Concurrent_requests_for_the_same_name_share_the_last_place()
+    {
+        await using var cluster = await StartOneAsync("events.max-topics = 1, sagas.max-unfinished = 1");
+        var node = cluster.Nodes[0];
+        Assert.Equal(100, await AcceptedOfHundredAsync(_ => node.Topics.PublishAsync("t", One)));
+        Assert.Equal(100, await AcceptedOfHundredAsync(_ => node.Sagas.StartAsync("s", Encoding.UTF8.GetBytes(Waiting), "{}")));
+    }
+
+    private static async Task<int> AcceptedOfHundredAsync(Func<int, Task<Answer>> request)
+    {
+        var answers = await Task.WhenAll(Enumerable.Range(0, 100).Select(request));
+        Assert.All(answers.Where(answer => answer.Failure is not null), answer => AssertFull("no room", answer));
+        return answers.Count(answer => answer.Failure is null);
+    }
+
     private static Task<LocalCluster> StartOneAsync(string settings) =>
         LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], settings);
 
