@@ -43,12 +43,12 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
             return null;
         }
 
-        var instead = Exclusive is { } held
-            ? $"offsets {Position.Next} to {held.Last} are handed out to member '{held.Member}'"
-            : $"nothing after offset {Position} is handed out";
+        var instead = !topic.Groups.ContainsKey(acknowledge.Group) ? "there is no such group; it may have been deleted"
+            : Exclusive is { } held ? $"offsets {Position.Next} to {held.Last} are handed out to member '{held.Member}'; fetch again"
+            : $"nothing after offset {Position} is handed out; fetch again";
         return new(RejectionReason.Conflict,
             $"member '{acknowledge.Member}' cannot acknowledge offset {acknowledge.Offset} of topic '{acknowledge.Topic}' "
-            + $"for group '{acknowledge.Group}': {instead}; fetch again");
+            + $"for group '{acknowledge.Group}': {instead}");
     }
 
     public Fetched Fetch(FetchGroup fetch, long nowUnixMs)

@@ -38,6 +38,17 @@ public class TopicsSpec : TestKit
     }
 
     [Fact]
+    public async Task A_busy_member_is_told_that_its_group_was_deleted()
+    {
+        await PublishAsync("a");
+        await topics.FetchAsync("t", "g", "m", 10, TimeSpan.Zero);
+        await topics.DeleteGroupAsync("t", "g");
+        var refusal = (await topics.AcknowledgeAsync("t", "g", "m", new(1))).Failure;
+        Assert.Equal(Failure.Types.Code.Conflict, refusal.Code);
+        Assert.EndsWith("there is no such group; it may have been deleted", refusal.Message);
+    }
+
+    [Fact]
     public async Task Retention_waits_for_a_group_whose_first_fetch_found_nothing()
     {
         await topics.ConfigureAsync("t", new() { RemoveConsumed = true });
