@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Kv;
 using ActorCluster.Machine.Wire;
 
 namespace ActorCluster;
@@ -6,6 +7,9 @@ namespace ActorCluster;
 /// <summary>The failures that a node answers with, in one place: code, what happened, what to do.</summary>
 public static class Failures
 {
+    internal const string TxnTooLong =
+        $"{KvRules.TxnTooLong}; split it, or raise actorcluster.requests.max-operations, which is 128 by default";
+
     internal static Answer NoLeader(TimeSpan waited) => Of(
         Failure.Types.Code.Unavailable,
         $"no leader was known for {waited.TotalSeconds:0.###} s: nothing was applied; repeat it once a majority of the members runs");
@@ -79,6 +83,6 @@ public static class Failures
             RejectionReason.FutureRevision => Failure.Types.Code.FutureRevision,
             _ => throw new ArgumentOutOfRangeException(nameof(rejection), rejection.Reason, "a reason that has no code"),
         },
-        Message = rejection.Message,
+        Message = rejection.Message == KvRules.TxnTooLong ? TxnTooLong : rejection.Message,
     };
 }

@@ -12,6 +12,9 @@ public static class KvRules
     /// <summary>The refusal of a lease of more than 9 billion seconds.</summary>
     public const string TtlTooLarge = "etcdserver: too large lease TTL";
 
+    /// <summary>The refusal of a transaction above its limit.</summary>
+    public const string TxnTooLong = "etcdserver: too many operations in txn request";
+
     private const long MaxTtlSeconds = 9_000_000_000;
 
     internal static readonly Rejection LeaseNotFound = new(RejectionReason.NotFound, "etcdserver: requested lease not found");
@@ -19,7 +22,7 @@ public static class KvRules
     internal static readonly Rejection EmptyKey = Invalid("etcdserver: key is not provided");
     internal static readonly Rejection KeyNotFound = Invalid("etcdserver: key not found");
     internal static readonly Rejection DuplicateKey = Invalid("etcdserver: duplicate key given in txn request");
-    internal static readonly Rejection TooManyOperations = Invalid("etcdserver: too many operations in txn request");
+    internal static readonly Rejection TooManyOperations = Invalid(TxnTooLong);
     internal static readonly Rejection ValueProvided = Invalid("etcdserver: value is provided");
     internal static readonly Rejection LeaseProvided = Invalid("etcdserver: lease is provided");
     internal static readonly Rejection InvalidSort = Invalid("etcdserver: invalid sort option");

@@ -15,6 +15,8 @@ internal static class GrpcErrors
     public static GrpcException Of(Failure failure) => failure.Code switch
     {
         Code.Invalid when failure.Message == KvRules.TtlTooLarge => new(GrpcStatusCode.OutOfRange, failure.Message),
+        Code.Invalid when failure.Message == Failures.TxnTooLong =>
+            new(GrpcStatusCode.InvalidArgument, KvRules.TxnTooLong) { Detail = failure.Message },
         Code.NoSpace => new(GrpcStatusCode.ResourceExhausted, GrpcException.NoSpaceText) { Detail = failure.Message },
         Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
         Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),

@@ -10,6 +10,7 @@ namespace ActorCluster.Tests.StateMachine;
 public sealed class TxnLimitTests
 {
     private const string TooMany = "too many operations in txn request";
+    private const string Setting = "actorcluster.requests.max-operations";
 
     [Fact]
     public async Task A_low_limit_does_not_fail_the_step_of_a_saga()
@@ -41,6 +42,10 @@ public sealed class TxnLimitTests
         Assert.Contains(TooMany, await PostAsync(HttpStatusCode.BadRequest, "v3/kv/txn", $"{Puts("c", limit + 1)}"));
         Assert.Contains(TooMany, await PostAsync(HttpStatusCode.BadRequest, "v3/kv/txn", $"{Gets("c", limit + 1)}"));
         Assert.Contains(TooMany, await PostAsync(HttpStatusCode.BadRequest, "v1/commands", Command(Puts("c", limit + 1))));
+        Assert.Contains(Setting, await PostAsync(HttpStatusCode.BadRequest, "v1/commands", Command(Puts("c", limit + 1))));
+        using var refused = await http.PostAsync("v3/kv/txn", new StringContent($"{Puts("c", limit + 1)}"));
+        Assert.Equal($"etcdserver: {TooMany}", $"{JsonElement.Parse(await refused.Content.ReadAsStringAsync()).GetProperty("message")}");
+        Assert.Contains(Setting, Assert.Single(refused.Headers.GetValues("actorcluster-detail")));
         var nested = new TxnRequest { Success = { new RequestOp { RequestTxn = Puts("c", limit) } } };
         Assert.Contains(TooMany, await PostAsync(HttpStatusCode.BadRequest, "v1/commands", Command(nested)));
 
