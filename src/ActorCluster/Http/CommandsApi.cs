@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using ActorCluster.Grpc;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
@@ -55,8 +56,14 @@ internal sealed class CommandsApi(ClusterNode node)
         }
         catch (Exception e) when (e is InvalidProtocolBufferException or InvalidJsonException)
         {
-            throw new BadRequestException(
-                JsonText.ProblemIn(Encoding.UTF8.GetBytes(json)) is { } problem ? $"the body is not JSON: {problem}" : $"the body is not a command: {e.Message}");
+            var bytes = Encoding.UTF8.GetBytes(json);
+            if (JsonText.ProblemIn(bytes) is { } problem)
+            {
+                throw new BadRequestException($"the body is not JSON: {problem}");
+            }
+
+            var body = JsonElement.Parse(JsonText.EscapeHalves(bytes).Span);
+            throw new BadRequestException($"the body is not a command: {WrongFields.Describe(body, Command.Descriptor) ?? e.Message}");
         }
     }
 }

@@ -67,6 +67,20 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         Assert.Equal(most, answer.GetProperty("results")[0].GetProperty("fetched").GetProperty("events").GetArrayLength());
     }
 
+    [Theory]
+    [InlineData("""{"put": {"key": "a b!"}}""", "operations[1].put.key is not base64")]
+    [InlineData("""{"startSaga": {"id": "s", "definition_json": {"name": "x"}}}""", "startSaga.definition_json is not base64")]
+    [InlineData("""{"publish": {"topic": "t", "events": [{"data": "MQ=="}, {"data": 1}]}}""", "publish.events[1].data is not base64")]
+    [InlineData("""{"put": {"key": "YQ==", "lease": "soon"}}""", "operations[1].put.lease: ")]
+    [InlineData("""{"put": {"kye": "YQ=="}}""", "operations[1].put: Unknown field: kye")]
+    [InlineData("""{"publish": {"events": {"data": "MQ=="}}}""", "operations[1].publish.events: ")]
+    [InlineData("""{"put": {"\ud83d": 1}}""", "the body is not a command: operations[1].put: ")]
+    public async Task A_wrong_field_of_a_command_is_named(string operation, string message)
+    {
+        var refusal = await node.CallAsync(400, "POST /v1/commands", $$$"""{"operations": [{"put": {"key": "YQ=="}}, {{{operation}}}]}""");
+        Assert.Contains(message, refusal.GetProperty("error").GetString());
+    }
+
     [Fact]
     public async Task CloudEvents_of_every_mode_come_out_as_they_went_in()
     {
