@@ -28,6 +28,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
 {
     private readonly Dictionary<int, string> _unreachable = [];
     private readonly HashSet<int> _round = [];
+    private readonly HashSet<int> _timedOut = [];
     private long? _firstFailure;
     private int _turn;
     private TimeSpan? _pause;
@@ -72,6 +73,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
         }
 
         if (!failure.IsWorthRepeating
+            || (failure.IsTimedOut && _timedOut.Add(_turn % cluster.Count) && _timedOut.Count == cluster.Count)
             || (_mayBeDone && repetition == Repetition.OnlyIfNotDone)
             || (_spared-- <= 0 && Stopwatch.GetElapsedTime(_firstFailure.Value) >= cluster.RetryFor))
         {
@@ -96,6 +98,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     {
         (_firstFailure, _pause, _mayBeDone, _spared) = (null, null, false, 0);
         _unreachable.Clear();
+        _timedOut.Clear();
         _round.Clear();
     }
 

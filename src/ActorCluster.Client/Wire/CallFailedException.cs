@@ -20,6 +20,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether there was no connection, so that the next endpoint is to be asked at once.</summary>
     public bool IsUnreachable { get; init; }
 
+    /// <summary>Whether the time that the user allows for an answer has passed.</summary>
+    public bool IsTimedOut { get; init; }
+
     /// <summary>There was no connection.</summary>
     public static CallFailedException Unreachable(string message) =>
         new(ErrorCodes.Unavailable, message) { IsWorthRepeating = true, IsUnreachable = true };
@@ -43,7 +46,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         { Code: GrpcStatusCode.PermissionDenied } => Of(ErrorCodes.PermissionDenied, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable, Message: GrpcException.NoLeaderText } => Of(ErrorCodes.Unavailable, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable, Message: GrpcException.TimedOutText } => Of(ErrorCodes.OutcomeUnknown, ReasonOf(failure)),
-        { Code: GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded } => Lost(ReasonOf(failure)),
+        { Code: GrpcStatusCode.Unavailable } => Lost(ReasonOf(failure)),
+        { Code: GrpcStatusCode.DeadlineExceeded } =>
+            new(ErrorCodes.Unavailable, ReasonOf(failure)) { IsWorthRepeating = true, MayBeDone = true, IsTimedOut = true },
         { Message: GrpcException.NoSpaceText } => Of(ErrorCodes.NoSpace, ReasonOf(failure)),
         { Message: GrpcException.CompactedText } => Of(ErrorCodes.Compacted, ReasonOf(failure)),
         { Message: "etcdserver: too large lease TTL" } => Of(ErrorCodes.Invalid, ReasonOf(failure)),

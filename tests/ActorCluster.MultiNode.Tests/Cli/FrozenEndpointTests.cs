@@ -46,5 +46,16 @@ public sealed class FrozenEndpointTests : IDisposable
         Assert.Equal([Frozen, $"http://{Frozen}"], failure.Message.Split("; ").Select(part => part.Split(": no answer within")[0]));
     }
 
+    [Fact]
+    public async Task A_repeated_call_ends_when_every_endpoint_has_timed_out_once()
+    {
+        using var calls = new ClusterCalls([Frozen, Frozen], ServedNode.Patience, Credentials.None, limit: TimeSpan.FromMilliseconds(100));
+        var attempts = 0;
+        await Assert.ThrowsAsync<Client.ActorClusterException>(() => new Attempts(calls, Repetition.Read).RunAsync(
+            node => ++attempts <= 2 ? node.SendAsync(new(HttpMethod.Get, "/v1/topics"), default) : throw new InvalidOperationException("again"),
+            default));
+        Assert.Equal(2, attempts);
+    }
+
     public void Dispose() => _frozen.Dispose();
 }
