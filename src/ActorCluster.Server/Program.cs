@@ -8,6 +8,11 @@ return await CommandRun.GuardAsync(async () =>
 
     // By default "@ann" would stand for the content of a file named ann.
     var parsed = CommandTree.Create().Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+    foreach (var warning in MistypedOptions.Warnings(parsed))
+    {
+        Console.Error.WriteLine(warning);
+    }
+
     var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false });
 
     // What is wrong with the arguments is printed by then, and nothing was tried.

@@ -11,6 +11,8 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster lock</c>.</summary>
 internal static class LockCommand
 {
+    public const string ProgramArgument = "command";
+
     private const int SigTerm = 15;
 
     /// <summary>After a signal the program has so long to end by itself.</summary>
@@ -19,7 +21,7 @@ internal static class LockCommand
     public static Command Create()
     {
         var name = new Argument<string>("name") { Description = "The lock" };
-        var program = new Argument<string[]>("command")
+        var program = new Argument<string[]>(ProgramArgument)
         {
             Description = "A program and its arguments, after '--' if they have options. Without one the lock is held until Ctrl-C",
         };

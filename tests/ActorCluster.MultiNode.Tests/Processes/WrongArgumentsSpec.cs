@@ -125,6 +125,23 @@ public sealed class WrongArgumentsSpec
         Assert.Contains(message, result.Error);
     }
 
+    [Theory]
+    [InlineData("warning: '--kye=a' is not an option of 'publish', and is taken as <data>", "publish", "t", "--kye=a")]
+    [InlineData("warning: '--prefx' is not an option of 'get', and is taken as <key>", "kv", "get", "--prefx")]
+    [InlineData(null, "publish", "t", "--", "--kye=a")]
+    [InlineData(null, "publish", "t", "-1")]
+    [InlineData(null, "publish", "t", "1", "--type", "--odd")]
+    [InlineData(null, "lock", "a", "ls", "--all")]
+    public async Task AnArgumentThatLooksLikeAnOptionGetsAWarning(string? warning, params string[] arguments)
+    {
+        var start = OwnProcess.Command(arguments);
+        start.Environment["ACTORCLUSTER_ENDPOINTS"] = "no endpoint";
+        var lines = Lines((await Tool.RunAsync(start)).Error);
+
+        Assert.Contains("is not an endpoint", lines[^1]);
+        Assert.Equal(warning, lines[..^1].SingleOrDefault()?.Split(';')[0]);
+    }
+
     private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Speaks HTTP/1.1 to whatever it is told, until the listener is closed.</summary>

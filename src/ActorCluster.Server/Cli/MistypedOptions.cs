@@ -1,0 +1,28 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Text.RegularExpressions;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary>
+/// The parser takes an unknown option for an argument where one is still free: <c>publish orders --kye=a</c> publishes that text.
+/// It may be meant, so the command runs.
+/// </summary>
+internal static partial class MistypedOptions
+{
+    /// <summary>One warning for each such argument before <c>--</c>.</summary>
+    public static IEnumerable<string> Warnings(ParseResult parsed)
+    {
+        var unescaped = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Select(token => token.Value).ToHashSet();
+        return
+            from argument in parsed.CommandResult.Children.OfType<ArgumentResult>()
+            where parsed.Errors.Count == 0 && argument.Argument.Name != LockCommand.ProgramArgument
+            from token in argument.Tokens
+            where LooksLikeOption().IsMatch(token.Value) && unescaped.Contains(token.Value)
+            select $"warning: '{PlainText.OneLine(token.Value)}' is not an option of '{parsed.CommandResult.Command.Name}', "
+                + $"and is taken as <{argument.Argument.Name}>; if that is meant, put -- before it";
+    }
+
+    [GeneratedRegex("^--[A-Za-z][A-Za-z-]*(=|$)")]
+    private static partial Regex LooksLikeOption();
+}
