@@ -53,6 +53,7 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
 
         // Names are resolved anew from time to time.
         PooledConnectionLifetime = TimeSpan.FromMinutes(2),
+        PlaintextStreamFilter = (context, _) => ValueTask.FromResult<Stream>(new Http10Stream(context.PlaintextStream)),
     })
     {
         // A step's own time limit ends a call.
