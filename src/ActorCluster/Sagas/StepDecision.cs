@@ -88,7 +88,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         return commit with { Move = commit.Move with { NeedsTxn = write.HasKeys }, Effects = Evaluate(write.Fill) };
     }
 
-    private SagaTask.Commit BeginWait(SagaState? child)
+    private SagaTask BeginWait(SagaState? child)
     {
         // The clock is rounded down, so one millisecond more keeps a timer from being early.
         var until = _step.Until is { } time ? Math.Max(1, Evaluate(time).ToUnixTimeMilliseconds())
@@ -109,7 +109,9 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         var (its, refusal) = wanted.Inline is null ? leader.Registry.ForNew(wanted.Definition) : (wanted.Inline, null);
         if (its is null)
         {
-            return Fail(refusal!.Failure.Message, null);
+            // The node that started the saga had it. Undoing a healthy saga would be worse than waiting for a leader that has it, too.
+            leader.Stranded?.Add(leader.Term, saga.Id, refusal!.Failure.Message);
+            return new SagaTask.Wait();
         }
 
         var origin = new SagaPlan { Parent = saga.Id, Depth = saga.Flow.Plan.Depth + 1 };
