@@ -12,7 +12,8 @@ public sealed partial class KeysClient
     /// <param name="options">Null: this one key, from now on.</param>
     /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ActorClusterException">
-    /// The next revision is compacted (<see cref="ErrorCodes.Compacted"/>), or no node could be reached for a while.
+    /// The next revision is compacted or the cluster was restored from a backup (<see cref="ErrorCodes.Compacted"/>), or no node could be
+    /// reached for a while.
     /// </exception>
     public async IAsyncEnumerable<KeyChange> WatchAsync(
         Bytes key, WatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -86,6 +87,7 @@ public sealed partial class KeysClient
     private async IAsyncEnumerable<WatchEvent> FollowAsync(WatchCreation watch, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var attempts = new Attempts(_calls, Repetition.Read);
+        ulong? cluster = null;
         while (true)
         {
             var opened = await attempts.RunAsync(node => OpenAsync(node, watch, cancellation), cancellation).ConfigureAwait(false);
@@ -95,6 +97,13 @@ public sealed partial class KeysClient
                 // A refused watch has only etcd's text. A read of the same keys fails with the code and the reason.
                 var keys = new RangeRequest { Key = watch.Key, RangeEnd = watch.RangeEnd, Limit = 1 };
                 await RangeAsync(keys, level: null, cancellation).ConfigureAwait(false);
+            }
+
+            // After a restore, the revisions that this watch has seen are used again for other changes.
+            if (!opened.First.Canceled && (cluster ??= opened.First.Header.ClusterId) != opened.First.Header.ClusterId)
+            {
+                throw new ActorClusterException(
+                    ErrorCodes.Compacted, "the watch has reached another cluster, perhaps one restored from a backup; read the keys anew");
             }
 
             for (var next = opened.First; next is not null; next = await stream.NextAsync(cancellation).ConfigureAwait(false))
