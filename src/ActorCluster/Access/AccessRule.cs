@@ -28,6 +28,9 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
     /// <summary>Whether it is a stream over HTTP, which ends when its caller loses a permission.</summary>
     public bool IsStream { get; init; }
 
+    /// <summary>Whether it may wait for data that do not exist yet. It then ends like a stream.</summary>
+    public bool MayWait { get; init; }
+
     /// <summary>Whether a failed login is told in the answer to each message, and not by the end of the stream.</summary>
     public bool RefusesMessages { get; init; }
 

@@ -91,13 +91,20 @@ internal sealed class HttpGuard(ClusterNode node)
     }
 
     private Task AnswerAsync(HttpContext context, AccessRule rule, RequestDelegate next) =>
-        IsStream(context, rule) ? StreamAsync(context, next) : next(context);
+        IsStream(context, rule) ? GuardAsync(context, next(context)) : rule.MayWait ? WaitAsync(context, next) : next(context);
 
-    private async Task StreamAsync(HttpContext context, RequestDelegate next)
+    /// <summary>These calls are many and mostly short, so their guard starts only when users or roles change.</summary>
+    private async Task WaitAsync(HttpContext context, RequestDelegate next)
+    {
+        var changed = node.View.Auth.Current.WhenReplaced;
+        var answer = next(context);
+        await (await Task.WhenAny(answer, changed) == answer ? answer : GuardAsync(context, answer));
+    }
+
+    private async Task GuardAsync(HttpContext context, Task answer)
     {
         using var ended = new CancellationTokenSource();
         var guard = node.Gate.GuardStreamAsync(context, ended.Token);
-        var answer = next(context);
         if (await Task.WhenAny(answer, guard) == guard && guard.Exception is not null)
         {
             context.Abort();

@@ -137,6 +137,18 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     }
 
     [Fact]
+    public async Task A_waiting_member_is_cut_off_when_authentication_is_switched_on()
+    {
+        await _node.ChangeAsync(new() { Kind = Kind.Disable });
+        var waiting = guarded.SendAsync("POST", $"{guarded.Http}/v1/topics/waited/groups/g/receive", """{"member": "m", "waitMs": 20000}""");
+        await Eventually.HoldsAsync("it has joined", async () => await _node.Topics.ListGroupsAsync("waited") is [{ Members.Count: 1 }]);
+
+        await _node.EnableAuthAsync();
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => waiting);
+    }
+
+    [Fact]
     public async Task A_command_is_executed_after_its_check_has_read_it()
     {
         var token = _node.TokenOf(await _node.AddUserAsync(null, TestUsers.Permission("write k")));
