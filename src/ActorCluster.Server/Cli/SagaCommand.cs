@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 
@@ -165,14 +166,29 @@ internal static class SagaCommand
 
     private static async Task<JsonElement> EndAsync(ClusterClient client, string id, CancellationToken cancellation)
     {
-        while (true)
+        using var calls = await client.AcrossNodesAsync(cancellation);
+        var request = new ApiRequest(HttpMethod.Get, $"/v1/sagas/{Uri.EscapeDataString(id)}?wait={WaitMs(client)}ms");
+        try
         {
-            // A node of an earlier release answers at once.
-            var pause = Task.Delay(Pause, cancellation);
-            var saga = await client.CallAsync(HttpMethod.Get, $"/v1/sagas/{Uri.EscapeDataString(id)}?wait=1s", null, cancellation);
-            if (Ended.Contains(saga.GetProperty("status").GetString())) return saga;
-            await pause;
+            while (true)
+            {
+                // A node of an earlier release answers at once.
+                var pause = Task.Delay(Pause, cancellation);
+                var saga = await calls.SendAsync(request, Repetition.Read, cancellation);
+                if (Ended.Contains(saga.GetProperty("status").GetString()))
+                {
+                    return saga;
+                }
+
+                await pause;
+            }
         }
+        catch (ActorClusterException e)
+        {
+            throw new ActorClusterException(e.Code, $"saga '{id}' has begun, but its end is not known: {e.Message}");
+        }
+
+        static int WaitMs(ClusterClient client) => Math.Min(1000, SubscribeCommand.LongestWaitMs(client));
     }
 
     private static string Definition(string given) =>
