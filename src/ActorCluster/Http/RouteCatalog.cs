@@ -32,6 +32,7 @@ internal static class RouteCatalog
             new("startSaga", "Starts a saga; with wait, answers all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
             {
                 Query = [Wait],
+                Headers = [new("Idempotency-Key", typeof(string)) { Description = "Without an id, the same key is the same saga" }],
                 Statuses = [201],
             },
         ["GET /v1/sagas"] = new("listSagas", "Lists sagas, the newest first", typeof(SagaPage))

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -46,7 +47,7 @@ internal sealed class SagasApi(ClusterNode node)
     public async Task StartAsync(HttpContext context)
     {
         var body = await JsonBodies.ReadAsync(context);
-        var id = JsonBodies.Optional(body, "id") is null ? NewId(body) : JsonBodies.Text(body, "id");
+        var id = JsonBodies.Optional(body, "id") is null ? NewId(body, context.Request.Headers["Idempotency-Key"].ToString()) : JsonBodies.Text(body, "id");
         var wait = QueryParameters.Duration(context, "wait", s_longestWait);
         var ignored = IgnoredNames.InQuery(context, "wait")
             .Concat(IgnoredNames.InBody(body, "id", "definition", "like", "input", "version", "delay", "startAt"));
@@ -90,14 +91,16 @@ internal sealed class SagasApi(ClusterNode node)
     }
 
     /// <summary>A name for a saga that has none. Fields that are not known are ignored, but a mistyped id would start a new saga at each retry.</summary>
-    private static string NewId(JsonElement body)
+    private static string NewId(JsonElement body, string idempotencyKey)
     {
         if (body.ValueKind == JsonValueKind.Object && body.EnumerateObject().Select(JsonBodies.NameOf).FirstOrDefault(MeansId) is { } name)
         {
             throw new BadRequestException($"the body has \"{PlainText.OneLine(name)}\" and no \"id\": name the saga in \"id\"");
         }
 
-        return Guid.CreateVersion7().ToString("N");
+        return idempotencyKey.Length == 0
+            ? Guid.CreateVersion7().ToString("N")
+            : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(idempotencyKey)).AsSpan(0, 16));
 
         static bool MeansId(string name) => name != "id" && name.Replace("_", "").Replace("-", "").ToUpperInvariant() is "ID" or "SAGAID";
     }
