@@ -1,4 +1,5 @@
 using Spectre.Console;
+using Spectre.Console.Rendering;
 
 namespace ActorCluster.Server.Cli;
 
@@ -7,15 +8,22 @@ internal static class Tables
 {
     private const int WidthWithoutTerminal = 200;
 
-    /// <summary>Prints a table; into a file or a pipe as wide as it needs.</summary>
+    /// <summary>Longer texts are wrapped. Every name fits.</summary>
+    private const int WidestColumn = 250;
+
+    private const int NarrowestWrappedColumn = 30;
+
+    /// <summary>Padding and border.</summary>
+    private const int GapOfColumn = 3;
+
+    /// <summary>Prints a table at least as wide as it needs, also beyond a terminal: a narrower one would lose columns or all rows.</summary>
     public static void Print(Table table)
     {
-        if (Console.IsOutputRedirected)
-        {
-            AnsiConsole.Profile.Width = WidthWithoutTerminal;
-        }
-
+        var before = AnsiConsole.Profile.Width;
+        var needed = 1 + Enumerable.Range(0, table.Columns.Count).Sum(column => Fit(table, column) + GapOfColumn);
+        AnsiConsole.Profile.Width = Math.Max(needed, Console.IsOutputRedirected ? WidthWithoutTerminal : before);
         AnsiConsole.Write(table);
+        AnsiConsole.Profile.Width = before;
     }
 
     /// <summary>Adds a row of texts as they are. Spectre.Console takes brackets, which an IPv6 address has, for its markup.</summary>
@@ -30,5 +38,23 @@ internal static class Tables
         }
 
         return table;
+    }
+
+    /// <summary>Has a column wrapped if it is too wide, and gives the least width that it needs.</summary>
+    private static int Fit(Table table, int index)
+    {
+        var (column, options) = (table.Columns[index], RenderOptions.Create(AnsiConsole.Console));
+        var widest = table.Rows.Select(row => row[index]).Append(column.Header).Max(cell => cell.Measure(options, int.MaxValue).Max);
+        if (!column.NoWrap)
+        {
+            return Math.Min(widest, NarrowestWrappedColumn);
+        }
+
+        if (widest > WidestColumn)
+        {
+            (column.NoWrap, column.Width) = (false, WidestColumn);
+        }
+
+        return Math.Min(widest, WidestColumn);
     }
 }
