@@ -52,7 +52,7 @@ internal sealed partial class ConsumerGroup
     {
         if (Members.Find(memberName) is not { } member)
         {
-            return new ReceiveDue(0, 0);
+            return new ReceiveDue(0, 0) { HasEventsOutOfOrder = Backlog.OutOfOrder > 0 };
         }
 
         var heartbeat = Options.Webhook is null ? member.HeardUnixMs + (Options.SessionTimeoutMs / HeartbeatsOfSession) : long.MaxValue;
@@ -63,6 +63,7 @@ internal sealed partial class ConsumerGroup
         {
             HasOneAttempt = Options.MaxAttempts == 1,
             HasDefaultOptions = Options == GroupOptions.Default,
+            HasEventsOutOfOrder = Backlog.OutOfOrder > 0,
             ForAnyMember = mayHaveOwn ? 0 : withoutKey,
         };
     }

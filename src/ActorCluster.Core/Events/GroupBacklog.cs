@@ -34,6 +34,9 @@ internal sealed class GroupBacklog(long position, long scanned)
 
     public int ReadyWithoutKey => _readyForAll.Count;
 
+    /// <summary>How many events follow one with a higher offset in their chain. Only redriven ones do.</summary>
+    public int OutOfOrder { get; private set; }
+
     /// <summary>The event whose time ends first.</summary>
     public OpenEvent? NextDue => _timers.Count > 0 ? _open[_timers.Min.Offset] : null;
 
@@ -73,6 +76,7 @@ internal sealed class GroupBacklog(long position, long scanned)
             open.Previous = _lastOfKey.GetValueOrDefault(open.Key);
             open.Previous?.Next = open;
             _lastOfKey[open.Key] = open;
+            OutOfOrder += Inversions(open.Previous, open);
         }
 
         Index(open);
@@ -100,6 +104,7 @@ internal sealed class GroupBacklog(long position, long scanned)
         Unindex(open);
         _open.Remove(open.Offset);
         _afterPosition.Remove(open.Offset);
+        OutOfOrder += Inversions(open.Previous, open.Next) - Inversions(open.Previous, open) - Inversions(open, open.Next);
         open.Previous?.Next = open.Next;
         if (open.Next is { } next)
         {
@@ -149,6 +154,8 @@ internal sealed class GroupBacklog(long position, long scanned)
 
     /// <summary>Gives the ready keys of a member that was removed to the others.</summary>
     public void ShareOut(GroupMember removed) => ReadyOf(removed).ToList().ForEach(IndexReady);
+
+    private static int Inversions(OpenEvent? earlier, OpenEvent? later) => earlier?.Offset > later?.Offset ? 1 : 0;
 
     private static long LowestOf(SortedSet<long> offsets) => offsets.Count > 0 ? offsets.Min : long.MaxValue;
 

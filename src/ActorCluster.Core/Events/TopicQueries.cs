@@ -64,6 +64,9 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
     /// <summary>The group has no options of its own, so the nodes' setting says how long its members hold events.</summary>
     public bool HasDefaultOptions { get; init; }
 
+    /// <summary>A redriven event waits behind later events of its key.</summary>
+    public bool HasEventsOutOfOrder { get; init; }
+
     /// <summary>If there are only events without a key for the member: how many. Any other member may take them first.</summary>
     public int ForAnyMember { get; init; }
 }

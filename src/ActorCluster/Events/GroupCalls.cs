@@ -65,11 +65,14 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),
             FallbackRedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds,
         };
-        var hasYielded = false;
+        var (hasYielded, wantsOnePerKey) = (false, receive.OnePerKey);
         for (var mustAsk = receive.Rejoin || wait <= TimeSpan.Zero; ; mustAsk = false)
         {
             using var news = signals.Next(receive.Topic);
             var due = await AskAsync<ReceiveDue>(query, Consistency.Local, cancellationToken);
+
+            // In an answer with 2, 3 and a redriven 1 of one key, completing "up to 2" would cover 1 before it is done.
+            receive = receive with { OnePerKey = wantsOnePerKey || due.HasEventsOutOfOrder };
             var dueInMs = due.AtUnixMs - time.GetUtcNow().ToUnixTimeMilliseconds();
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;
             if (mustAsk || dueInMs <= 0)

@@ -48,13 +48,14 @@ public class EventStoreTests
     public void A_position_moves_only_over_what_was_handed_out_and_never_back()
     {
         Publish("a", "b", "c");
-        Assert.StartsWith("Conflict: member 'm1' cannot acknowledge offset 1 of topic 't' for group 'g': nothing after offset 0", Acknowledge("m1", 1));
+        Assert.StartsWith("Conflict: member 'm1' cannot acknowledge offset 1 of topic 't' for group 'g': there is no", Acknowledge("m1", 1));
         Fetch("m1", 2);
         Assert.StartsWith("Conflict", Acknowledge("m1", 3));
         Assert.Equal("1", Acknowledge("m1", 1));
         Assert.Equal("[2:b] after 1", Fetch("m1", 9));
         Assert.Equal("2", Acknowledge("m1", 2));
         Assert.Equal("2", Acknowledge("m1", 1));
+        Assert.EndsWith("nothing after offset 2 is handed out; fetch again", Acknowledge("m1", 3));
         Assert.Equal("[3:c] after 2", Fetch("m2", 9));
         Assert.Equal(new GroupResult(new(2), new(3), new("m2", new(3), 100)), store.Ask(new GroupQuery("t", "g")));
     }
