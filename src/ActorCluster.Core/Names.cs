@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 
 namespace ActorCluster.Core;
 
@@ -20,5 +21,6 @@ public static class Names
         name.Length is > 0 and <= MaxLength && !name.AsSpan().ContainsAnyExcept(Allowed)
             ? null
             : new(RejectionReason.Invalid,
-                $"{what} '{name}': a name has 1 to {MaxLength} characters, letters, digits and . - _ : only");
+                $"{what} '{name}': a name has 1 to {MaxLength} characters, letters, digits and . - _ : only"
+                + (Ascii.IsValid(name) ? "" : ", all in ASCII"));
 }

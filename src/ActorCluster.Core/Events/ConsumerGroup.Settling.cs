@@ -88,7 +88,7 @@ internal sealed partial class ConsumerGroup
 
     public TopicChanged Redrive(RedriveGroup redrive)
     {
-        var count = 0;
+        var (count, before) = (0, DeadLetters.Count);
         foreach (var offset in redrive.Offsets.Count > 0 ? redrive.Offsets.Distinct().Order().ToList() : [.. DeadLetters.Keys])
         {
             DeadLetters.Remove(offset, out var copy);
@@ -110,7 +110,7 @@ internal sealed partial class ConsumerGroup
         }
 
         EndExclusiveIfPassed();
-        return new TopicChanged(Position) { Count = count };
+        return new TopicChanged(Position) { Count = count, Gone = before - DeadLetters.Count - count };
     }
 
     /// <summary>Events that a member gives back untried have not been delivered.</summary>

@@ -94,6 +94,9 @@ public sealed record TopicChanged(Offset Position = default) : EventResult
     /// <summary>How many events were settled, redriven or discarded.</summary>
     public int Count { get; init; }
 
+    /// <summary>How many dead letters could not be redriven, because both the event and its copy are removed.</summary>
+    public int Gone { get; init; }
+
     /// <summary>Offsets that were not settled, because the member does not hold them.</summary>
     public IReadOnlyList<long> NotHeld { get; init; } = [];
 }

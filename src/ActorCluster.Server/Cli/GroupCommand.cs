@@ -89,7 +89,16 @@ internal static class GroupCommand
             HttpMethod.Post,
             parsed => $"{PathOf(parsed)}/redrive",
             parsed => new { offsets = parsed.GetValue(offsets) is [_, ..] some ? some : null, discard = parsed.GetValue(discard) },
-            answer => Console.WriteLine(answer.GetProperty("count")));
+            PrintRedriven);
+    }
+
+    private static void PrintRedriven(JsonElement answer)
+    {
+        Console.WriteLine(answer.GetProperty("count"));
+        if (answer.TryGetProperty("gone", out var gone))
+        {
+            Console.Error.WriteLine($"warning: {gone} more could not be redriven: neither the topic nor the dead-letter topic has them");
+        }
     }
 
     private static async Task<JsonElement> ListAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)

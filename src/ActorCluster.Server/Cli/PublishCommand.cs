@@ -170,7 +170,13 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             throw new GrpcException(GrpcStatusCode.FailedPrecondition, $"key '{put.Key}' is not at version {version}: nothing was done");
         }
 
-        Print(answer.GetProperty("results")[1].GetProperty("published"));
+        var published = answer.GetProperty("results")[1].GetProperty("published");
+        Print(published);
+        if (published.TryGetProperty("duplicates", out var duplicates))
+        {
+            await Console.Error.WriteLineAsync(
+                $"warning: the key is written, but {duplicates} of the events had a known ID; --if-version keeps a repetition from writing");
+        }
     }
 
     private void Print(JsonElement published)

@@ -55,11 +55,17 @@ internal static class TopicChangeTranslation
         return wire;
     }
 
-    public static Wire.TopicChanged ToWire(TopicChanged changed) =>
-        new() { Position = changed.Position.Value, IsNew = changed.IsNew, Count = changed.Count, NotHeld = { changed.NotHeld } };
+    public static Wire.TopicChanged ToWire(TopicChanged changed) => new()
+    {
+        Position = changed.Position.Value,
+        IsNew = changed.IsNew,
+        Count = changed.Count,
+        Gone = changed.Gone,
+        NotHeld = { changed.NotHeld },
+    };
 
     public static TopicChanged ToCore(Wire.TopicChanged wire) =>
-        new(new Offset(wire.Position)) { IsNew = wire.IsNew, Count = wire.Count, NotHeld = wire.NotHeld };
+        new(new Offset(wire.Position)) { IsNew = wire.IsNew, Count = wire.Count, Gone = wire.Gone, NotHeld = wire.NotHeld };
 
     public static Wire.Received ToWire(Received received) => new()
     {

@@ -36,7 +36,8 @@ internal sealed record PublishedReply(
     long FirstOffset,
     long LastOffset,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Duplicates = 0,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] IReadOnlyList<long>? Offsets = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] IReadOnlyList<long>? Offsets = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string[]? Warnings = null)
 {
     public static PublishedReply Of(Published published) =>
         new(published.First.Value, published.Last.Value, published.Duplicates, published.Duplicates > 0 ? published.Offsets : null);
@@ -44,7 +45,9 @@ internal sealed record PublishedReply(
 
 internal sealed record BatchesReply(IEnumerable<PublishedReply> Batches);
 
-internal sealed record PageReply(IEnumerable<EventReply> Events, long LastOffset, long FirstOffset, long NextOffset);
+internal sealed record PageReply(
+    IEnumerable<EventReply> Events, long LastOffset, long FirstOffset, long NextOffset,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string[]? Warnings = null);
 
 internal sealed record OffsetReply(long Offset);
 
@@ -54,7 +57,7 @@ internal sealed record DeletedReply(bool Deleted = true);
 
 internal sealed record PositionReply(long Position);
 
-internal sealed record RedrivenReply(int Count);
+internal sealed record RedrivenReply(int Count, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Gone = 0);
 
 internal sealed record SettledReply(long Position, int Count, IReadOnlyList<long> NotHeld);
 

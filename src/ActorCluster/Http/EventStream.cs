@@ -25,6 +25,11 @@ internal static class EventStream
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers["X-Accel-Buffering"] = "no"; // Otherwise nginx holds events back until its buffer is full.
         await context.Response.StartAsync(gone);
+        foreach (var warning in IgnoredNames.InDescribedQuery(context) ?? [])
+        {
+            Encoding.UTF8.GetBytes($": {warning}\n\n", body);
+        }
+
         if (lastId is not null)
         {
             Encoding.UTF8.GetBytes($"id: {lastId}\n\n", body);

@@ -54,7 +54,7 @@ internal sealed class EventsApi(ClusterNode node)
 
         var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
         var reply = PublishedReply.Of(EventsTranslation.ToCore(answer.Results[0].Published));
-        await HttpReplies.WriteAsync(context, reply, StatusCodes.Status201Created);
+        await HttpReplies.WriteAsync(context, reply with { Warnings = IgnoredNames.InDescribedQuery(context) }, StatusCodes.Status201Created);
     }
 
     public async Task PublishAllAsync(HttpContext context)
@@ -155,6 +155,7 @@ internal sealed class EventsApi(ClusterNode node)
         var next = events.Length == max ? events[^1].Event.Offset.Next.Value
             : page.Events is [.., var last] ? last.Offset.Next.Value
             : Math.Max(from.Value, page.First.Value);
-        await HttpReads.WriteAsync(context, answer, new PageReply(events, page.Last.Value, page.First.Value, next));
+        var reply = new PageReply(events, page.Last.Value, page.First.Value, next, IgnoredNames.InDescribedQuery(context));
+        await HttpReads.WriteAsync(context, answer, reply);
     }
 }

@@ -83,8 +83,12 @@ internal sealed class GroupsApi(ClusterNode node)
     public async Task RedriveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<RedriveBody>();
-        var count = await node.Topics.RedriveAsync(context.Topic(), context.Group(), body.Offsets, body.Discard, context.RequestAborted);
-        await HttpReplies.WriteAsync(context, new RedrivenReply(count));
+
+        // An empty list names no dead letter, whereas the operation takes it for all.
+        var redriven = body.Offsets is []
+            ? new TopicChanged()
+            : await ChangeAsync(context, new RedriveGroup(context.Topic(), context.Group(), body.Offsets ?? [], body.Discard));
+        await HttpReplies.WriteAsync(context, new RedrivenReply(redriven.Count, redriven.Gone));
     }
 
     public async Task FetchAsync(HttpContext context)

@@ -17,6 +17,18 @@ internal static class IgnoredNames
         where !known.Contains(name, StringComparer.OrdinalIgnoreCase)
         select Warning("query parameter", name, known);
 
+    /// <summary>The query parameters that the route's description does not have; null if there are none.</summary>
+    public static string[]? InDescribedQuery(HttpContext context)
+    {
+        if (!context.Request.QueryString.HasValue || context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is not { } route)
+        {
+            return null;
+        }
+
+        string[] warnings = [.. InQuery(context, [.. route.Query.Select(parameter => parameter.Name)]).Take(MaxWarnings)];
+        return warnings.Length > 0 ? warnings : null;
+    }
+
     /// <summary>Shows names as they were sent: one with half of a surrogate pair cannot be read as a text.</summary>
     public static IEnumerable<string> InBody(JsonElement body, params string[] known) =>
         from property in body.EnumerateObject()

@@ -26,6 +26,30 @@ public sealed class EventCommandsTests
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
     }
 
+    [Theory]
+    [InlineData("group redrive t g", """{"count": 1, "gone": 2}""", "warning: 2 more could not be redriven")]
+    [InlineData(
+        "publish t 1 --id z --put a=2",
+        """{"results": [{"txn": {"succeeded": true}}, {"published": {"offsets": ["1"], "duplicates": 1}}]}""",
+        "warning: the key is written, but 1 of the events had a known ID")]
+    public async Task A_command_warns_of_events_that_it_left_out(string command, string answer, string warning)
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, answer));
+        var run = await Tool.RunAsync(OwnProcess.Command($"{command} -e {node.Address}".Split(' ')));
+        Assert.Equal((0, "1"), (run.ExitCode, run.Output.Trim()));
+        Assert.StartsWith(warning, run.Error);
+    }
+
+    [Fact]
+    public async Task A_table_shows_the_longest_names_whole()
+    {
+        var (topic, group) = (new string('t', 200), new string('g', 200));
+        var answer = $$"""{"groups": [{"group": "{{group}}", "position": 11, "lag": 22, "deadLetters": 33, "missed": 44, "members": []}]}""";
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, answer));
+        var run = await Tool.RunAsync(OwnProcess.Command("group", "list", topic, "-e", node.Address));
+        Assert.Matches($"{topic} +{group} +11 +22 +33 +44", run.Output);
+    }
+
     [Fact]
     public async Task An_exclusive_member_repeats_a_lost_acknowledgement()
     {

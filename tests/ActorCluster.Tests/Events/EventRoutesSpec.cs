@@ -82,6 +82,63 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     }
 
     [Fact]
+    public async Task An_ignored_query_parameter_is_named_in_the_answer()
+    {
+        var published = await node.CallAsync(201, "POST typos/events?expectedLastOfset=7&envelope=true", "1");
+        Assert.Contains("'expectedLastOfset' is ignored", Assert.Single(published.GetProperty("warnings").EnumerateArray()).GetString());
+        var page = await node.CallAsync(200, "GET typos/events?form=now&max=1");
+        Assert.Contains("'form' is ignored", Assert.Single(page.GetProperty("warnings").EnumerateArray()).GetString());
+        Assert.False((await node.CallAsync(200, "GET typos/events?from=1")).TryGetProperty("warnings", out _));
+
+        using var stream = new StreamReader(await node.Http.GetStreamAsync("typos/events?fo%0Arm=now"));
+        Assert.StartsWith(@": the query parameter 'fo\nrm' is ignored", await stream.ReadLineAsync());
+    }
+
+    [Fact]
+    public async Task Completing_up_to_the_first_event_of_an_answer_covers_no_redriven_event_behind_it()
+    {
+        const string Three = """{"events": [{"key": "k", "data": 1}, {"key": "k", "data": 2}, {"key": "k", "data": 3}]}""";
+        await node.CallAsync(201, "POST behind/events", Three);
+        await ReceiveAsync();
+        await node.CallAsync(200, "POST behind/groups/g/dead-letter", """{"member": "m", "generation": 1, "offsets": [1]}""");
+        await node.CallAsync(200, "POST behind/groups/g/redrive");
+        foreach (var offset in new long[] { 2, 3, 1 })
+        {
+            Assert.Equal(offset, (await ReceiveAsync())[0]);
+            var upTo = $$"""{"member": "m", "generation": 1, "upTo": {{offset}}}""";
+            Assert.Equal(1, (await node.CallAsync(200, "POST behind/groups/g/complete", upTo)).GetProperty("count").GetInt32());
+        }
+
+        await node.CallAsync(201, "POST behind/events", Three);
+        Assert.Equal([4, 5, 6], await ReceiveAsync());
+
+        async Task<List<long>> ReceiveAsync() =>
+            [.. (await node.CallAsync(200, "POST behind/groups/g/receive", """{"member": "m"}""")).GetProperty("events").EnumerateArray()
+                .Select(each => each.GetProperty("offset").GetInt64())];
+    }
+
+    [Fact]
+    public async Task An_idempotency_key_names_a_saga_that_has_no_ID()
+    {
+        const string Start = """{"definition": {"name": "waiting", "steps": [{"name": "wait", "signal": "go"}]}}""";
+        var first = $"{await node.CallAsync(201, "POST /v1/sagas", Start, "Idempotency-Key: order 1/0")}";
+        Assert.Equal(first, $"{await node.CallAsync(201, "POST /v1/sagas", Start, "Idempotency-Key: order 1/0")}");
+        Assert.NotEqual(first, $"{await node.CallAsync(201, "POST /v1/sagas", Start, "Idempotency-Key: order 2/0")}");
+    }
+
+    [Fact]
+    public async Task A_redrive_counts_dead_letters_of_which_no_copy_is_left()
+    {
+        await node.CallAsync(201, "PUT gone", """{"removeConsumed": true}""");
+        await node.CallAsync(201, "POST gone/events", "1");
+        await node.CallAsync(200, "POST gone/groups/g/receive", """{"member": "m"}""");
+        await node.CallAsync(200, "POST gone/groups/g/dead-letter", """{"member": "m", "generation": 1, "offsets": [1]}""");
+        await node.CallAsync(200, "DELETE gone.g.dead");
+        Assert.Equal("""{"count":0,"gone":1}""", $"{await node.CallAsync(200, "POST gone/groups/g/redrive")}");
+        Assert.Equal("""{"count":0}""", $"{await node.CallAsync(200, "POST gone/groups/g/redrive")}");
+    }
+
+    [Fact]
     public async Task CloudEvents_of_every_mode_come_out_as_they_went_in()
     {
         const string Head = """ "specversion": "1.0", "source": "/shop", "type": "placed" """;
