@@ -58,7 +58,15 @@ internal static class ChaosCommand
             var side = SideLoad.Start(cluster, rounds);
             var actor = new ActorLoad(cluster, rounds);
             var broken = await StrikeAsync(cluster, load, fault, random);
-            broken ??= await side.StopAndJudgeAsync() ?? await actor.StopAndJudgeAsync() ?? await orders.StopAndJudgeAsync();
+            try
+            {
+                broken ??= await side.StopAndJudgeAsync() ?? await actor.StopAndJudgeAsync() ?? await orders.StopAndJudgeAsync();
+            }
+            catch (Client.ActorClusterException gaveUp)
+            {
+                broken = $"a client that outlasts any one fault has given up: {gaveUp}";
+            }
+
             rounds++;
             operations += load.Count + side.Count + orders.Count;
             unanswered += load.Errors.Count;
