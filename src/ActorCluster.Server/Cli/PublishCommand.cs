@@ -174,8 +174,8 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         Print(published);
         if (published.TryGetProperty("duplicates", out var duplicates))
         {
-            await Console.Error.WriteLineAsync(
-                $"warning: the key is written, but {duplicates} of the events had a known ID; --if-version keeps a repetition from writing");
+            await Console.Error.WriteLineAsync($"warning: the key is written, but {duplicates} of the events had a known ID; "
+                + "--if-version keeps a repetition from writing");
         }
     }
 

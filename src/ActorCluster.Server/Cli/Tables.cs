@@ -16,7 +16,7 @@ internal static class Tables
     /// <summary>Padding and border.</summary>
     private const int GapOfColumn = 3;
 
-    /// <summary>Prints a table at least as wide as it needs, also beyond a terminal: a narrower one would lose columns or all rows.</summary>
+    /// <summary>Prints a table at least as wide as it needs, also beyond a terminal: a narrower one loses columns or rows.</summary>
     public static void Print(Table table)
     {
         var before = AnsiConsole.Profile.Width;

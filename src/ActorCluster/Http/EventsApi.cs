@@ -54,7 +54,8 @@ internal sealed class EventsApi(ClusterNode node)
 
         var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
         var reply = PublishedReply.Of(EventsTranslation.ToCore(answer.Results[0].Published));
-        await HttpReplies.WriteAsync(context, reply with { Warnings = IgnoredNames.InDescribedQuery(context) }, StatusCodes.Status201Created);
+        var warnings = IgnoredNames.InDescribedQuery(context);
+        await HttpReplies.WriteAsync(context, reply with { Warnings = warnings }, StatusCodes.Status201Created);
     }
 
     public async Task PublishAllAsync(HttpContext context)

@@ -20,7 +20,8 @@ internal static class RouteShapes
         long Offset, DateTimeOffset At, string Type, string Key, JsonElement Data, string? MessageId = null,
         Dictionary<string, string>? Headers = null, string? Traceparent = null, string? Tracestate = null, int? Delivery = null);
 
-    internal sealed record CloudEventPage(CloudEvent[] Events, long LastOffset, long FirstOffset, long NextOffset, string[]? Warnings = null);
+    internal sealed record CloudEventPage(
+        CloudEvent[] Events, long LastOffset, long FirstOffset, long NextOffset, string[]? Warnings = null);
 
     internal sealed record StatusReply(
         string Name, string Role, long Term, string? Leader, long Last, long Commit, long Applied, long Revision, long Base, long Snapshot,

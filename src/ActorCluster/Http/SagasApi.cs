@@ -47,7 +47,9 @@ internal sealed class SagasApi(ClusterNode node)
     public async Task StartAsync(HttpContext context)
     {
         var body = await JsonBodies.ReadAsync(context);
-        var id = JsonBodies.Optional(body, "id") is null ? NewId(body, context.Request.Headers["Idempotency-Key"].ToString()) : JsonBodies.Text(body, "id");
+        var id = JsonBodies.Optional(body, "id") is null
+            ? NewId(body, context.Request.Headers["Idempotency-Key"].ToString())
+            : JsonBodies.Text(body, "id");
         var wait = QueryParameters.Duration(context, "wait", s_longestWait);
         var ignored = IgnoredNames.InQuery(context, "wait")
             .Concat(IgnoredNames.InBody(body, "id", "definition", "like", "input", "version", "delay", "startAt"));

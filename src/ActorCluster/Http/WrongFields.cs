@@ -27,7 +27,8 @@ internal static class WrongFields
                 continue;
             }
 
-            var field = type.Fields.InDeclarationOrder().FirstOrDefault(one => given.NameEquals(one.Name) || given.NameEquals(one.JsonName));
+            var field = type.Fields.InDeclarationOrder()
+                .FirstOrDefault(one => given.NameEquals(one.Name) || given.NameEquals(one.JsonName));
             if (field is null)
             {
                 return path.Length == 0 ? problem : $"{path}: {problem}";

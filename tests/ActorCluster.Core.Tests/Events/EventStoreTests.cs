@@ -48,7 +48,8 @@ public class EventStoreTests
     public void A_position_moves_only_over_what_was_handed_out_and_never_back()
     {
         Publish("a", "b", "c");
-        Assert.StartsWith("Conflict: member 'm1' cannot acknowledge offset 1 of topic 't' for group 'g': there is no", Acknowledge("m1", 1));
+        Assert.StartsWith(
+            "Conflict: member 'm1' cannot acknowledge offset 1 of topic 't' for group 'g': there is no", Acknowledge("m1", 1));
         Fetch("m1", 2);
         Assert.StartsWith("Conflict", Acknowledge("m1", 3));
         Assert.Equal("1", Acknowledge("m1", 1));

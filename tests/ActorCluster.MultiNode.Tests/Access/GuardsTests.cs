@@ -140,7 +140,8 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     public async Task A_waiting_member_is_cut_off_when_authentication_is_switched_on()
     {
         await _node.ChangeAsync(new() { Kind = Kind.Disable });
-        var waiting = guarded.SendAsync("POST", $"{guarded.Http}/v1/topics/waited/groups/g/receive", """{"member": "m", "waitMs": 20000}""");
+        var waiting = guarded.SendAsync(
+            "POST", $"{guarded.Http}/v1/topics/waited/groups/g/receive", """{"member": "m", "waitMs": 20000}""");
         await Eventually.HoldsAsync("it has joined", async () => await _node.Topics.ListGroupsAsync("waited") is [{ Members.Count: 1 }]);
 
         await _node.EnableAuthAsync();

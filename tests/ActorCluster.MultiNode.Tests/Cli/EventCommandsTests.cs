@@ -44,7 +44,8 @@ public sealed class EventCommandsTests
     public async Task A_table_shows_the_longest_names_whole()
     {
         var (topic, group) = (new string('t', 200), new string('g', 200));
-        var answer = $$"""{"groups": [{"group": "{{group}}", "position": 11, "lag": 22, "deadLetters": 33, "missed": 44, "members": []}]}""";
+        var answer =
+            $$"""{"groups": [{"group": "{{group}}", "position": 11, "lag": 22, "deadLetters": 33, "missed": 44, "members": []}]}""";
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, answer));
         var run = await Tool.RunAsync(OwnProcess.Command("group", "list", topic, "-e", node.Address));
         Assert.Matches($"{topic} +{group} +11 +22 +33 +44", run.Output);

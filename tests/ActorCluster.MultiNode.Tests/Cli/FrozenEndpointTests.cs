@@ -52,7 +52,7 @@ public sealed class FrozenEndpointTests : IDisposable
         using var calls = new ClusterCalls([Frozen, Frozen], ServedNode.Patience, Credentials.None, limit: TimeSpan.FromMilliseconds(100));
         var attempts = 0;
         await Assert.ThrowsAsync<Client.ActorClusterException>(() => new Attempts(calls, Repetition.Read).RunAsync(
-            node => ++attempts <= 2 ? node.SendAsync(new(HttpMethod.Get, "/v1/topics"), default) : throw new InvalidOperationException("again"),
+            node => ++attempts <= 2 ? node.SendAsync(new(HttpMethod.Get, "/"), default) : throw new InvalidOperationException("again"),
             default));
         Assert.Equal(2, attempts);
     }
