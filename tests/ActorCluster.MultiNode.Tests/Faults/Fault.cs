@@ -125,7 +125,9 @@ internal static class NetworkFaults
             {
                 var (from, to) = target.Shuffled is [var one, var other, ..] ? (one, other) : throw new InvalidOperationException("there is no link");
                 network.Cut(from.Number, to.Number);
-                await target.SomeOperationsAsync();
+
+                // Without a majority few operations begin, and the whole fault must end before clients give up after a minute.
+                await Task.WhenAny(target.SomeOperationsAsync(), Task.Delay(TimeSpan.FromSeconds(2)));
                 if (target.Random.Next(3) == 0) network.HealAll();
             }
 
