@@ -40,7 +40,7 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
     private static string Percentiles(List<double> ms)
     {
         ms.Sort();
-        return $"p50 {ms[ms.Count / 2]:F1} ms, p99 {ms[ms.Count * 99 / 100]:F1} ms";
+        return $"p50 {ms[ms.Count / 2]:F2} ms, p99 {ms[ms.Count * 99 / 100]:F1} ms";
     }
 
     private static async Task<string> ReadAllAsync(int events, int readers, Func<Action<int>, CancellationToken, Task> read)
