@@ -114,12 +114,14 @@ public sealed class SagaRegistry
             : (null, $"the definition '{saga.Definition}' at this node has other steps than the saga: {string.Join(", ", saga.Steps)}");
     }
 
-    /// <summary>The first definition that a step would start as a child, and that this node does not know; null for none.</summary>
-    internal string? MissingChildOf(SagaDefinition definition) => definition.Steps
+    /// <summary>The first definition that a saga or one of its children would start, and that this node lacks; null for none.</summary>
+    internal string? MissingChildOf(SagaDefinition definition) => MissingChildOf(definition, seen: []);
+
+    private string? MissingChildOf(SagaDefinition definition, HashSet<string> seen) => definition.Steps
         .Select(step => step.Child switch
         {
-            { Inline: { } inline } => MissingChildOf(inline),
-            { Definition: var name } when Find(name) is null => name,
+            { Inline: { } inline } => MissingChildOf(inline, seen),
+            { Definition: var name } when seen.Add(name) => Find(name) is { } child ? MissingChildOf(child, seen) : name,
             _ => null,
         })
         .FirstOrDefault(name => name is not null);

@@ -7,6 +7,19 @@ namespace ActorCluster.Tests.Sagas;
 public sealed class MissingChildTests
 {
     [Fact]
+    public async Task A_start_is_refused_if_a_child_of_its_child_is_unknown()
+    {
+        SagaDefinition[] definitions =
+        [
+            SagaDefinition.Named("parent").Child("part", "child"),
+            SagaDefinition.Named("child").Child("again", "parent").Child("part", "grandchlid"),
+        ];
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1")], "", definitions);
+        Assert.Contains("no definition 'grandchlid'", (await cluster.Nodes[0].Sagas.StartAsync("s", "parent", "{}")).Failure?.Message);
+    }
+
+    [Fact]
     public async Task A_saga_waits_for_a_leader_that_knows_its_child()
     {
         await using var cluster = await LocalCluster.StartAsync("", SagaDefinition.Named("parent").Child("part", "child"));
