@@ -28,7 +28,7 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
     /// <summary>Whether it is a stream over HTTP, which ends when its caller loses a permission.</summary>
     public bool IsStream { get; init; }
 
-    /// <summary>Whether it may wait for data that do not exist yet. It then ends like a stream.</summary>
+    /// <summary>Whether it may wait for data that do not exist yet. It then fails when its caller loses a permission.</summary>
     public bool MayWait { get; init; }
 
     /// <summary>Whether a failed login is told in the answer to each message, and not by the end of the stream.</summary>

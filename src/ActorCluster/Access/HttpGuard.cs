@@ -50,12 +50,17 @@ internal sealed class HttpGuard(ClusterNode node)
     private static AccessRule RuleOf(IEnumerable<object> metadata, string pattern) =>
         AccessTable.Of($"{string.Join(',', metadata.OfType<IHttpMethodMetadata>().LastOrDefault()?.HttpMethods ?? [])} {pattern}");
 
-    private Task PassAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next) =>
-        !rule.NeedsLogin || node.Gate.IsOpen || (rule.IsDiagnosis && !node.View.Auth.Current.State.IsEnabled)
-            ? AnswerAsync(context, rule, next)
-            : CheckAsync(context, rule, certificate, next);
+    private Task PassAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next)
+    {
+        // Taken before the check, which may wait: a change meanwhile must start the guard, too.
+        var authChanged = node.View.Auth.Current.WhenReplaced;
+        return !rule.NeedsLogin || node.Gate.IsOpen || (rule.IsDiagnosis && !node.View.Auth.Current.State.IsEnabled)
+            ? AnswerAsync(context, rule, authChanged, next)
+            : CheckAsync(context, rule, certificate, authChanged, next);
+    }
 
-    private async Task CheckAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next)
+    private async Task CheckAsync(
+        HttpContext context, AccessRule rule, X509Certificate2? certificate, Task authChanged, RequestDelegate next)
     {
         var level = rule.IsLocal || IsStream(context, rule) ? Consistency.Local
             : rule.IsRead || HttpMethods.IsGet(context.Request.Method) ? AccessRule.LevelOfRead(context, Consistency.Linearizable)
@@ -70,7 +75,7 @@ internal sealed class HttpGuard(ClusterNode node)
             return;
         }
 
-        await AnswerAsync(context, rule, next);
+        await AnswerAsync(context, rule, authChanged, next);
     }
 
     private static bool IsStream(HttpContext context, AccessRule rule) =>
@@ -90,21 +95,44 @@ internal sealed class HttpGuard(ClusterNode node)
         return HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, ErrorCodes.Unauthenticated, refusal.Detail!);
     }
 
-    private Task AnswerAsync(HttpContext context, AccessRule rule, RequestDelegate next) =>
-        IsStream(context, rule) ? GuardAsync(context, next(context)) : rule.MayWait ? WaitAsync(context, next) : next(context);
+    private Task AnswerAsync(HttpContext context, AccessRule rule, Task authChanged, RequestDelegate next) =>
+        IsStream(context, rule) ? StreamAsync(context, next) : rule.MayWait ? WaitAsync(context, authChanged, next) : next(context);
 
-    /// <summary>These calls are many and mostly short, so their guard starts only when users or roles change.</summary>
-    private async Task WaitAsync(HttpContext context, RequestDelegate next)
+    /// <summary>Calls that may wait are many and mostly short, so their guard starts only when users or roles change.</summary>
+    private async Task WaitAsync(HttpContext context, Task authChanged, RequestDelegate next)
     {
-        var changed = node.View.Auth.Current.WhenReplaced;
-        var answer = next(context);
-        await (await Task.WhenAny(answer, changed) == answer ? answer : GuardAsync(context, answer));
+        var aborted = context.RequestAborted;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        context.RequestAborted = ended.Token;
+        try
+        {
+            var answer = next(context);
+            if (await Task.WhenAny(answer, authChanged) != answer)
+            {
+                await Task.WhenAny(answer, node.Gate.GuardStreamAsync(context, ended.Token));
+                await ended.CancelAsync();
+            }
+
+            await answer;
+        }
+        catch (OperationCanceledException)
+            when (ended.IsCancellationRequested && !aborted.IsCancellationRequested && !context.Response.HasStarted)
+        {
+            const string Reason = "the caller's permissions changed while this request waited; it may have taken effect: ask again";
+            context.RequestAborted = aborted;
+            await HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, ErrorCodes.OutcomeUnknown, Reason);
+        }
+        finally
+        {
+            context.RequestAborted = aborted;
+        }
     }
 
-    private async Task GuardAsync(HttpContext context, Task answer)
+    private async Task StreamAsync(HttpContext context, RequestDelegate next)
     {
         using var ended = new CancellationTokenSource();
         var guard = node.Gate.GuardStreamAsync(context, ended.Token);
+        var answer = next(context);
         if (await Task.WhenAny(answer, guard) == guard && guard.Exception is not null)
         {
             context.Abort();

@@ -146,7 +146,25 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
 
         await _node.EnableAuthAsync();
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => waiting);
+        using var answer = await waiting;
+        Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
+        Assert.Contains("permissions", await answer.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task A_wait_for_a_saga_is_cut_off_when_authentication_is_switched_on()
+    {
+        const string Start = """{"id": "awaited", "definition": {"name": "awaited", "steps": [{"name": "wait", "signal": "go"}]}}""";
+        await _node.ChangeAsync(new() { Kind = Kind.Disable });
+        var before = _node.View.Counts!.UnfinishedSagas;
+        var waiting = guarded.SendAsync("POST", $"{guarded.Http}/v1/sagas?wait=20s", Start);
+        await Eventually.HoldsAsync("it has begun", () => _node.View.Counts!.UnfinishedSagas > before);
+
+        await _node.EnableAuthAsync();
+
+        using var answer = await waiting;
+        Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
+        Assert.Contains("permissions", await answer.Content.ReadAsStringAsync());
     }
 
     [Fact]
