@@ -39,7 +39,7 @@ public sealed partial class KeysClient
             }
         }
 
-        await foreach (var change in FollowAsync(watch, cancellationToken).ConfigureAwait(false))
+        await foreach (var change in FollowAsync(watch, now.Header.ClusterId, cancellationToken).ConfigureAwait(false))
         {
             var (current, previous) = (change.IsDeletion ? null : Found(change.Kv), change.PrevKv is null ? null : Found(change.PrevKv));
             yield return new KeyChange(change.Kv.Key.Memory, change.Kv.ModRevision, current, previous);
@@ -52,7 +52,8 @@ public sealed partial class KeysClient
         var now = await RangeAsync(new RangeRequest { Key = Wire(key) }, level: null, cancellationToken).ConfigureAwait(false);
         if (now.Kvs is [var found] && found.CreateRevision == createRevision)
         {
-            var changes = FollowAsync(new WatchCreation { Key = found.Key, StartRevision = now.Header.Revision + 1 }, cancellationToken);
+            var watch = new WatchCreation { Key = found.Key, StartRevision = now.Header.Revision + 1 };
+            var changes = FollowAsync(watch, now.Header.ClusterId, cancellationToken);
             await changes.FirstAsync(change => change.IsDeletion, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -84,10 +85,10 @@ public sealed partial class KeysClient
         }
     }
 
-    private async IAsyncEnumerable<WatchEvent> FollowAsync(WatchCreation watch, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<WatchEvent> FollowAsync(
+        WatchCreation watch, ulong clusterId, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var attempts = new Attempts(_calls, Repetition.Read);
-        ulong? cluster = null;
         while (true)
         {
             var opened = await attempts.RunAsync(node => OpenAsync(node, watch, cancellation), cancellation).ConfigureAwait(false);
@@ -100,7 +101,7 @@ public sealed partial class KeysClient
             }
 
             // After a restore, the revisions that this watch has seen are used again for other changes.
-            if (!opened.First.Canceled && (cluster ??= opened.First.Header.ClusterId) != opened.First.Header.ClusterId)
+            if (!opened.First.Canceled && opened.First.Header.ClusterId != clusterId)
             {
                 throw new ActorClusterException(
                     ErrorCodes.Compacted, "the watch has reached another cluster, perhaps one restored from a backup; read the keys anew");

@@ -29,6 +29,15 @@ public sealed class WatchResumptionTests
         Assert.Contains("another cluster", failure.Message);
     }
 
+    [Fact]
+    public async Task A_watch_fails_if_the_cluster_is_restored_after_its_first_read()
+    {
+        await using var node = await ScriptedNode.StartAsync(Answer(First, []), Answer(Restored, Change(8)));
+        using var client = new ActorClusterClient(node.Address);
+        var failure = await Assert.ThrowsAsync<ActorClusterException>(async () => await client.Keys.WatchAsync("k").FirstAsync());
+        Assert.Contains("another cluster", failure.Message);
+    }
+
     /// <summary>The field of a watch's answer with one put of the key "k".</summary>
     private static byte[] Change(byte revision) => [0x5A, 7, 0x12, 5, 0x0A, 1, (byte)'k', 0x18, revision];
 
