@@ -40,7 +40,8 @@ internal sealed class Patience(TimeSpan? limit)
         catch (OperationCanceledException) when (patience.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
             throw new GrpcException(
-                GrpcStatusCode.DeadlineExceeded, $"{endpoint}: no answer within {limit?.TotalSeconds} s; a write may still be done");
+                GrpcStatusCode.DeadlineExceeded,
+                $"{endpoint}: no answer within {limit?.TotalSeconds} s; if this was a write, it may still be done");
         }
         catch (HttpRequestException e)
             when (e.HttpRequestError == HttpRequestError.HttpProtocolError && Stopwatch.GetElapsedTime(began) > PingAnsweredWithin)

@@ -10,14 +10,13 @@ namespace ActorCluster.Server.Cli;
 /// </summary>
 internal static partial class MistypedOptions
 {
-    /// <summary>One warning for each such argument before <c>--</c>.</summary>
+    /// <summary>One warning for each such argument before <c>--</c>. A program that is to run has options of its own.</summary>
     public static IEnumerable<string> Warnings(ParseResult parsed)
     {
         var unescaped = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Select(token => token.Value).ToHashSet();
         return
             from argument in parsed.CommandResult.Children.OfType<ArgumentResult>()
-            where parsed.Errors.Count == 0 && argument.Argument.Name != LockCommand.ProgramArgument
-            from token in argument.Tokens
+            from token in argument.Argument.Name == LockCommand.ProgramArgument ? argument.Tokens.Take(1) : argument.Tokens
             where LooksLikeOption().IsMatch(token.Value) && unescaped.Contains(token.Value)
             select $"warning: '{PlainText.OneLine(token.Value)}' is not an option of '{parsed.CommandResult.Command.Name}', "
                 + $"and is taken as <{argument.Argument.Name}>; if that is meant, put -- before it";

@@ -19,11 +19,9 @@ internal static class Tables
     /// <summary>Prints a table at least as wide as it needs, also beyond a terminal: a narrower one loses columns or rows.</summary>
     public static void Print(Table table)
     {
-        var before = AnsiConsole.Profile.Width;
         var needed = 1 + Enumerable.Range(0, table.Columns.Count).Sum(column => Fit(table, column) + GapOfColumn);
-        AnsiConsole.Profile.Width = Math.Max(needed, Console.IsOutputRedirected ? WidthWithoutTerminal : before);
+        AnsiConsole.Profile.Width = Math.Max(needed, Console.IsOutputRedirected ? WidthWithoutTerminal : AnsiConsole.Profile.Width);
         AnsiConsole.Write(table);
-        AnsiConsole.Profile.Width = before;
     }
 
     /// <summary>Adds a row of texts as they are. Spectre.Console takes brackets, which an IPv6 address has, for its markup.</summary>
