@@ -40,7 +40,8 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             {
                 var rejoin = attempts++ > 0 || isFirst;
                 var waitMs = rejoin ? 0 : (int)BatchRules.Wait.TotalMilliseconds;
-                return node.SendAsync(Post("receive", new { member, max, rejoin, create = isFirst, waitMs }), cancellation);
+                var body = new { member, max, rejoin, create = isFirst, waitMs, onePerKey = false };
+                return node.SendAsync(Post("receive", body), cancellation);
             },
             cancellation);
     }

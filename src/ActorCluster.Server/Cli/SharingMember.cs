@@ -67,7 +67,7 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
                     }
 
                     var waitMs = rejoin ? 0 : longestWaitMs;
-                    var request = new { member, max = printer.Left, waitMs, rejoin, create = _generation == 0, from };
+                    var request = new { member, max = printer.Left, waitMs, rejoin, create = _generation == 0, from, onePerKey = false };
                     await TakeAsync(await PostAsync("receive", request, mayBeFenced: false, ending), cancellation);
                     rejoin = false;
                 }

@@ -56,7 +56,9 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
     /// Waits for events. It goes through the log only when this node's state says that there may be some, or that the member has to show
     /// that it lives. A call that does not wait always does: this node may not yet have what was just published.
     /// </summary>
-    public async Task<Received> ReceiveAsync(ReceiveEvents receive, TimeSpan wait, CancellationToken cancellationToken)
+    /// <remarks>With <paramref name="guardsUpTo"/>, no answer has a redriven event behind later ones of its key.</remarks>
+    public async Task<Received> ReceiveAsync(
+        ReceiveEvents receive, TimeSpan wait, CancellationToken cancellationToken, bool guardsUpTo = false)
     {
         var began = time.GetTimestamp();
         var query = new ReceiveDueQuery(receive.Topic, receive.Group, receive.Member);
@@ -72,7 +74,7 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
             var due = await AskAsync<ReceiveDue>(query, Consistency.Local, cancellationToken);
 
             // In an answer with 2, 3 and a redriven 1 of one key, completing "up to 2" would cover 1 before it is done.
-            receive = receive with { OnePerKey = wantsOnePerKey || due.HasEventsOutOfOrder };
+            receive = receive with { OnePerKey = wantsOnePerKey || (guardsUpTo && due.HasEventsOutOfOrder) };
             var dueInMs = due.AtUnixMs - time.GetUtcNow().ToUnixTimeMilliseconds();
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;
             if (mustAsk || dueInMs <= 0)

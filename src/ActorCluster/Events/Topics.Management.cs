@@ -103,7 +103,7 @@ public sealed partial class Topics
         Calls.ChangeAsync(new SeekGroup(topic, group, to), cancellationToken);
 
     /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
-    /// <returns>How many.</returns>
+    /// <returns>How many. A dead letter whose event and copy are both removed is forgotten, and not counted.</returns>
     public async Task<int> RedriveAsync(
         string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
         CancellationToken cancellationToken = default) =>

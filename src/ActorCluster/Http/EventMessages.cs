@@ -20,7 +20,7 @@ internal sealed record FetchBody(string Member, int Max = EventRequests.DefaultP
 internal sealed record AckBody(string Member, long Offset);
 
 internal sealed record ReceiveBody(
-    string Member, int Max = EventRequests.DefaultPage, long WaitMs = 0, long RedeliverAfterMs = 0, bool OnePerKey = false,
+    string Member, int Max = EventRequests.DefaultPage, long WaitMs = 0, long RedeliverAfterMs = 0, bool? OnePerKey = null,
     bool Rejoin = false, bool Create = true, JsonElement? From = null);
 
 internal sealed record SettleBody(
@@ -63,7 +63,8 @@ internal sealed record SettledReply(long Position, int Count, IReadOnlyList<long
 
 internal sealed record FetchedReply(
     IEnumerable<EventReply> Events, long Position, string? BusyWith, DateTimeOffset? BusyUntil,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool NoLeader = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool NoLeader = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string[]? Warnings = null);
 
 internal sealed record ReceivedReply(long Generation, long RedeliverAfterMs, IEnumerable<EventReply> Events);
 

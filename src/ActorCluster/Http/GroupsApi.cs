@@ -44,11 +44,12 @@ internal sealed class GroupsApi(ClusterNode node)
         var receive = new ReceiveEvents(context.Topic(), context.Group(), body.Member, body.Max)
         {
             RedeliverAfterMs = body.RedeliverAfterMs,
-            OnePerKey = body.OnePerKey,
+            OnePerKey = body.OnePerKey ?? false,
             Rejoin = body.Rejoin,
             CreateAt = !body.Create ? null : body.From is { } from ? EventRequests.StartOf("from", from) : StartAt.First,
         };
-        var received = await node.Topics.Calls.ReceiveAsync(receive, EventRequests.WaitOf(body.WaitMs), context.RequestAborted);
+        var received = await node.Topics.Calls.ReceiveAsync(
+            receive, EventRequests.WaitOf(body.WaitMs), context.RequestAborted, guardsUpTo: body.OnePerKey is null);
         var events = received.Events.Select(each => new EventReply(each.Event, each.Delivery));
         await HttpReplies.WriteAsync(context, new ReceivedReply(received.Generation, received.RedeliverAfterMs, events));
     }
@@ -109,7 +110,8 @@ internal sealed class GroupsApi(ClusterNode node)
             fetched.Position,
             isBusy ? fetched.BusyWith : null,
             isBusy ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : null,
-            NoLeader: fetched.Events.Count == 0 && node.View.Member.Leader is null));
+            NoLeader: fetched.Events.Count == 0 && node.View.Member.Leader is null,
+            IgnoredNames.InBody(body, "member", "max", "waitMs", "redeliverAfterMs").ForReply()));
     }
 
     public async Task AcknowledgeAsync(HttpContext context)

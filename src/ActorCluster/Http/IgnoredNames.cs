@@ -18,16 +18,14 @@ internal static class IgnoredNames
         select Warning("query parameter", name, known);
 
     /// <summary>The query parameters that the route's description does not have; null if there are none.</summary>
-    public static string[]? InDescribedQuery(HttpContext context)
-    {
-        if (!context.Request.QueryString.HasValue || context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is not { } route)
-        {
-            return null;
-        }
+    public static string[]? InDescribedQuery(HttpContext context) =>
+        context.Request.QueryString.HasValue && context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is { } route
+            ? InQuery(context, [.. route.Query.Select(parameter => parameter.Name)]).ForReply()
+            : null;
 
-        string[] warnings = [.. InQuery(context, [.. route.Query.Select(parameter => parameter.Name)]).Take(MaxWarnings)];
-        return warnings.Length > 0 ? warnings : null;
-    }
+    /// <summary>The first few; null if there are none.</summary>
+    public static string[]? ForReply(this IEnumerable<string> warnings) =>
+        warnings.Take(MaxWarnings).ToArray() is { Length: > 0 } some ? some : null;
 
     /// <summary>Shows names as they were sent: one with half of a surrogate pair cannot be read as a text.</summary>
     public static IEnumerable<string> InBody(JsonElement body, params string[] known) =>
@@ -39,9 +37,9 @@ internal static class IgnoredNames
     /// <summary>Adds the field <c>warnings</c> if there are any.</summary>
     public static JsonObject WithWarnings(this JsonObject answer, IEnumerable<string> warnings)
     {
-        if (warnings.Take(MaxWarnings).Select(text => (JsonNode?)text).ToArray() is { Length: > 0 } some)
+        if (warnings.ForReply() is { } some)
         {
-            answer["warnings"] = new JsonArray(some);
+            answer["warnings"] = new JsonArray([.. some.Select(text => (JsonNode?)text)]);
         }
 
         return answer;

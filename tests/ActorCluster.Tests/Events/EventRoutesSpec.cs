@@ -82,13 +82,16 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     }
 
     [Fact]
-    public async Task An_ignored_query_parameter_is_named_in_the_answer()
+    public async Task An_ignored_parameter_or_field_is_named_in_the_answer()
     {
         var published = await node.CallAsync(201, "POST typos/events?expectedLastOfset=7&envelope=true", "1");
         Assert.Contains("'expectedLastOfset' is ignored", Assert.Single(published.GetProperty("warnings").EnumerateArray()).GetString());
         var page = await node.CallAsync(200, "GET typos/events?form=now&max=1");
         Assert.Contains("'form' is ignored", Assert.Single(page.GetProperty("warnings").EnumerateArray()).GetString());
         Assert.False((await node.CallAsync(200, "GET typos/events?from=1")).TryGetProperty("warnings", out _));
+
+        var fetched = await node.CallAsync(200, "POST typos/groups/g/fetch", """{"member": "m", "from": "now"}""");
+        Assert.Contains("'from' is ignored", Assert.Single(fetched.GetProperty("warnings").EnumerateArray()).GetString());
 
         using var stream = new StreamReader(await node.Http.GetStreamAsync("typos/events?fo%0Arm=now"));
         Assert.StartsWith(@": the query parameter 'fo\nrm' is ignored", await stream.ReadLineAsync());
@@ -115,6 +118,17 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         async Task<List<long>> ReceiveAsync() =>
             [.. (await node.CallAsync(200, "POST behind/groups/g/receive", """{"member": "m"}""")).GetProperty("events").EnumerateArray()
                 .Select(each => each.GetProperty("offset").GetInt64())];
+    }
+
+    [Fact]
+    public async Task A_member_that_asks_for_several_events_of_a_key_gets_them_also_after_a_redrive()
+    {
+        await node.CallAsync(201, "POST several/events", """{"events": [{"key": "k", "data": 1}, {"key": "k", "data": 2}]}""");
+        await node.CallAsync(200, "POST several/groups/g/receive", """{"member": "m"}""");
+        await node.CallAsync(200, "POST several/groups/g/dead-letter", """{"member": "m", "generation": 1, "offsets": [1]}""");
+        await node.CallAsync(200, "POST several/groups/g/redrive");
+        var answer = await node.CallAsync(200, "POST several/groups/g/receive", """{"member": "m", "onePerKey": false}""");
+        Assert.Equal([2, 1], answer.GetProperty("events").EnumerateArray().Select(each => each.GetProperty("offset").GetInt32()));
     }
 
     [Fact]
