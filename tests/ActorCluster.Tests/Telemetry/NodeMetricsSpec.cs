@@ -158,7 +158,9 @@ public sealed partial class NodeMetricsSpec
             Assert.Equal(node == leader ? 1 : 0, heard[(node.Name.Name, "actorcluster.raft.is_leader")]);
         }
 
-        Assert.Contains((leader.Name.Name, "actorcluster.journal.write.duration"), heard.Keys);
+        // The followers alone may have committed the event.
+        await Eventually.HoldsAsync(
+            "the leader writes", () => heard.ContainsKey((leader.Name.Name, "actorcluster.journal.write.duration")));
         var stopped = cluster.Nodes.First(node => node != leader);
         await cluster.KillAsync(stopped);
         await Eventually.HoldsAsync("its meter is gone", () => gone.GetValueOrDefault(stopped.Name.Name) == Read(leader).Types.Count);
