@@ -7,8 +7,7 @@ namespace ActorCluster;
 /// <summary>The failures that a node answers with, in one place: code, what happened, what to do.</summary>
 public static class Failures
 {
-    internal const string TxnTooLong =
-        $"{KvRules.TxnTooLong}; split it, or raise actorcluster.requests.max-operations, which is 128 by default";
+    internal const string TxnTooLong = $"{KvRules.TxnTooLong}; split it, or raise actorcluster.requests.max-operations";
 
     internal static Answer NoLeader(TimeSpan waited) => Of(
         Failure.Types.Code.Unavailable,

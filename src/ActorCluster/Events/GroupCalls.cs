@@ -42,6 +42,11 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
         return TopicChangeTranslation.ToCore((await ExecuteAsync([change], cancellationToken)).TopicChanged);
     }
 
+    /// <summary>Null means all dead letters, and an empty list none. The operation itself takes an empty list for all.</summary>
+    public async Task<TopicChanged> RedriveAsync(
+        string topic, string group, IReadOnlyList<long>? offsets, bool discard, CancellationToken cancellationToken) =>
+        offsets is [] ? new TopicChanged() : await ChangeAsync(new RedriveGroup(topic, group, offsets ?? [], discard), cancellationToken);
+
     /// <summary>Several changes as one command.</summary>
     /// <returns>The result of the first.</returns>
     public async Task<Machine.Wire.OperationResult> ExecuteAsync(IEnumerable<TopicChange> changes, CancellationToken cancellationToken)

@@ -107,7 +107,7 @@ public sealed partial class Topics
     public async Task<int> RedriveAsync(
         string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
         CancellationToken cancellationToken = default) =>
-        offsets is [] ? 0 : (await Calls.ChangeAsync(new RedriveGroup(topic, group, offsets ?? [], discard), cancellationToken)).Count;
+        (await Calls.RedriveAsync(topic, group, offsets, discard, cancellationToken)).Count;
 
     /// <summary>Deletes a group. Its dead-letter topic stays.</summary>
     public Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>

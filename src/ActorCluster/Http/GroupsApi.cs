@@ -84,11 +84,8 @@ internal sealed class GroupsApi(ClusterNode node)
     public async Task RedriveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<RedriveBody>();
-
-        // An empty list names no dead letter, whereas the operation takes it for all.
-        var redriven = body.Offsets is []
-            ? new TopicChanged()
-            : await ChangeAsync(context, new RedriveGroup(context.Topic(), context.Group(), body.Offsets ?? [], body.Discard));
+        var redriven = await node.Topics.Calls.RedriveAsync(
+            context.Topic(), context.Group(), body.Offsets, body.Discard, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new RedrivenReply(redriven.Count, redriven.Gone));
     }
 

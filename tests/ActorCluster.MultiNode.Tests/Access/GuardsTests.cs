@@ -143,12 +143,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
         var waiting = guarded.SendAsync(
             "POST", $"{guarded.Http}/v1/topics/waited/groups/g/receive", """{"member": "m", "waitMs": 20000}""");
         await Eventually.HoldsAsync("it has joined", async () => await _node.Topics.ListGroupsAsync("waited") is [{ Members.Count: 1 }]);
-
-        await _node.EnableAuthAsync();
-
-        using var answer = await waiting;
-        Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
-        Assert.Contains("permissions", await answer.Content.ReadAsStringAsync());
+        await AssertEndsWithAuthenticationAsync(waiting);
     }
 
     [Fact]
@@ -159,12 +154,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
         var before = _node.View.Counts!.UnfinishedSagas;
         var waiting = guarded.SendAsync("POST", $"{guarded.Http}/v1/sagas?wait=20s", Start);
         await Eventually.HoldsAsync("it has begun", () => _node.View.Counts!.UnfinishedSagas > before);
-
-        await _node.EnableAuthAsync();
-
-        using var answer = await waiting;
-        Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
-        Assert.Contains("permissions", await answer.Content.ReadAsStringAsync());
+        await AssertEndsWithAuthenticationAsync(waiting);
     }
 
     [Fact]
@@ -223,5 +213,13 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     {
         Assert.True(await stream.ResponseStream.MoveNext().WaitAsync(ServedNode.Patience));
         return stream.ResponseStream.Current;
+    }
+
+    private async Task AssertEndsWithAuthenticationAsync(Task<HttpResponseMessage> waiting)
+    {
+        await _node.EnableAuthAsync();
+        using var answer = await waiting;
+        Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
+        Assert.Contains("permissions", await answer.Content.ReadAsStringAsync());
     }
 }

@@ -141,6 +141,10 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     }
 
     [Fact]
+    public async Task A_name_with_other_letters_is_told_to_use_ASCII() =>
+        Assert.EndsWith("all in ASCII", (await node.CallAsync(400, "POST K%C3%B6ln/events", "1")).GetProperty("error").GetString());
+
+    [Fact]
     public async Task A_redrive_counts_dead_letters_of_which_no_copy_is_left()
     {
         await node.CallAsync(201, "PUT gone", """{"removeConsumed": true}""");
