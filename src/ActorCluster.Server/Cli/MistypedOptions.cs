@@ -6,11 +6,11 @@ namespace ActorCluster.Server.Cli;
 
 /// <summary>
 /// The parser takes an unknown option for an argument where one is still free: <c>publish orders --kye=a</c> publishes that text.
-/// It may be meant, so the command runs.
+/// The user may mean that text, so the command still runs.
 /// </summary>
 internal static partial class MistypedOptions
 {
-    /// <summary>One warning for each such argument before <c>--</c>. A program that is to run has options of its own.</summary>
+    /// <summary>One warning for each such argument before <c>--</c>. The options of the program behind <c>lock</c> are its own.</summary>
     public static IEnumerable<string> Warnings(ParseResult parsed)
     {
         var unescaped = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Select(token => token.Value).ToHashSet();

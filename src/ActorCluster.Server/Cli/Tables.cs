@@ -38,7 +38,7 @@ internal static class Tables
         return table;
     }
 
-    /// <summary>Has a column wrapped if it is too wide, and gives the least width that it needs.</summary>
+    /// <summary>Wraps a column that is too wide, and returns the width that the column needs.</summary>
     private static int Fit(Table table, int index)
     {
         var (column, options) = (table.Columns[index], RenderOptions.Create(AnsiConsole.Console));

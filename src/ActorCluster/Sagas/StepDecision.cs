@@ -109,7 +109,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         var (its, refusal) = wanted.Inline is null ? leader.Registry.ForNew(wanted.Definition) : (wanted.Inline, null);
         if (its is null)
         {
-            // The node that started the saga had it. Undoing a healthy saga would be worse than waiting for a leader that has it, too.
+            // The node that started the saga had this definition. So the saga is healthy, and waits for another leader.
             leader.Stranded?.Add(leader.Term, saga.Id, refusal!.Failure.Message);
             return new SagaTask.Wait();
         }
