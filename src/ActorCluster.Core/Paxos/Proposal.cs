@@ -72,6 +72,9 @@ internal sealed class Proposal(string key)
     /// <summary>When to send again, or to go on after a pause.</summary>
     public long Due { get; set; }
 
+    /// <summary>How often the message of this phase was sent again.</summary>
+    public int Resends { get; set; }
+
     public int Attempts { get; set; }
 
     /// <summary>Whether some operation has no result yet.</summary>
@@ -83,7 +86,7 @@ internal sealed class Proposal(string key)
     /// <summary>A new question to the voters begins.</summary>
     public void Ask(ProposalPhase phase, long due)
     {
-        (Phase, Due) = (phase, due);
+        (Phase, Due, Resends) = (phase, due, 0);
         Answered.Clear();
         Refused.Clear();
         Last.Clear();

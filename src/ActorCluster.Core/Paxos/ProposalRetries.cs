@@ -22,6 +22,9 @@ internal sealed class ProposalRetries(
     /// <summary>Acceptors let proposers take turns. If they disagree whose turn it is, pauses decide after so many attempts.</summary>
     private const int AttemptsWithoutPause = 4;
 
+    /// <summary>Resends back off, because further copies of a large value only make a slow voter slower.</summary>
+    private const int MostDoublings = 2;
+
     /// <summary>A voter has promised a higher ballot.</summary>
     public void Take(Voter from, Refused refused)
     {
@@ -105,7 +108,7 @@ internal sealed class ProposalRetries(
         }
 
         var eras = gate.Eras;
-        proposal.Due = outbox.Now + options.ResendTicks;
+        proposal.Due = outbox.Now + (options.ResendTicks << Math.Min(++proposal.Resends, MostDoublings));
         switch (proposal.Phase)
         {
             case ProposalPhase.Reading when eras.IsSettled && !eras.Current!.IsQuorum(proposal.Answered):

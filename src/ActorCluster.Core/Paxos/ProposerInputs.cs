@@ -45,7 +45,7 @@ public readonly record struct ProposerOutput(IReadOnlyList<PaxosEnvelope> Send, 
 
 /// <summary>The measures, in ticks.</summary>
 /// <param name="TimeoutTicks">An operation without a result after so long is told so.</param>
-/// <param name="ResendTicks">A message without an answer is sent again after so long.</param>
+/// <param name="ResendTicks">A message without an answer is first sent again after so long; later pauses are longer.</param>
 /// <param name="MaxPauseTicks">
 /// The longest pause of a proposal that others got ahead of several times; the first is a few ticks at most, and it doubles.
 /// </param>

@@ -49,6 +49,25 @@ public sealed class ProposerTests
     }
 
     [Fact]
+    public void Resends_to_silent_voters_back_off_to_a_limit()
+    {
+        Write(Voters[0], "k");
+        List<long> sentAt = [];
+        while (now <= 150)
+        {
+            if (network.RemoveAll(message => message.Sent.To == Voters[1]) > 0)
+            {
+                sentAt.Add(now);
+            }
+
+            Deliver(rounds: 1);
+            Step(Voters[0], new ProposerInput.Tick(++now));
+        }
+
+        Assert.Equal([0, 10, 30, 70, 110, 150], sentAt);
+    }
+
+    [Fact]
     public void A_proposal_does_not_wait_for_a_node_whose_connection_broke()
     {
         MeetHalfway("k");
