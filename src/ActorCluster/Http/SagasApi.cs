@@ -47,9 +47,8 @@ internal sealed class SagasApi(ClusterNode node)
     public async Task StartAsync(HttpContext context)
     {
         var body = await JsonBodies.ReadAsync(context);
-        var id = JsonBodies.Optional(body, "id") is null
-            ? NewId(body, context.Request.Headers["Idempotency-Key"].ToString())
-            : JsonBodies.Text(body, "id");
+        var key = JsonBodies.Optional(body, "id") is null ? context.Request.Headers["Idempotency-Key"].ToString() : null;
+        var id = key is null ? JsonBodies.Text(body, "id") : NewId(body, key);
         var wait = QueryParameters.Duration(context, "wait", s_longestWait);
         var ignored = IgnoredNames.InQuery(context, "wait")
             .Concat(IgnoredNames.InBody(body, "id", "definition", "like", "input", "version", "delay", "startAt"));
@@ -59,6 +58,11 @@ internal sealed class SagasApi(ClusterNode node)
             : await StartAsync(context, body, id, input ?? "{}");
         if (answer.Failure is { } failure)
         {
+            if (failure.Code == Failure.Types.Code.Conflict && key is { Length: > 0 })
+            {
+                failure = new Failure(failure) { Message = $"{failure.Message}; here the header Idempotency-Key decides the id" };
+            }
+
             await HttpReplies.FailAsync(context, failure);
         }
         else if (wait is { } time
