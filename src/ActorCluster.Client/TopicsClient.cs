@@ -48,7 +48,9 @@ public sealed partial class TopicsClient
     /// <param name="topic">The topic; it need not exist yet.</param>
     /// <param name="from">The first offset. To go on later, give the offset after the last one that was done.</param>
     /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="ActorClusterException">The topic is no name, the next event was removed, or no node can be reached.</exception>
+    /// <exception cref="ActorClusterException">
+    /// The topic is no name, the next event was removed, the cluster was restored from a backup, or no node can be reached.
+    /// </exception>
     public async IAsyncEnumerable<Event> SubscribeAsync(
         string topic, long from = 1, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -62,12 +64,13 @@ public sealed partial class TopicsClient
     /// <summary>From 0: from the first event that the topic still has.</summary>
     private async IAsyncEnumerable<Event> FollowAsync(string topic, long from, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var attempts = new Attempts(_calls, Repetition.Read);
+        var (attempts, cluster) = (new Attempts(_calls, Repetition.Read), new FollowedCluster());
         while (true)
         {
             var request = new ApiRequest(HttpMethod.Get, $"{PathOf(topic)}/events?from={from}") { NeedsLeader = true };
             await using var stream = await attempts
                 .RunAsync(node => EventStream.OpenAsync(node, request, cancellationToken), cancellationToken).ConfigureAwait(false);
+            cluster.Require(stream.Response);
             while (await stream.NextAsync().ConfigureAwait(false) is { } next)
             {
                 from = next.Offset + 1;

@@ -25,6 +25,8 @@ internal sealed class EventStream : IAsyncDisposable
     /// <summary>The node has ended it in good order, for example because it knows no leader.</summary>
     public bool IsEndedByNode { get; private set; }
 
+    public HttpResponseMessage Response => _response;
+
     /// <summary>Asks a node for events.</summary>
     /// <exception cref="CallFailedException">It does not send any.</exception>
     public static async Task<EventStream> OpenAsync(NodeCalls node, ApiRequest request, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Server.Client;
 
@@ -130,6 +131,7 @@ internal static class SubscribeCommand
     // Goes on behind the last event when a node dies; another endpoint may take over.
     private static async Task FollowAsync(ClusterClient client, string topic, EventPrinter printer, CancellationToken cancellation)
     {
+        var cluster = new FollowedCluster();
         while (!printer.IsDone && !cancellation.IsCancellationRequested)
         {
             try
@@ -137,6 +139,7 @@ internal static class SubscribeCommand
                 using var response = await client.SendAsync(
                     HttpMethod.Get, $"/v1/topics/{topic}/events?from={printer.Next}", null, cancellation, new(("hasleader", "true")));
                 await ApiCalls.ThrowUnlessOkAsync(response, cancellation);
+                cluster.Require(response);
                 await using var body = await response.Content.ReadAsStreamAsync(cancellation);
                 await foreach (var item in SseParser.Create(body).EnumerateAsync(cancellation))
                 {

@@ -1,6 +1,8 @@
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Grpc;
+using ActorCluster.Machine.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
@@ -70,6 +72,15 @@ internal sealed class EventsApi(ClusterNode node)
         var (topic, start) = (context.Topic(), context.From());
         if (long.TryParse(context.Request.Headers["Last-Event-ID"], out var seen) && seen is >= 0 and < long.MaxValue)
         {
+            if (await EndBeforeAsync(topic, seen, context.RequestAborted) is { } last)
+            {
+                // The client would miss all new events up to the offset that it has seen.
+                var message = $"Last-Event-ID is {seen}, but topic '{topic}' ends at offset {last}; "
+                    + "perhaps the cluster was restored from a backup";
+                await HttpReplies.FailAsync(context, new Failure { Code = Failure.Types.Code.FutureRevision, Message = message });
+                return;
+            }
+
             start = StartAt.Offset(Math.Max(start.Kind == StartKind.Offset ? start.Value : 0, seen + 1));
         }
 
@@ -100,7 +111,29 @@ internal sealed class EventsApi(ClusterNode node)
         var firstPage = new EventsQuery(topic, from, limits.MaxFetchEvents, limits.MaxFetchBytes) { SkipsRemoved = true };
         await node.ReadAsync(firstPage, Consistency.Local, context.RequestAborted);
 
+        if (node.FoundedClusterId is not 0 and var cluster)
+        {
+            context.Response.Headers[FollowedCluster.Header] = $"{cluster:x16}";
+        }
+
         await StreamAsync(context, from, isExact, isMoving ? from.Value - 1 : null, view);
+    }
+
+    /// <summary>The topic's last offset, if a majority confirms that it is less than <paramref name="offset"/>.</summary>
+    private async Task<long?> EndBeforeAsync(string topic, long offset, CancellationToken cancellation)
+    {
+        try
+        {
+            return await LastAsync(Consistency.Local) < offset && node.View.Member.Leader is not null
+                && await LastAsync(Consistency.Linearizable) is var last && last < offset ? last : null;
+        }
+        catch (ReadUnavailableException)
+        {
+            return null; // This node may only be behind.
+        }
+
+        async Task<long> LastAsync(Consistency level) =>
+            (await node.Topics.Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, StartAt.Now), level, cancellation)).Offset.Value - 1;
     }
 
     /// <summary>With the header <c>Idempotency-Key: ID</c>, events without an ID are named by their place: ID, ID#2, ID#3.</summary>

@@ -41,6 +41,15 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    public async Task A_subscriber_ends_in_a_restored_cluster()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.EventOf("a", 1), ScriptedNode.EventOf("b", 2));
+        var run = await Tool.RunAsync(OwnProcess.Command("subscribe", "t", "--count", "2", "-e", node.Address));
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("another cluster", run.Error);
+    }
+
+    [Fact]
     public async Task A_table_shows_the_longest_names_whole()
     {
         var (topic, group) = (new string('t', 200), new string('g', 200));

@@ -48,6 +48,14 @@ internal sealed class ScriptedNode : IAsyncDisposable
         return context.Response.WriteAsync(body);
     };
 
+    /// <summary>A stream of a cluster that ends after one event.</summary>
+    public static Func<HttpContext, Task> EventOf(string cluster, int offset) => context =>
+    {
+        context.Response.Headers["actorcluster-cluster-id"] = cluster;
+        return context.Response.WriteAsync(
+            $$"""id: {{offset}}{{'\n'}}data: {"offset":{{offset}},"at":"2030-01-31T12:00:00Z","type":"","key":"","data":1}{{"\n\n"}}""");
+    };
+
     /// <summary>A call of etcd's interface that fails.</summary>
     public static Func<HttpContext, Task> Refuse(int status, string message, string detail = "") => context =>
     {

@@ -38,6 +38,18 @@ public sealed class WatchResumptionTests
         Assert.Contains("another cluster", failure.Message);
     }
 
+    [Fact]
+    public async Task A_subscription_goes_on_in_its_cluster_and_fails_in_one_that_was_restored()
+    {
+        await using var node =
+            await ScriptedNode.StartAsync(ScriptedNode.EventOf("a", 1), ScriptedNode.EventOf("a", 2), ScriptedNode.EventOf("b", 3));
+        using var client = new ActorClusterClient(node.Address);
+        await using var events = client.Topics.SubscribeAsync("t").GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync() && await events.MoveNextAsync());
+        var failure = await Assert.ThrowsAsync<ActorClusterException>(async () => await events.MoveNextAsync());
+        Assert.Contains("another cluster", failure.Message);
+    }
+
     /// <summary>The field of a watch's answer with one put of the key "k".</summary>
     private static byte[] Change(byte revision) => [0x5A, 7, 0x12, 5, 0x0A, 1, (byte)'k', 0x18, revision];
 

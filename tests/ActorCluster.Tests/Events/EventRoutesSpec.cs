@@ -230,6 +230,24 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     }
 
     [Fact]
+    public async Task A_stream_is_not_resumed_after_an_event_that_does_not_exist()
+    {
+        await node.CallAsync(201, "POST restored/events", "1");
+        Assert.Empty(await PageAsync("restored/events", "Last-Event-ID: 1"));
+        Assert.Empty(await PageAsync("unborn/events", "Last-Event-ID: 0"));
+        var problem = await node.CallAsync(416, "GET restored/events", null, "Last-Event-ID: 2");
+        Assert.StartsWith("Last-Event-ID is 2, but topic 'restored' ends at offset 1", problem.GetProperty("error").GetString());
+    }
+
+    [Fact]
+    public async Task A_stream_names_its_cluster()
+    {
+        await node.CallAsync(201, "POST named/events", "1");
+        using var stream = await node.Http.GetAsync("named/events", HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal([$"{node.Node.ClusterId:x16}"], stream.Headers.GetValues("actorcluster-cluster-id"));
+    }
+
+    [Fact]
     public async Task The_leader_makes_a_dead_letter_although_no_member_asks_any_more()
     {
         await node.CallAsync(201, "PUT idle/groups/g", """{"maxAttempts": 1, "redeliverAfterMs": 1}""");
