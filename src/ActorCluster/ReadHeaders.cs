@@ -41,21 +41,11 @@ public static class ReadHeaders
         return asked.Error is { } error ? throw new FormatException(error) : asked;
     }
 
-    /// <summary>A length of time: a number and ms, s or m.</summary>
-    /// <exception cref="FormatException">It is none, or not more than nothing.</exception>
+    /// <exception cref="FormatException">The text is no length of time, or it is zero.</exception>
     internal static TimeSpan Age(string text) => Duration(text) ?? throw new FormatException($"{MaxAge} is '{text}'; give an age like 500ms or 2s");
 
-    /// <summary>A length of time: a number and ms, s or m. Null: it is none, or not more than nothing.</summary>
-    public static TimeSpan? Duration(string text)
-    {
-        var (digits, unit) = text.EndsWith("ms", StringComparison.Ordinal) ? (text[..^2], 1L)
-            : text.EndsWith('s') ? (text[..^1], 1_000L)
-            : text.EndsWith('m') ? (text[..^1], 60_000L)
-            : (text, 0L);
-        return unit > 0 && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
-            ? TimeSpan.FromMilliseconds(number * unit)
-            : null;
-    }
+    /// <summary>A length of time such as 500ms, 1.5s or 1h30m. Null: the text is no such time, or it is zero.</summary>
+    public static TimeSpan? Duration(string text) => DurationText.Parse(text) is { Ticks: > 0 } duration ? duration : null;
 
     /// <summary>Says in the headers of a response what its answer rests on.</summary>
     internal static void Prove(IHeaderDictionary headers, ReadAnswer answer)

@@ -12,8 +12,6 @@ namespace ActorCluster.Server.Cli;
 /// <summary>How a command ends: expected failures become one clear line on standard error and an exit code that is not 0.</summary>
 internal static partial class CommandRun
 {
-    private const int LongestTimeoutSeconds = 24 * 60 * 60;
-
     /// <summary>Where the cluster is.</summary>
     public static Option<string?> EndpointsOption() => new("--endpoints", "-e")
     {
@@ -32,17 +30,18 @@ internal static partial class CommandRun
     public static void OnCluster(
         this Command command, Option<string?> endpoints, Func<ClusterClient, ParseResult, CancellationToken, Task<int>> action)
     {
-        var timeout = new Option<int>("--timeout")
+        var timeout = new Option<TimeSpan>("--timeout")
         {
-            Description = "Give up a request that has no answer after so many seconds. Default: wait as long as the node shows that it lives",
-            HelpName = "SECONDS",
-        }.Between(1, LongestTimeoutSeconds);
+            Description = "Give up a request that has no answer after this time. Default: wait as long as the node shows that it lives",
+            HelpName = "TIME",
+            CustomParser = NumberOptions.Seconds("--timeout", "100ms", "1d"),
+        };
         command.Options.Add(endpoints);
         command.Options.Add(timeout);
         var credentials = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => GuardAsync(async () =>
         {
-            var answersWithin = parsed.GetValue(timeout) is > 0 and var seconds ? TimeSpan.FromSeconds(seconds) : (TimeSpan?)null;
+            var answersWithin = parsed.GetValue(timeout) is { Ticks: > 0 } given ? given : (TimeSpan?)null;
             using var client = new ClusterClient(
                 KnownEndpoints.Resolve(parsed.GetValue(endpoints)), answersWithin, credentials: credentials.Read(parsed));
             return await action(client, parsed, cancellation);

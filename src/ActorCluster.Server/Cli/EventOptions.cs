@@ -12,16 +12,6 @@ internal static partial class EventOptions
 {
     public const string Starts = "first, last, now, an offset, or a time like 2030-01-31T12:00:00Z";
 
-    private static readonly Dictionary<string, long> Times = new(StringComparer.OrdinalIgnoreCase)
-    {
-        ["ms"] = 1,
-        ["s"] = 1000,
-        ["m"] = 60_000,
-        ["min"] = 60_000,
-        ["h"] = 3_600_000,
-        ["d"] = 86_400_000,
-    };
-
     private static readonly Dictionary<string, long> Sizes = new(StringComparer.OrdinalIgnoreCase)
     {
         [""] = 1,
@@ -42,12 +32,11 @@ internal static partial class EventOptions
 
     public static Option<string?> Text(string name, string description) => new(name) { Description = description };
 
-    /// <summary>A time needs its unit: a bare 7 must not remove all that is older than 7 ms.</summary>
-    public static long? Milliseconds(this ParseResult parsed, Option<string?> option) =>
-        Amount(option.Name, parsed.GetValue(option), Times, "a time like 500ms, 30s, 15m, 12h or 7d");
+    public static long? Milliseconds(this ParseResult parsed, Option<string?> option) => Amount(
+        parsed, option, text => (long?)DurationText.Parse(text)?.TotalMilliseconds, "a time like 500ms, 30s, 15m, 12h or 7d");
 
     public static long? Size(this ParseResult parsed, Option<string?> option) =>
-        Amount(option.Name, parsed.GetValue(option), Sizes, "a size like 500MB or 10GiB");
+        Amount(parsed, option, Bytes, "a size like 500MB or 10GiB");
 
     public static string Start(string name, string? text) =>
         text is null ? "first"
@@ -56,20 +45,20 @@ internal static partial class EventOptions
 
     public static string Json(object body) => JsonSerializer.Serialize(body, TopicsClient.BodyOptions);
 
-    private static long? Amount(string name, string? text, Dictionary<string, long> units, string example)
-    {
-        if (text is null or "0")
+    private static long? Amount(ParseResult parsed, Option<string?> option, Func<string, long?> parse, string example) =>
+        parsed.GetValue(option) switch
         {
-            return text is null ? null : 0;
-        }
+            null => null,
+            "0" => 0,
+            var text => parse(text) ?? throw new FormatException($"{option.Name}: give {example}, not '{PlainText.OneLine(text)}'"),
+        };
 
-        var match = AmountPattern().Match(text);
-        return match.Success && units.TryGetValue(match.Groups[2].Value, out var factor)
-            && decimal.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) * factor is <= long.MaxValue and var amount
-            ? (long)Math.Ceiling(amount)
-            : throw new FormatException($"{name}: give {example}, not '{PlainText.OneLine(text)}'");
-    }
+    private static long? Bytes(string text) =>
+        SizePattern().Match(text) is { Success: true } match && Sizes.TryGetValue(match.Groups[2].Value, out var factor)
+        && decimal.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) * factor is <= long.MaxValue and var bytes
+            ? (long)Math.Ceiling(bytes)
+            : null;
 
     [GeneratedRegex(@"^\s*([0-9]{1,15}(?:\.[0-9]{1,6})?)\s*([A-Za-z]*)\s*$")]
-    private static partial Regex AmountPattern();
+    private static partial Regex SizePattern();
 }

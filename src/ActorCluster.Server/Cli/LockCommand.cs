@@ -32,14 +32,16 @@ internal static class LockCommand
         return command;
     }
 
-    public static Option<int> TtlOption() => new Option<int>("--ttl")
+    public static Option<TimeSpan> TtlOption() => new("--ttl")
     {
-        Description = "If this process dies, the next one waits for so many seconds",
-        DefaultValueFactory = _ => 10,
-    }.Between(2, 24 * 60 * 60);
+        Description = "If this process dies, the next one waits for this time",
+        HelpName = "TIME",
+        DefaultValueFactory = _ => TimeSpan.FromSeconds(10),
+        CustomParser = NumberOptions.Seconds("--ttl", "2s", "1d"),
+    };
 
     /// <summary>Takes a lock and holds it until the program ends, or without one until a signal comes.</summary>
-    public static async Task<int> HoldAsync(ClusterClient client, string name, string value, int ttlSeconds, string[] program)
+    public static async Task<int> HoldAsync(ClusterClient client, string name, string value, TimeSpan ttl, string[] program)
     {
         if (name.Length == 0)
         {
@@ -49,7 +51,7 @@ internal static class LockCommand
         using var calls = await client.AcrossNodesAsync(CancellationToken.None, mayWait: true);
         using var stop = new StopSignal(onlyInput: false);
         using var givenUp = new CancellationTokenSource();
-        var taking = new LocksClient(calls).AcquireAsync(name, TimeSpan.FromSeconds(ttlSeconds), value, givenUp.Token);
+        var taking = new LocksClient(calls).AcquireAsync(name, ttl, value, givenUp.Token);
         await Task.WhenAny(taking, stop.WhenSignalled, Task.Delay(client.AnswersWithin ?? Timeout.InfiniteTimeSpan));
         await givenUp.CancelAsync();
         if ((await Task.WhenAny(taking)).IsCanceled)

@@ -31,6 +31,21 @@ internal static class NumberOptions
         return argument;
     }
 
+    /// <summary>Takes a time with a unit, or a bare number of seconds.</summary>
+    public static Func<ArgumentResult, TimeSpan> Seconds(string name, string shortest, string? longest = null) => result =>
+    {
+        var text = result.Tokens.Count == 1 ? result.Tokens[0].Value : "";
+        var time = DurationText.Parse(text.All(each => each is '.' or (>= '0' and <= '9')) ? $"{text}s" : text);
+        if (time >= DurationText.Parse(shortest) && (longest is null || time <= DurationText.Parse(longest)))
+        {
+            return time.Value;
+        }
+
+        var range = longest is null ? $"{shortest} or more" : $"from {shortest} to {longest}";
+        result.AddError($"{name}: give seconds or a time like 30s or 5m, {range}, not '{text}'");
+        return TimeSpan.Zero;
+    };
+
     /// <summary>Refuses what is no length of time.</summary>
     public static Option<string?> Duration(this Option<string?> option)
     {

@@ -1,11 +1,9 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
 /// <summary>Query parameters that are more than a text.</summary>
-internal static partial class QueryParameters
+internal static class QueryParameters
 {
     /// <summary>A duration such as 500ms, 30s or 2m; null where there is none.</summary>
     /// <exception cref="BadRequestException">It is no duration, or too long.</exception>
@@ -16,13 +14,11 @@ internal static partial class QueryParameters
             return null;
         }
 
-        var match = DurationPattern().Match(text);
-        var unit = match.Groups[2].Value switch { "ms" => 1, "s" => 1000, _ => 60_000 };
-        return match.Success && TimeSpan.FromMilliseconds(long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture) * unit) is var duration
-            && duration <= longest
-                ? duration
-                : throw new BadRequestException(
-                    $"the query parameter {name} is '{PlainText.OneLine(text)}'; it must be a duration of up to {longest.TotalMinutes}m, such as 500ms, 30s or 2m");
+        return DurationText.Parse(text) is { } duration && duration <= longest
+            ? duration
+            : throw new BadRequestException(
+                $"the query parameter {name} is '{PlainText.OneLine(text)}'; "
+                + $"it must be a duration of up to {longest.TotalMinutes}m, such as 500ms, 30s or 2m");
     }
 
     /// <summary>True or false; null where there is none.</summary>
@@ -45,7 +41,4 @@ internal static partial class QueryParameters
             }
         }
     }
-
-    [GeneratedRegex("^([0-9]{1,9})(ms|s|m)$", RegexOptions.CultureInvariant)]
-    private static partial Regex DurationPattern();
 }

@@ -17,7 +17,7 @@ internal static class SagaRequests
         StartAt = (OptionalText(body, "delay"), OptionalText(body, "startAt")) switch
         {
             (null, null) => null,
-            ({ } delay, null) => now + (SagaFields.ParseDuration(delay) ?? throw Wrong("delay", delay, ADuration)),
+            ({ } delay, null) => now + (DurationText.Parse(delay) ?? throw Wrong("delay", delay, ADuration)),
             (null, { } time) => SagaFields.ParseTime(time) ?? throw Wrong("startAt", time, ATime),
             _ => throw new BadRequestException("give a delay or a time to start at, not both"),
         },
@@ -44,7 +44,7 @@ internal static class SagaRequests
 
         // The plus sign of an offset arrives as a space if it was not escaped.
         long? Time(string name) => Text(name) is { } text
-            ? (SagaFields.ParseTime(text) ?? SagaFields.ParseTime(text.Replace(' ', '+')) ?? now - SagaFields.ParseDuration(text)
+            ? (SagaFields.ParseTime(text) ?? SagaFields.ParseTime(text.Replace(' ', '+')) ?? now - DurationText.Parse(text)
                 ?? throw Wrong(name, text, $"{ATime}, or {ADuration} before now")).ToUnixTimeMilliseconds()
             : null;
     }

@@ -165,7 +165,7 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
     }
 
     private Func<SagaStepContext, TimeSpan> Duration(string name) =>
-        Value(name, ParseDuration, "a duration such as 30s, 12h or 7d: a whole number and one unit");
+        Value(name, DurationText.Parse, "a duration such as 30s, 1h30m or 7d");
 
     /// <summary>A field whose text may come from placeholders. It is checked as early as its value is known.</summary>
     private Func<SagaStepContext, T> Value<T>(string name, Func<string, T?> parse, string what)

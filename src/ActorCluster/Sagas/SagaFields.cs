@@ -7,8 +7,6 @@ namespace ActorCluster.Sagas;
 /// <summary>Reads the fields of a definition in JSON. Each method throws a <see cref="FormatException"/> that names the place.</summary>
 internal static partial class SagaFields
 {
-    private const double LongestMs = 1000 * 365 * 86_400_000.0;
-
     /// <summary>An object with none but the given fields; null: with any.</summary>
     public static JsonObject Object(JsonNode? node, string place, string[]? fields)
     {
@@ -45,17 +43,8 @@ internal static partial class SagaFields
         : throw new FormatException($"{place}: '{name}' must be true or false");
 
     public static TimeSpan Duration(JsonObject parent, string name, string place) =>
-        ParseDuration(Text(parent, name, place)) ?? throw new FormatException($"{place}: '{name}' must be a duration such as 200ms or 5s");
-
-    /// <summary>A whole number with ms, s, m, h or d; null for any other text. More than a thousand years count as that.</summary>
-    public static TimeSpan? ParseDuration(string text)
-    {
-        var match = DurationPattern().Match(text);
-        var unit = match.Groups[2].Value switch { "ms" => 1, "s" => 1000, "m" => 60_000, "h" => 3_600_000, _ => 86_400_000 };
-        return match.Success
-            ? TimeSpan.FromMilliseconds(Math.Min(long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) * unit, LongestMs))
-            : null;
-    }
+        DurationText.Parse(Text(parent, name, place))
+        ?? throw new FormatException($"{place}: '{name}' must be a duration such as 200ms or 5s");
 
     /// <summary>A date or a time as ISO 8601 writes it, in UTC unless it has an offset; null for any other text.</summary>
     public static DateTimeOffset? ParseTime(string text) =>
@@ -90,9 +79,6 @@ internal static partial class SagaFields
             },
         };
     }
-
-    [GeneratedRegex("^([0-9]{1,9})(ms|s|m|h|d)$")]
-    private static partial Regex DurationPattern();
 
     [GeneratedRegex("^[0-9]{4}-[0-9]{2}-[0-9]{2}")]
     private static partial Regex DatePattern();

@@ -204,7 +204,7 @@ public class SagaFlowTests(SagaHost host)
 
     [Theory]
     [InlineData("{'name':'a','sleep':5}", "steps[0].sleep: '5' is not a duration")]
-    [InlineData("{'name':'a','sleep':'1.5h'}", "a whole number and one unit")]
+    [InlineData("{'name':'a','sleep':'6M'}", "a duration such as 30s, 1h30m or 7d")]
     [InlineData("{'name':'a','sleep':'1s','signal':'go'}", "steps[0]: 'sleep' and 'signal' need a step each")]
     [InlineData("{'name':'a','sleep':'{input.for}'}", "steps[0].sleep: 'soon' is not a duration")]
     [InlineData("{'name':'a','sleepUntil':'01/02/2030'}", "is not a time")]
