@@ -1,10 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http;
-using ActorCluster.Server.Client;
-using Google.Protobuf;
 
 namespace ActorCluster.Server.Cli;
 
@@ -33,37 +29,14 @@ internal static class AuthCommand
         {
             var status = await auth.CallAsync<AuthStatusResponse>(new AuthStatusRequest());
             var line = $"authentication is {(status.Enabled ? "on" : "off")}";
-            return (new { enabled = status.Enabled, revision = status.AuthRevision }, [line]);
+            return new Printout(new { enabled = status.Enabled, revision = status.AuthRevision }, line);
         }),
     };
 
     /// <summary>Has a command make a change, and print the line that tells of it.</summary>
-    public static Command Changes(this Command command, Func<AuthCalls, ParseResult, Task<string>> change)
-    {
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
-        {
-            Console.WriteLine(PlainText.OneLine(await change(new AuthCalls(client, cancellation), parsed)));
-            return ExitCodes.Ok;
-        });
-        return command;
-    }
+    public static Command Changes(this Command command, Func<AuthCalls, ParseResult, Task<string>> change) =>
+        command.Shows(async (auth, parsed) => Printout.Done(await change(auth, parsed)));
 
-    /// <summary>Has a command print an answer as lines or as JSON.</summary>
-    public static Command Shows(this Command command, Func<AuthCalls, ParseResult, Task<(object Json, IEnumerable<string> Lines)>> ask)
-    {
-        var output = CommandRun.OutputOption();
-        command.Options.Add(output);
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
-        {
-            var (json, lines) = await ask(new AuthCalls(client, cancellation), parsed);
-            var isJson = parsed.GetValue(output) == "json";
-            foreach (var line in isJson ? [JsonSerializer.Serialize(json, HttpReplies.Json)] : lines.Select(PlainText.OneLine))
-            {
-                Console.WriteLine(line);
-            }
-
-            return ExitCodes.Ok;
-        });
-        return command;
-    }
+    public static Command Shows(this Command command, Func<AuthCalls, ParseResult, Task<Printout>> ask) =>
+        command.Printing((client, parsed, cancellation) => ask(new AuthCalls(client, cancellation), parsed));
 }

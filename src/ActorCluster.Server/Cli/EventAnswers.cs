@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -11,31 +10,17 @@ internal static class EventAnswers
     public static Command Calling(
         this Command command, HttpMethod method, Func<ParseResult, string> path, Func<ParseResult, object>? body,
         Action<JsonElement> print) =>
-        command.Printing(
-            (client, parsed, cancellation) =>
-                client.CallAsync(method, path(parsed), body is null ? null : EventOptions.Json(body(parsed)), cancellation),
-            print);
+        command.Printing(async (client, parsed, cancellation) => Printout.Of(
+            await client.CallAsync(method, path(parsed), body is null ? null : EventOptions.Json(body(parsed)), cancellation), print));
 
-    public static Command Printing(
-        this Command command, Func<ClusterClient, ParseResult, CancellationToken, Task<JsonElement>> ask, Action<JsonElement> print)
+    /// <summary>Makes a command of reads, whose consistency the user can choose.</summary>
+    public static Command Reading(
+        this Command command, Func<Func<string, Task<JsonElement>>, ParseResult, Task<JsonElement>> read, Action<JsonElement> print)
     {
-        var output = CommandRun.OutputOption();
-        command.Options.Add(output);
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
-        {
-            var answer = await ask(client, parsed, cancellation);
-            if (parsed.GetValue(output) == "json")
-            {
-                Console.WriteLine(answer.GetRawText());
-            }
-            else
-            {
-                print(answer);
-            }
-
-            return ExitCodes.Ok;
-        });
-        return command;
+        var level = new ReadOptions();
+        level.AddTo(command);
+        return command.Printing(async (client, parsed, cancellation) => Printout.Of(
+            await read(path => client.CallAsync(HttpMethod.Get, path, null, cancellation, level.Metadata(parsed)), parsed), print));
     }
 
     public static void PrintConfigured(JsonElement answer) =>

@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventAnswers;
 using static ActorCluster.Server.Cli.EventOptions;
 
@@ -23,8 +22,8 @@ internal static class GroupCommand
     {
         Configure(),
         new Command("list", "Lists groups with their lag") { AnyTopic }
-            .Printing(ListAsync, answer => PrintTable(answer.GetProperty("groups"), ["topic", .. Fields, "members"])),
-        new Command("show", "Shows a group, its options and its members") { Topic, Group }.Printing(ShowAsync, Print),
+            .Reading(ListAsync, answer => PrintTable(answer.GetProperty("groups"), ["topic", .. Fields, "members"])),
+        new Command("show", "Shows a group, its options and its members") { Topic, Group }.Reading(ShowAsync, Print),
         new Command("seek", "Moves a group, forwards or back") { Topic, Group, To }.Calling(
             HttpMethod.Post,
             parsed => $"{PathOf(parsed)}/seek",
@@ -101,17 +100,17 @@ internal static class GroupCommand
         }
     }
 
-    private static async Task<JsonElement> ListAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<JsonElement> ListAsync(Func<string, Task<JsonElement>> get, ParseResult parsed)
     {
         var topics = parsed.GetValue(AnyTopic) is { } one
             ? [one]
-            : (await client.CallAsync(HttpMethod.Get, "/v1/topics", null, cancellation)).GetProperty("topics").EnumerateArray()
+            : (await get("/v1/topics")).GetProperty("topics").EnumerateArray()
                 .Where(topic => topic.GetProperty("groups").GetArrayLength() > 0).Select(topic => topic.GetProperty("topic").GetString()!);
         List<JsonObject> groups = [];
         foreach (var topic in topics)
         {
             var path = $"/v1/topics/{ApiCalls.PathName("topic", topic)}/groups";
-            foreach (var group in (await client.CallAsync(HttpMethod.Get, path, null, cancellation)).GetProperty("groups").EnumerateArray())
+            foreach (var group in (await get(path)).GetProperty("groups").EnumerateArray())
             {
                 groups.Add(JsonObject.Create(group)!);
                 groups[^1].Insert(0, "topic", topic);
@@ -121,9 +120,9 @@ internal static class GroupCommand
         return JsonSerializer.SerializeToElement(new { groups });
     }
 
-    private static async Task<JsonElement> ShowAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<JsonElement> ShowAsync(Func<string, Task<JsonElement>> get, ParseResult parsed)
     {
-        var group = await client.CallAsync(HttpMethod.Get, PathOf(parsed), null, cancellation);
+        var group = await get(PathOf(parsed));
         return group.GetProperty("exists").GetBoolean()
             ? group
             : throw new GrpcException(GrpcStatusCode.NotFound, $"topic '{parsed.GetValue(Topic)}' has no group '{parsed.GetValue(Group)}'");

@@ -52,16 +52,7 @@ internal static class KvCommand
             var response = await client.RangeAsync(new RangeRequest { Key = key, RangeEnd = end, Serializable = parsed.GetValue(local) }, cancellation, metadata);
             if (parsed.GetValue(Output) == "json")
             {
-                var rows = response.Kvs.Select(kv => new
-                {
-                    key = kv.Key.ToStringUtf8(),
-                    value = kv.Value.ToStringUtf8(),
-                    version = kv.Version,
-                    createRevision = kv.CreateRevision,
-                    modRevision = kv.ModRevision,
-                    keyBase64 = Base64UnlessText(kv.Key.Span),
-                    valueBase64 = Base64UnlessText(kv.Value.Span),
-                });
+                var rows = response.Kvs.Select(JsonOf);
                 Console.WriteLine(JsonSerializer.Serialize(new { revision = response.Header.Revision, kvs = rows, proof = ReadOptions.Proof(metadata) }, WithoutNulls));
             }
             else
@@ -90,16 +81,24 @@ internal static class KvCommand
     private static Command Compact()
     {
         var revision = new Argument<long>("revision") { Description = "The oldest revision that stays readable" }.AtLeast(1);
-        var command = new Command("compact", "Forgets old versions of keys") { revision };
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
+        return new Command("compact", "Forgets old versions of keys") { revision }.Printing(async (client, parsed, cancellation) =>
         {
             var request = new CompactionRequest { Revision = parsed.GetValue(revision) };
             await client.FirstAsync("/etcdserverpb.KV/Compact", request, CompactionResponse.Parser, cancellation);
-            Console.WriteLine("OK");
-            return ExitCodes.Ok;
+            return Printout.Done("OK");
         });
-        return command;
     }
+
+    public static object JsonOf(KeyValue pair) => new
+    {
+        key = pair.Key.ToStringUtf8(),
+        value = pair.Value.ToStringUtf8(),
+        version = pair.Version,
+        createRevision = pair.CreateRevision,
+        modRevision = pair.ModRevision,
+        keyBase64 = Base64UnlessText(pair.Key.Span),
+        valueBase64 = Base64UnlessText(pair.Value.Span),
+    };
 
     /// <summary>Prints the bytes as they were written: they need not be text.</summary>
     public static void Print(IEnumerable<KeyValue> pairs, bool withKeys)

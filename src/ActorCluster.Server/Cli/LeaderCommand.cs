@@ -14,7 +14,7 @@ internal static class LeaderCommand
     {
         var to = new Argument<string>("node") { Description = "The member that is to lead" };
         var command = new Command("move", "Hands leadership to another member; no request fails meanwhile") { to };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, cancellation) =>
         {
             var name = parsed.GetValue(to)!;
             var members = (await client.MembersAsync(cancellation)).Members;
@@ -28,9 +28,7 @@ internal static class LeaderCommand
             using var channel = client.ChannelTo(address);
             var moved = await channel.CallAsync(
                 "/etcdserverpb.Maintenance/MoveLeader", new MoveLeaderRequest { TargetID = target.ID }, MoveLeaderResponse.Parser, cancellation);
-            Console.WriteLine($"{name} leads term {moved.Header.RaftTerm}");
-            return ExitCodes.Ok;
+            return new Printout(new { leader = name, term = moved.Header.RaftTerm }, $"{name} leads term {moved.Header.RaftTerm}");
         });
-        return command;
     }
 }

@@ -11,13 +11,15 @@ internal static class LeaseCommand
 {
     private const string Service = "/etcdserverpb.Lease";
 
+    private static readonly Argument<string> Id = new("id") { Description = "The lease" };
+
     public static Command Create() => new("lease", "Leases: their keys are deleted when they are not renewed in time")
     {
         Grant(),
-        List(),
-        OnLease("show", "Prints the time that a lease has left, and its keys", ShowAsync),
-        OnLease("keep-alive", "Renews a lease until Ctrl-C; exit code 1 if it is lost", KeepAliveAsync),
-        OnLease("revoke", "Ends a lease and deletes its keys", RevokeAsync),
+        new Command("list", "Prints the IDs of all leases").Printing(ListAsync),
+        new Command("show", "Prints the time that a lease has left, and its keys") { Id }.Printing(ShowAsync),
+        KeepAlive(),
+        new Command("revoke", "Ends a lease and deletes its keys") { Id }.Printing(RevokeAsync),
     };
 
     /// <exception cref="FormatException">The text is no ID.</exception>
@@ -27,57 +29,51 @@ internal static class LeaseCommand
 
     private static Command Grant()
     {
-        var seconds = new Argument<long>("seconds") { Description = "How long it lasts without a renewal" }.AtLeast(1);
-        var command = new Command("grant", "Creates a lease and prints its ID") { seconds };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        var time = new Argument<TimeSpan>("seconds")
         {
-            var request = new LeaseGrantRequest { TTL = parsed.GetValue(seconds) };
+            Description = "How long it lasts without a renewal: seconds, or a time like 5m",
+            CustomParser = NumberOptions.Seconds("seconds", "1s"),
+        };
+        return new Command("grant", "Creates a lease and prints its ID") { time }.Printing(async (client, parsed, cancellation) =>
+        {
+            var request = new LeaseGrantRequest { TTL = (long)Math.Ceiling(parsed.GetValue(time).TotalSeconds) };
             var lease = await client.FirstAsync($"{Service}/LeaseGrant", request, LeaseGrantResponse.Parser, cancellation);
-            Console.WriteLine($"{lease.ID:x16}");
-            return ExitCodes.Ok;
+            return new Printout(new { id = $"{lease.ID:x16}", grantedSeconds = lease.TTL }, $"{lease.ID:x16}");
         });
-        return command;
     }
 
-    private static Command List()
+    private static async Task<Printout> ListAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
     {
-        var command = new Command("list", "Prints the IDs of all leases");
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, _, cancellation) =>
-        {
-            var all = await client.FirstAsync($"{Service}/LeaseLeases", new LeaseLeasesRequest(), LeaseLeasesResponse.Parser, cancellation);
-            all.Leases.ToList().ForEach(lease => Console.WriteLine($"{lease.ID:x16}"));
-            return ExitCodes.Ok;
-        });
-        return command;
+        var all = await client.FirstAsync($"{Service}/LeaseLeases", new LeaseLeasesRequest(), LeaseLeasesResponse.Parser, cancellation);
+        var leases = all.Leases.Select(lease => $"{lease.ID:x16}");
+        return new Printout(new { leases }, leases);
     }
 
-    private static Command OnLease(string name, string description, Func<ClusterClient, long, CancellationToken, Task> action)
+    private static async Task<Printout> ShowAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
     {
-        var id = new Argument<string>("id") { Description = "The lease" };
-        var command = new Command(name, description) { id };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
-        {
-            await action(client, ParseId(parsed.GetValue(id)!), cancellation);
-            return ExitCodes.Ok;
-        });
-        return command;
-    }
-
-    private static async Task ShowAsync(ClusterClient client, long id, CancellationToken cancellation)
-    {
-        var request = new LeaseTimeToLiveRequest { ID = id, Keys = true };
+        var request = new LeaseTimeToLiveRequest { ID = ParseId(parsed.GetValue(Id)!), Keys = true };
         var lease = await client.FirstAsync($"{Service}/LeaseTimeToLive", request, LeaseTimeToLiveResponse.Parser, cancellation);
         if (lease.TTL < 0)
         {
-            throw new ActorClusterException(ErrorCodes.NotFound, $"lease {id:x16} has ended, or never existed");
+            throw new ActorClusterException(ErrorCodes.NotFound, $"lease {request.ID:x16} has ended, or never existed");
         }
 
-        Console.WriteLine($"{lease.TTL} s of {lease.GrantedTTL} s left");
-        lease.Keys.ToList().ForEach(key => Console.WriteLine(PlainText.OneLine(key.ToStringUtf8())));
+        var keys = lease.Keys.Select(key => key.ToStringUtf8());
+        return new Printout(
+            new { id = $"{request.ID:x16}", grantedSeconds = lease.GrantedTTL, secondsLeft = lease.TTL, keys },
+            keys.Prepend($"{lease.TTL} s of {lease.GrantedTTL} s left"));
     }
 
-    private static async Task KeepAliveAsync(ClusterClient client, long id, CancellationToken cancellation)
+    private static Command KeepAlive()
     {
+        var command = new Command("keep-alive", "Renews a lease until Ctrl-C; exit code 1 if it is lost") { Id };
+        command.OnCluster(CommandRun.EndpointsOption(), KeepAliveAsync);
+        return command;
+    }
+
+    private static async Task<int> KeepAliveAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    {
+        var id = ParseId(parsed.GetValue(Id)!);
         using var calls = await client.AcrossNodesAsync(cancellation);
         var lease = await new LeasesClient(calls).KeepAliveAsync(id, cancellation);
         Console.WriteLine($"renewing lease {id:x16} until Ctrl-C");
@@ -88,9 +84,10 @@ internal static class LeaseCommand
         throw new ActorClusterException(ErrorCodes.NotFound, $"lease {id:x16} is lost: {cause}");
     }
 
-    private static async Task RevokeAsync(ClusterClient client, long id, CancellationToken cancellation)
+    private static async Task<Printout> RevokeAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
     {
-        await client.FirstAsync($"{Service}/LeaseRevoke", new LeaseRevokeRequest { ID = id }, LeaseRevokeResponse.Parser, cancellation);
-        Console.WriteLine("OK");
+        var request = new LeaseRevokeRequest { ID = ParseId(parsed.GetValue(Id)!) };
+        await client.FirstAsync($"{Service}/LeaseRevoke", request, LeaseRevokeResponse.Parser, cancellation);
+        return Printout.Done("OK");
     }
 }

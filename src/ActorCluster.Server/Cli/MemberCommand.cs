@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Client;
@@ -11,34 +10,8 @@ internal static class MemberCommand
 {
     public static Command Create() => new("member", "Shows and changes the members of the cluster") { List(), Add(), Promote(), Remove(), Update(), RepairCommand.Create() };
 
-    private static Command List()
-    {
-        var output = CommandRun.OutputOption();
-        var command = new Command("list", "Shows the members, as a majority knows them") { output };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
-        {
-            var members = (await client.ConfirmedMembersAsync(cancellation)).Members;
-            if (parsed.GetValue(output) == "json")
-            {
-                var rows = members.Select(member => new
-                {
-                    id = member.ID.ToString("x"),
-                    name = member.Name,
-                    role = RoleOf(member),
-                    remoting = HostOf(member.PeerURLs),
-                    client = HostOf(member.ClientURLs),
-                });
-                Console.WriteLine(JsonSerializer.Serialize(new { members = rows }, new JsonSerializerOptions(JsonSerializerDefaults.Web)));
-            }
-            else
-            {
-                Print(members);
-            }
-
-            return ExitCodes.Ok;
-        });
-        return command;
-    }
+    private static Command List() => new Command("list", "Shows the members, as a majority knows them")
+        .Printing(async (client, _, cancellation) => PrintoutOf((await client.ConfirmedMembersAsync(cancellation)).Members));
 
     private static Command Add()
     {
@@ -48,7 +21,7 @@ internal static class MemberCommand
         var http = new Option<string?>("--http") { Description = "Its HTTP address, host:port" };
         var learner = new Option<bool>("--learner") { Description = "It only learns until it is promoted; otherwise it votes as soon as it has caught up" };
         var command = new Command("add", "Adds a member, before its node is started with --join") { name, remoting, client, http, learner };
-        command.OnCluster(CommandRun.EndpointsOption(), async (cluster, parsed, cancellation) =>
+        return command.Printing(async (cluster, parsed, cancellation) =>
         {
             var added = await cluster.AddMemberAsync(
                 new MemberAddRequest
@@ -61,36 +34,32 @@ internal static class MemberCommand
                 },
                 cancellation);
             var join = added.Members.Where(member => member.ID != added.Member.ID).Select(member => HostOf(member.ClientURLs)).Where(host => host.Length > 0);
-            Print(added.Members);
-            Console.WriteLine($"{added.Member.Name} is a learner{(added.Member.IsToVote ? ", and votes as soon as it has caught up" : "")}. Start its node, whose file names it, with an empty folder:");
-            Console.WriteLine($"  actorcluster node --config FILE --name {added.Member.Name} --join {string.Join(',', join)}");
-            return ExitCodes.Ok;
+            return PrintoutOf(
+                added.Members,
+                $"{added.Member.Name} is a learner{(added.Member.IsToVote ? ", and votes as soon as it has caught up" : "")}. "
+                    + "Start its node, whose file names it, with an empty folder:",
+                $"  actorcluster node --config FILE --name {added.Member.Name} --join {string.Join(',', join)}");
         });
-        return command;
     }
 
     private static Command Promote()
     {
         var name = NameArgument("A learner that has caught up");
         var command = new Command("promote", "Gives a learner a vote") { name };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, cancellation) =>
         {
-            Print((await client.PromoteMemberAsync(await IdOfAsync(client, parsed.GetValue(name)!, cancellation), cancellation)).Members);
-            return ExitCodes.Ok;
+            return PrintoutOf((await client.PromoteMemberAsync(await IdOfAsync(client, parsed.GetValue(name)!, cancellation), cancellation)).Members);
         });
-        return command;
     }
 
     private static Command Remove()
     {
         var name = NameArgument("The member that goes, whether it runs or not");
         var command = new Command("remove", "Removes a member; its node stops for good") { name };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, cancellation) =>
         {
-            Print((await client.RemoveMemberAsync(await IdOfAsync(client, parsed.GetValue(name)!, cancellation), cancellation)).Members);
-            return ExitCodes.Ok;
+            return PrintoutOf((await client.RemoveMemberAsync(await IdOfAsync(client, parsed.GetValue(name)!, cancellation), cancellation)).Members);
         });
-        return command;
     }
 
     private static Command Update()
@@ -100,7 +69,7 @@ internal static class MemberCommand
         var address = new Option<string?>("--client") { Description = "Its client address, host:port" };
         var http = new Option<string?>("--http") { Description = "Its HTTP address, host:port" };
         var command = new Command("update", "Changes a member's addresses in the log; a node that starts at others does it by itself") { name, remoting, address, http };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, cancellation) =>
         {
             var request = new MemberUpdateRequest
             {
@@ -109,10 +78,8 @@ internal static class MemberCommand
                 Http = parsed.GetValue(http) ?? "",
             };
             if (parsed.GetValue(remoting) is { } peers) request.PeerURLs.Add(peers);
-            Print((await client.UpdateMemberAsync(request, cancellation)).Members);
-            return ExitCodes.Ok;
+            return PrintoutOf((await client.UpdateMemberAsync(request, cancellation)).Members);
         });
-        return command;
     }
 
     private static Argument<string> NameArgument(string description) => new("name") { Description = description };
@@ -125,11 +92,23 @@ internal static class MemberCommand
             ?? throw new GrpcException(GrpcStatusCode.NotFound, $"no member is called {name}; there are {string.Join(", ", members.Select(member => member.Name))}");
     }
 
-    private static void Print(IEnumerable<Member> members)
+    private static Printout PrintoutOf(IEnumerable<Member> all, params string[] advice)
     {
-        var table = Tables.Of("id", "name", "role", "remoting", "client");
-        foreach (var member in members) table.AddTexts(member.ID.ToString("x"), member.Name, RoleOf(member), HostOf(member.PeerURLs), HostOf(member.ClientURLs));
-        Tables.Print(table);
+        var members = all.Select(member => new
+        {
+            id = member.ID.ToString("x"),
+            name = member.Name,
+            role = RoleOf(member),
+            remoting = HostOf(member.PeerURLs),
+            client = HostOf(member.ClientURLs),
+        }).ToList();
+        return new Printout(new { members }, () =>
+        {
+            var table = Tables.Of("id", "name", "role", "remoting", "client");
+            members.ForEach(member => table.AddTexts(member.id, member.name, member.role, member.remoting, member.client));
+            Tables.Print(table);
+            Array.ForEach(advice, Console.WriteLine);
+        });
     }
 
     private static string RoleOf(Member member) => !member.IsLearner ? "voter" : member.IsToVote ? "learner, to vote" : "learner";

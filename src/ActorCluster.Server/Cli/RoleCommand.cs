@@ -41,12 +41,12 @@ internal static class RoleCommand
             var held = (await auth.CallAsync<AuthRoleGetResponse>(new AuthRoleGetRequest { Role = parsed.GetValue(Name) })).Perm;
             var permissions = held.Select(
                 one => new { access = Word(one), key = one.Key.ToStringUtf8(), end = one.RangeEnd.ToStringUtf8() });
-            return (new { permissions }, held.Select(one => $"{Word(one)} {Shown(one)}"));
+            return new Printout(new { permissions }, held.Select(one => $"{Word(one)} {Shown(one)}"));
         }),
         new Command("list", "Lists the roles").Shows(async (auth, _) =>
         {
             var roles = (await auth.CallAsync<AuthRoleListResponse>(new AuthRoleListRequest())).Roles;
-            return (new { roles }, roles);
+            return new Printout(new { roles }, roles);
         }),
         new Command("grant-permission", "Lets a role read or write") { Name, Kind, Key, End, Prefix, FromKey }.Changes(GrantAsync),
         new Command("revoke-permission", "Takes back the permission for this very range") { Name, Key, End, Prefix, FromKey }

@@ -104,9 +104,12 @@ internal static class SagaCommand
         var id = new Argument<string>("id") { Description = "The saga" };
         var wait = new Option<bool>("--wait") { Description = "Wait for the end; exit code 1 unless it is completed" };
         var command = new Command("show", "Shows one saga with its history") { id, wait, Output };
+        var level = new ReadOptions();
+        level.AddTo(command);
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
-            var saga = await GetAsync(client, parsed.GetValue(id)!, cancellation);
+            var path = "/v1/sagas/" + Uri.EscapeDataString(parsed.GetValue(id)!);
+            var saga = await client.CallAsync(HttpMethod.Get, path, null, cancellation, level.Metadata(parsed));
             if (parsed.GetValue(wait))
             {
                 return await FollowAsync(client, parsed, wait, saga, cancellation);
@@ -135,6 +138,8 @@ internal static class SagaCommand
             ["until"] = new("--until") { Description = "Only those started before this time or age" },
         };
         filters.Values.ToList().ForEach(command.Add);
+        var level = new ReadOptions();
+        level.AddTo(command);
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var query = $"?limit={parsed.GetValue(limit)}";
@@ -143,7 +148,7 @@ internal static class SagaCommand
             if (parsed.GetValue(after) is { } last) query += "&after=" + Uri.EscapeDataString(last);
             query += string.Concat(filters.Select(filter =>
                 parsed.GetValue(filter.Value) is { } value ? $"&{filter.Key}={Uri.EscapeDataString(value)}" : ""));
-            var answer = await client.CallAsync(HttpMethod.Get, "/v1/sagas" + query, null, cancellation);
+            var answer = await client.CallAsync(HttpMethod.Get, "/v1/sagas" + query, null, cancellation, level.Metadata(parsed));
             if (parsed.GetValue(Output) == "json")
             {
                 Console.WriteLine(answer.GetRawText());
@@ -160,9 +165,6 @@ internal static class SagaCommand
         });
         return command;
     }
-
-    private static Task<JsonElement> GetAsync(ClusterClient client, string id, CancellationToken cancellation) =>
-        client.CallAsync(HttpMethod.Get, "/v1/sagas/" + Uri.EscapeDataString(id), null, cancellation);
 
     private static async Task<JsonElement> EndAsync(ClusterClient client, string id, CancellationToken cancellation)
     {

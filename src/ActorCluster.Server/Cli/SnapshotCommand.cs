@@ -16,21 +16,21 @@ internal static class SnapshotCommand
     {
         var local = new Option<bool>("--local") { Description = "Take what the node has, if it has lost its majority" };
         var command = new Command("save", "Writes everything that the log holds into a file") { Backup, local };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, cancellation) =>
         {
             var (path, needsLeader) = (PathToWrite(parsed.GetValue(Backup)!), !parsed.GetValue(local));
             using var calls = await client.AcrossNodesAsync(cancellation);
-            return Print(await new Attempts(calls, Repetition.Read).RunAsync(
+            return PrintoutOf(await new Attempts(calls, Repetition.Read).RunAsync(
                 node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, cancellation)), cancellation));
         });
-        return command;
     }
 
     private static Command Status()
     {
-        var command = new Command("status", "Checks a backup and says what it holds") { Backup };
-        command.SetAction((parsed, _) =>
-            CommandRun.GuardAsync(() => Task.FromResult(Print(new BackupFile(parsed.GetValue(Backup)!.FullName)))));
+        var output = CommandRun.OutputOption();
+        var command = new Command("status", "Checks a backup and says what it holds") { Backup, output };
+        command.SetAction((parsed, _) => CommandRun.GuardAsync(
+            () => Task.FromResult(PrintoutOf(new BackupFile(parsed.GetValue(Backup)!.FullName)).PrintAs(parsed.GetValue(output)))));
         return command;
     }
 
@@ -49,7 +49,7 @@ internal static class SnapshotCommand
                 throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
             }
 
-            Print(new BackupFile(source.FullName));
+            PrintoutOf(new BackupFile(source.FullName)).Print();
             OwnerOnly.CreateFolder(folder.FullName);
             await using var bytes = source.OpenRead();
             await WriteAsync(Path.Combine(folder.FullName, BackupFile.RestoreName), bytes.CopyToAsync);
@@ -122,12 +122,10 @@ internal static class SnapshotCommand
         }
     }
 
-    private static int Print(BackupFile backup)
-    {
-        Console.WriteLine($"revision    {backup.Revision}");
-        Console.WriteLine($"last write  {backup.LastWrite?.ToString("u") ?? "none"}");
-        Console.WriteLine($"bytes       {backup.Bytes}");
-        Console.WriteLine($"checksum    {backup.Checksum}");
-        return ExitCodes.Ok;
-    }
+    private static Printout PrintoutOf(BackupFile backup) => new(
+        new { backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum },
+        $"revision    {backup.Revision}",
+        $"last write  {backup.LastWrite?.ToString("u") ?? "none"}",
+        $"bytes       {backup.Bytes}",
+        $"checksum    {backup.Checksum}");
 }

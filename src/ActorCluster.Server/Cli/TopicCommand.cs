@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventAnswers;
@@ -16,13 +15,13 @@ internal static class TopicCommand
     {
         Configure(),
         new Command("list", "Lists the topics")
-            .Calling(HttpMethod.Get, _ => "/v1/topics", null, answer => PrintTable(answer.GetProperty("topics"), Fields)),
+            .Reading((get, _) => get("/v1/topics"), answer => PrintTable(answer.GetProperty("topics"), Fields)),
         new Command("show", "Shows a topic and its options") { Topic }
-            .Calling(HttpMethod.Get, EventOptions.TopicPath, null, answer => PrintFields(answer, Fields)),
+            .Reading((get, parsed) => get(parsed.TopicPath()), answer => PrintFields(answer, Fields)),
         new Command("delete", "Deletes a topic with its events and groups") { Topic }
             .Calling(HttpMethod.Delete, EventOptions.TopicPath, null, _ => Console.WriteLine("deleted")),
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
-            .Printing(PublishAsync, answer => PrintTable(answer.GetProperty("batches"), "firstOffset", "lastOffset")),
+            .Printing(PublishAsync),
     };
 
     private static Command Configure()
@@ -45,10 +44,11 @@ internal static class TopicCommand
         };
     }
 
-    private static async Task<JsonElement> PublishAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<Printout> PublishAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
     {
         using var input = new MemoryStream();
         await Console.OpenStandardInput().CopyToAsync(input, cancellation);
-        return await client.CallAsync(HttpMethod.Post, "/v1/events", null, cancellation, body: input.ToArray());
+        var answer = await client.CallAsync(HttpMethod.Post, "/v1/events", null, cancellation, body: input.ToArray());
+        return new Printout(answer, () => PrintTable(answer.GetProperty("batches"), "firstOffset", "lastOffset"));
     }
 }

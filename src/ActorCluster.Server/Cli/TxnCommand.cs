@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using ActorCluster.Kv.Wire;
 
 namespace ActorCluster.Server.Cli;
@@ -21,7 +22,7 @@ internal static class TxnCommand
         {
             conditions, success, failure,
         };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, cancellation) =>
         {
             var txn = new TxnRequest
             {
@@ -35,10 +36,18 @@ internal static class TxnCommand
             }
 
             var response = await client.FirstAsync("/etcdserverpb.KV/Txn", txn, TxnResponse.Parser, cancellation);
-            Console.WriteLine(response.Succeeded ? "SUCCESS" : "FAILURE");
-            KvCommand.Print(response.Responses.SelectMany(result => result.ResponseRange?.Kvs ?? []), withKeys: true);
-            return response.Succeeded ? ExitCodes.Ok : ExitCodes.Failed;
+            var found = response.Responses.SelectMany(result => result.ResponseRange?.Kvs ?? []);
+            var json = new { succeeded = response.Succeeded, revision = response.Header.Revision, kvs = found.Select(KvCommand.JsonOf) };
+            return new Printout(JsonSerializer.SerializeToElement(json, KvCommand.WithoutNulls), Print)
+            {
+                ExitCode = response.Succeeded ? ExitCodes.Ok : ExitCodes.Failed,
+            };
+
+            void Print()
+            {
+                Console.WriteLine(response.Succeeded ? "SUCCESS" : "FAILURE");
+                KvCommand.Print(found, withKeys: true);
+            }
         });
-        return command;
     }
 }

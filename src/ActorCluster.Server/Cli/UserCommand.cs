@@ -31,12 +31,12 @@ internal static class UserCommand
         new Command("get", "Lists a user's roles") { Name }.Shows(async (auth, parsed) =>
         {
             var roles = (await auth.CallAsync<AuthUserGetResponse>(new AuthUserGetRequest { Name = parsed.GetValue(Name) })).Roles;
-            return (new { roles }, roles);
+            return new Printout(new { roles }, roles);
         }),
         new Command("list", "Lists the users").Shows(async (auth, _) =>
         {
             var users = (await auth.CallAsync<AuthUserListResponse>(new AuthUserListRequest())).Users;
-            return (new { users }, users);
+            return new Printout(new { users }, users);
         }),
         new Command("grant-role", "Gives a user a role") { Name, Role }.Changes(async (auth, parsed) =>
         {

@@ -1,0 +1,53 @@
+using System.CommandLine;
+using System.Text.Json;
+using ActorCluster.Http;
+using ActorCluster.Server.Client;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary>The result of a command, in both forms that <c>--output</c> can choose.</summary>
+/// <param name="Json">A <see cref="JsonElement"/>, which is printed as it came, or an object to serialize.</param>
+/// <param name="Print">Prints it for people.</param>
+internal sealed record Printout(object Json, Action Print)
+{
+    public Printout(object json, params IEnumerable<string> lines)
+        : this(json, () => lines.Select(PlainText.OneLine).ToList().ForEach(Console.WriteLine))
+    {
+    }
+
+    public int ExitCode { get; init; } = ExitCodes.Ok;
+
+    public static Printout Of(JsonElement json, Action<JsonElement> print) => new(json, () => print(json));
+
+    /// <summary>The answer of a change that has no result.</summary>
+    public static Printout Done(string message) => new(new { message }, message);
+
+    /// <returns>The exit code.</returns>
+    public int PrintAs(string? output)
+    {
+        if (output == "json")
+        {
+            Console.WriteLine(Json is JsonElement json ? json.GetRawText() : JsonSerializer.Serialize(Json, HttpReplies.Json));
+        }
+        else
+        {
+            Print();
+        }
+
+        return ExitCode;
+    }
+}
+
+/// <summary>Makes commands that ask the cluster and print one <see cref="Printout"/>.</summary>
+internal static class PrintingCommands
+{
+    public static Command Printing(this Command command, Func<ClusterClient, ParseResult, CancellationToken, Task<Printout>> ask)
+    {
+        var output = CommandRun.OutputOption();
+        command.Options.Add(output);
+        command.OnCluster(
+            CommandRun.EndpointsOption(),
+            async (client, parsed, cancellation) => (await ask(client, parsed, cancellation)).PrintAs(parsed.GetValue(output)));
+        return command;
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text.Json;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Operating;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
+using ActorCluster.Tests.Client;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Cli;
+
+/// <summary>Options that mean the same in every command.</summary>
+public sealed class CommonOptionsTests
+{
+    [Fact]
+    public async Task Leases_transactions_and_backups_answer_in_JSON_and_take_times_with_units()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        var lease = await JsonAsync(0, "lease", "grant", "1m30s", "--timeout", "0.5m");
+        var id = lease.GetProperty("id").GetString()!;
+        Assert.Equal(90, lease.GetProperty("grantedSeconds").GetInt32());
+        await JsonAsync(0, "kv", "put", "a", "1", "--lease", id);
+        Assert.Equal("""["a"]""", $"{(await JsonAsync(0, "lease", "show", id)).GetProperty("keys")}");
+        Assert.Equal($$"""{"leases":["{{id}}"]}""", $"{await JsonAsync(0, "lease", "list")}");
+        Assert.Equal(
+            """{"succeeded":false,"revision":2,"kvs":[{"key":"a","value":"1","version":1,"createRevision":2,"modRevision":2}]}""",
+            $"{await JsonAsync(1, "kv", "txn", "--if", "value(a) = 2", "--else", "get a")}");
+
+        var backup = Path.Combine(node.Node.Settings.DataDirectory, "backup");
+        var saved = await JsonAsync(0, "snapshot", "save", backup);
+        Assert.Equal(2, saved.GetProperty("revision").GetInt32());
+        Assert.Equal($"{saved}", (await Tool.RunAsync(OwnProcess.Command("snapshot", "status", backup, "-o", "json"))).Output.Trim());
+        Assert.Equal("""{"message":"role r added"}""", $"{await JsonAsync(0, "role", "add", "r")}");
+
+        async Task<JsonElement> JsonAsync(int exitCode, params string[] arguments)
+        {
+            var run = await node.RunAsync([.. arguments, "-o", "json"]);
+            Assert.True(run.ExitCode == exitCode, run.ToString());
+            return JsonElement.Parse(run.Output);
+        }
+    }
+
+    [Theory]
+    [InlineData("topic list")]
+    [InlineData("group list")]
+    [InlineData("group show t g")]
+    [InlineData("saga list")]
+    [InlineData("saga show s")]
+    public async Task Each_read_of_a_command_has_the_chosen_consistency(string command)
+    {
+        const string Answer = """{"exists": true, "topics": [{"topic": "t", "groups": ["g"]}], "groups": []}""";
+        await using var node = await ScriptedNode.StartAsync(context =>
+            ScriptedNode.Json(context.Request.Headers[ReadHeaders.Consistency] == "local" ? 200 : 503, Answer)(context));
+        var run = await Tool.RunAsync(OwnProcess.Command($"{command} --consistency local -o json -e {node.Address}".Split(' ')));
+        Assert.True(run.ExitCode == 0, run.ToString());
+    }
+}
