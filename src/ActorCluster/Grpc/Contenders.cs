@@ -1,6 +1,7 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Machine.Wire;
 using Akka.Event;
 using Google.Protobuf;
 using Grpc.Core;
@@ -25,18 +26,32 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
         ReadAnswer? confirmed = null;
         try
         {
-            await calls.RunAsync(context, async cancellationToken => confirmed = await queue.WhenFirstAsync(own, cancellationToken));
+            await calls.RunAsync(context, WaitAsync);
         }
         finally
         {
-            // A key that this call has not created may be that of a call which holds the lock.
-            var leaves = context.CancellationToken.IsCancellationRequested && own.Version == 1;
-            if (leaves && (await queue.LeaveAsync(own)).Failure is { } failure)
+            if (context.CancellationToken.IsCancellationRequested && (await queue.LeaveAsync(own)).Failure is { } failure)
             {
                 node.System.Log.Info("A waiter that gave up keeps its place until lease {0} ends: {1}", $"{lease:x}", failure.Message);
             }
         }
 
-        return (own, node.Header(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText)));
+        return (own, node.Header(confirmed!));
+
+        // Another call with the same lease takes the key along when it gives up. This one still wants the lock, and joins again.
+        async Task WaitAsync(CancellationToken cancellationToken)
+        {
+            while ((confirmed = await queue.WhenFirstAsync(own, cancellationToken)) is null)
+            {
+                try
+                {
+                    own = await queue.JoinAsync(lease, value);
+                }
+                catch (CommandFailedException failed) when (failed.Code == Failure.Types.Code.NotFound)
+                {
+                    throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText);
+                }
+            }
+        }
     }
 }

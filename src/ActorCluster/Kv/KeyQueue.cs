@@ -55,12 +55,28 @@ internal sealed class KeyQueue(IReplica replica, KeyFeed feed, TimeProvider time
         }
     }
 
-    /// <summary>Leaves the queue, unless the contender has joined again meanwhile, for example at another node.</summary>
-    public Task<Answer> LeaveAsync(Wire.KeyValue own) => ExecuteAsync(new TxnRequest
+    /// <summary>
+    /// Leaves the queue, unless the contender has joined again meanwhile, for example at another node. A key that an earlier call created
+    /// stays while it is first: that call may hold the lock.
+    /// </summary>
+    public Task<Answer> LeaveAsync(Wire.KeyValue own)
     {
-        Compare = { new Compare { Key = own.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = own.ModRevision } },
-        Success = { new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = own.Key } } },
-    });
+        var delete = new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = own.Key } };
+        var noneIsOlder = new Compare
+        {
+            Key = ByteString.CopyFrom(Keys.Key.Span),
+            RangeEnd = ByteString.CopyFrom(Keys.End.Span),
+            Target = Compare.Types.CompareTarget.Create,
+            Result = Compare.Types.CompareResult.Greater,
+            CreateRevision = own.CreateRevision - 1,
+        };
+        var deleteUnlessFirst = new RequestOp { RequestTxn = new TxnRequest { Compare = { noneIsOlder }, Failure = { delete } } };
+        return ExecuteAsync(new TxnRequest
+        {
+            Compare = { new Compare { Key = own.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = own.ModRevision } },
+            Success = { own.Version == 1 ? delete : deleteUnlessFirst },
+        });
+    }
 
     /// <summary>The first contender's key; null if the queue is empty.</summary>
     /// <param name="at">

@@ -36,7 +36,7 @@ public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluste
     }
 
     [Fact]
-    public async Task A_repeated_call_that_is_given_up_leaves_the_key_of_the_first()
+    public async Task A_repeated_call_that_is_given_up_does_not_end_the_first()
     {
         var holder = await _one.Locks.LockAsync(new() { Name = Bytes("twice") });
         var request = new V3Lockpb.LockRequest { Name = Bytes("twice"), Lease = await _one.GrantAsync() };
@@ -52,6 +52,21 @@ public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluste
         await _other.Locks.UnlockAsync(new() { Key = holder.Key });
         await first;
         Assert.Equal(1, await _one.CountAsync("twice/"));
+    }
+
+    [Fact]
+    public async Task A_waiter_that_gives_up_after_repeating_its_call_leaves()
+    {
+        await _one.Locks.LockAsync(new() { Name = Bytes("again") });
+        var request = new V3Lockpb.LockRequest { Name = Bytes("again"), Lease = await _one.GrantAsync() };
+        await _one.PutAsync($"again/{request.Lease:x}", lease: request.Lease); // As a call leaves it whose node has stopped.
+        using var watch = await _one.WatchAsync(new() { Key = Bytes($"again/{request.Lease:x}") });
+        using (_other.Locks.LockAsync(request))
+        {
+            await NextAsync(watch.ResponseStream);
+        }
+
+        await Eventually.HoldsAsync("the holder is alone", async () => await _one.CountAsync("again/") == 1);
     }
 
     [Fact]
