@@ -57,16 +57,18 @@ public sealed class ClientListener : IAsyncDisposable
 
     private static WebApplication Build(ClusterNode node, NodeSettings settings)
     {
+        var largest = settings.Requests.MaxBytes + OverheadBytes;
+
         // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddRoutingCore();
-        GrpcServices.Add(builder.Services, node, settings.Requests.MaxBytes + OverheadBytes);
+        builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>().AddRoutingCore();
+        GrpcServices.Add(builder.Services, node, largest);
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.RequestHeaderEncodingSelector = name => AuthorityEncoding.Of(name) ?? CloudEventBodies.EncodingOf(name);
-            kestrel.Limits.MaxRequestBodySize = settings.Requests.MaxBytes + OverheadBytes;
+            kestrel.Limits.MaxRequestBodySize = largest;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
             kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
@@ -75,7 +77,6 @@ public sealed class ClientListener : IAsyncDisposable
             ClientPorts.Listen(kestrel, settings, node.System.Log);
         });
         var web = builder.Build();
-        var largest = settings.Requests.MaxBytes + OverheadBytes;
         var grpc = new GrpcEndpoint(KvService.Of(node), KvService.ReadsOf(node), largest, node.System.Log, node.Metrics.Grpc);
         web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
         web.Use(JsonGateway.AnswerAsync);
@@ -87,5 +88,13 @@ public sealed class ClientListener : IAsyncDisposable
         web.Use(new HttpGuard(node).PassAsync);
         GrpcServices.Map(web);
         return web;
+    }
+
+    /// <summary>Leaves the signals to the process. The default lifetime would catch them and end only the streams.</summary>
+    private sealed class OwnedLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -6,6 +6,7 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 internal static partial class UnixSignal
 {
     public const int HangUp = 1;
+    public const int Quit = 3;
     public const int Kill = 9;
     public const int Terminate = 15;
     public const int Continue = 18;

@@ -56,5 +56,27 @@ public sealed class NodeProcessTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task SIGQUIT_ends_a_node_instead_of_only_its_streams()
+    {
+        var file = Path.Combine(_folder, "n1.conf");
+        await File.WriteAllTextAsync(file, ServedNode.Member("n1"));
+        var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
+        var start = OperatingSystem.IsLinux() ? new("env", ["--default-signal=QUIT", node.FileName, .. node.ArgumentList]) : node;
+        (start.RedirectStandardOutput, start.WorkingDirectory) = (true, _folder);
+        using var process = Process.Start(start)!;
+        try
+        {
+            Assert.True(await process.PrintsAsync("serves clients"));
+            UnixSignal.Send(process.Id, UnixSignal.Quit);
+            await process.WaitForExitAsync().WaitAsync(ServedNode.Patience);
+            Assert.Equal(128 + UnixSignal.Quit, process.ExitCode);
+        }
+        finally
+        {
+            process.Kill();
+        }
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }
