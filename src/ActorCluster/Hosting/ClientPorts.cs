@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Security;
+using System.Net.Sockets;
 using ActorCluster.Client.Tls;
 using ActorCluster.Settings;
 using Akka.Event;
@@ -18,6 +19,8 @@ namespace ActorCluster.Hosting;
 /// </summary>
 internal static class ClientPorts
 {
+    private const int SecondsBeforeProbes = 60;
+    private const int SecondsBetweenProbes = 10;
     private static readonly TimeSpan FirstBytesWithin = TimeSpan.FromMinutes(2);
 
     /// <summary>How every connection of HTTP/2 begins (RFC 9113, section 3.4).</summary>
@@ -34,6 +37,7 @@ internal static class ClientPorts
         kestrel.Listen(settings.Self.Client.ToEndPoint(), listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
+            listen.Use(ProbeWhenSilent);
             Encrypt(listen, tls, certificates, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]);
             listen.Use(http2 => connection => ServeAsync(connection, http1.Task, http2));
             listen.Use(LingeringClose.Under);
@@ -41,6 +45,7 @@ internal static class ClientPorts
         kestrel.Listen(settings.Self.Http.ToEndPoint(), listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
+            listen.Use(ProbeWhenSilent);
             Encrypt(listen, tls, certificates, [SslApplicationProtocol.Http11]);
             listen.Use(server =>
             {
@@ -49,6 +54,24 @@ internal static class ClientPorts
             });
         });
     }
+
+    /// <summary>A quiet watch writes nothing, so only TCP's probes end the connection of a client that has lost power.</summary>
+    private static ConnectionDelegate ProbeWhenSilent(ConnectionDelegate next) => connection =>
+    {
+        var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, SecondsBeforeProbes);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, SecondsBetweenProbes);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        }
+        catch (Exception gone) when (gone is ObjectDisposedException or SocketException)
+        {
+            // The client has closed the connection already, which the server finds out by its first read.
+        }
+
+        return next(connection);
+    };
 
     private static void Encrypt(
         ListenOptions listen, TlsHandshakes? tls, ClientCertificates certificates, List<SslApplicationProtocol> protocols)

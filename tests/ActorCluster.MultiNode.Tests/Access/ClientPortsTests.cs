@@ -1,7 +1,10 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
+using ActorCluster.ForeignPrograms;
+using ActorCluster.MultiNode.Tests.Processes;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Access;
@@ -33,6 +36,19 @@ public sealed class ClientPortsTests : IDisposable
         }
 
         Assert.Null(await FailureAsync(node, trust));
+    }
+
+    [FactNeeding("ip")] // Its package has ss too.
+    public async Task A_silent_connection_is_probed_so_that_a_vanished_client_is_noticed()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        foreach (var address in new[] { node.Client, node.Http })
+        {
+            await http.GetStringAsync($"http://{address}/livez");
+            await Eventually.HoldsAsync("a probe is due within a minute", async () => Regex.IsMatch(
+                (await Tool.RunAsync("ss", "", "--tcp", "--numeric", "--options", "src", address)).Output, @"keepalive,(\d+sec|1min,)"));
+        }
     }
 
     [Fact]
