@@ -16,8 +16,7 @@ namespace ActorCluster.Remoting;
 /// </summary>
 internal sealed class TcpTransport : Transport
 {
-    private static readonly TimeSpan ConnectAttempt = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ConnectPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Goodbye = TimeSpan.FromMilliseconds(200);
 
     private readonly TcpSettings _settings;
@@ -67,34 +66,25 @@ internal sealed class TcpTransport : Transport
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
         var host = remoteAddress.Host.Trim('[', ']');
-        EndPoint endPoint = IPAddress.TryParse(host, out var ip)
-            ? new IPEndPoint(ip, remoteAddress.Port!.Value)
-            : new DnsEndPoint(host, remoteAddress.Port!.Value);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         giveUp.CancelAfter(_settings.ConnectionTimeout / 2);
-        while (true)
+        Socket? socket = null;
+        try
         {
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            using var attempt = CancellationTokenSource.CreateLinkedTokenSource(giveUp.Token);
-            attempt.CancelAfter(ConnectAttempt);
-            try
-            {
-                await socket.ConnectAsync(endPoint, attempt.Token);
-                var tls = _encryption is null ? null
-                    : await _encryption.ConnectAsync(socket, host, _stopping.Token)
-                        ?? throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
-                return Begin(socket, tls, remoteAddress);
-            }
-            catch (Exception cause) when (cause is SocketException or OperationCanceledException)
-            {
-                socket.Dispose();
-                await Task.Delay(ConnectPause, giveUp.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (giveUp.IsCancellationRequested)
-                {
-                    throw new InvalidAssociationException($"{remoteAddress}: {(cause is SocketException ? cause.Message : "no answer")}");
-                }
-            }
+            socket = await TcpDialer.ConnectAsync(stop => AddressesOfAsync(host, stop), remoteAddress.Port!.Value, giveUp.Token);
+            var tls = _encryption is null ? null
+                : await _encryption.ConnectAsync(socket, host, _stopping.Token)
+                    ?? throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
+            return Begin(socket, tls, remoteAddress);
         }
+        catch (Exception cause) when (cause is IOException or SocketException or OperationCanceledException)
+        {
+            socket?.Dispose();
+            throw new InvalidAssociationException($"{remoteAddress}: {cause.Message}");
+        }
+
+        static async Task<IPAddress[]> AddressesOfAsync(string host, CancellationToken stop) =>
+            IPAddress.TryParse(host, out var address) ? [address] : await Dns.GetHostAddressesAsync(host, stop);
     }
 
     /// <returns>Whether all that was to be sent was sent.</returns>
@@ -127,7 +117,7 @@ internal sealed class TcpTransport : Transport
             {
                 // The other side has gone again, or this process has no file descriptor left for now.
                 _log.Warning("{0}: could not accept a connection: {1}", _localAddress, cause.Message);
-                await Task.Delay(ConnectPause);
+                await Task.Delay(AcceptPause);
             }
         }
     }
