@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Security.Cryptography;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Settings;
@@ -38,12 +37,12 @@ internal sealed class ClusterService(ClusterNode node)
     {
         if (MemberListRequest.Parser.ParseFrom(bytes).Linearizable)
         {
-            await node.ReadAsync(new TopicsQuery(), Consistency.Linearizable, cancellation);
+            await node.CatchUpAsync(Consistency.Linearizable, cancellation);
         }
 
         return new MemberListResponse
         {
-            Header = await HeaderAsync(cancellation),
+            Header = node.Header(),
             Members = { Wire(node.Members) },
             FoundedClusterId = node.FoundedClusterId,
             ClusterName = node.Settings.ClusterName,
@@ -53,18 +52,18 @@ internal sealed class ClusterService(ClusterNode node)
     private async ValueTask<IMessage> AddAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
         var request = MemberAddRequest.Parser.ParseFrom(bytes);
-        var id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1;
+        var id = request.NamelessID != 0 ? request.NamelessID : BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1;
         var name = new NodeId(request.Name.Length > 0 ? request.Name : $"{Unnamed}{id:x16}");
         var change = new AddLearner(new MemberInfo(name, id, Address(request.PeerURLs), request.Client, request.Http, IsToVote: !request.IsLearner));
         var members = await ChangeAsync(change, cancellation);
         var added = members.Find(name) ?? change.Member;
-        return new MemberAddResponse { Header = await HeaderAsync(cancellation), Member = Wire(added, members), Members = { Wire(members) } };
+        return new MemberAddResponse { Header = node.Header(), Member = Wire(added, members), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage> RemoveAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
         var members = await ChangeAsync(new Remove(NameOf(MemberRemoveRequest.Parser.ParseFrom(bytes).ID)), cancellation);
-        return new MemberRemoveResponse { Header = await HeaderAsync(cancellation), Members = { Wire(members) } };
+        return new MemberRemoveResponse { Header = node.Header(), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage> UpdateAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
@@ -72,13 +71,13 @@ internal sealed class ClusterService(ClusterNode node)
         var request = MemberUpdateRequest.Parser.ParseFrom(bytes);
         var remoting = request.PeerURLs.Count > 0 || request is { Client: "", Http: "" } ? Address(request.PeerURLs) : "";
         var members = await ChangeAsync(new ChangeAddress(NameOf(request.ID), remoting, request.Client, request.Http), cancellation);
-        return new MemberUpdateResponse { Header = await HeaderAsync(cancellation), Members = { Wire(members) } };
+        return new MemberUpdateResponse { Header = node.Header(), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage> PromoteAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
         var members = await ChangeAsync(new Promote(NameOf(MemberPromoteRequest.Parser.ParseFrom(bytes).ID)), cancellation);
-        return new MemberPromoteResponse { Header = await HeaderAsync(cancellation), Members = { Wire(members) } };
+        return new MemberPromoteResponse { Header = node.Header(), Members = { Wire(members) } };
     }
 
     private async Task<Configuration> ChangeAsync(ConfigurationChange change, CancellationToken cancellation)
@@ -128,12 +127,6 @@ internal sealed class ClusterService(ClusterNode node)
         return HostPort.TryParse(urls[0][scheme.Length..].TrimEnd('/'), out var address)
             ? address.ToString()
             : throw new GrpcException(GrpcStatusCode.InvalidArgument, BadUrls) { Detail = $"'{urls[0]}' is no address: give host:port" };
-    }
-
-    private async ValueTask<ResponseHeader> HeaderAsync(CancellationToken cancellation)
-    {
-        var status = await node.StatusAsync(cancellation);
-        return new ResponseHeader { ClusterId = node.ClusterId, MemberId = node.MemberId(node.Name), Revision = status.Revision, RaftTerm = (ulong)status.Term.Value };
     }
 
     private IEnumerable<Member> Wire(Configuration members) => members.Members.Select(member => Wire(member, members));

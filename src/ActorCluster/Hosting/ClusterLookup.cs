@@ -16,12 +16,13 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
 
     /// <summary>
     /// Asks until one of them, and with it a majority, has answered. Where the cluster expects a member at this node's address that has not
-    /// said its name, that name is said first: the nameless learner goes, and one of this name comes in its place.
+    /// said its name, that name is said first: the nameless learner goes, and one with this name and its ID takes its place.
     /// </summary>
     public async Task<KnownCluster> MembersAsync(NodeSettings settings, CancellationToken cancellation)
     {
         string[] endpoints = [.. settings.Join.Select(member => member.ToString())];
         var credentials = CredentialsOf(settings);
+        Member? nameless = null; // Outlives a turn that fails between the removal and the addition.
         for (var turn = 0; ; turn++)
         {
             using var cluster = new ClusterConnection(endpoints.AtTurn(turn), credentials: credentials);
@@ -31,17 +32,20 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
                     "/etcdserverpb.Cluster/MemberList", new MemberListRequest { Linearizable = true }, MemberListResponse.Parser, cancellation);
                 CheckName(settings, answer.ClusterName);
                 var members = answer.Members;
-                var nameless = members.All(member => member.Name != settings.Name.Name)
-                    ? members.FirstOrDefault(
-                        member => member is { Name: "", IsLearner: true } && AddressOf(member.PeerURLs) == settings.Self.Remoting.ToString())
-                    : null;
-                if (nameless is null)
+                var listed = members.FirstOrDefault(
+                    member => member is { Name: "", IsLearner: true } && AddressOf(member.PeerURLs) == settings.Self.Remoting.ToString());
+                nameless = listed ?? nameless;
+                if (nameless is null || members.Any(member => member.Name == settings.Name.Name))
                 {
                     return new KnownCluster(Read(members), answer.FoundedClusterId);
                 }
 
-                await cluster.FirstAsync(
-                    "/etcdserverpb.Cluster/MemberRemove", new MemberRemoveRequest { ID = nameless.ID }, MemberRemoveResponse.Parser, cancellation);
+                if (listed is not null)
+                {
+                    var removal = new MemberRemoveRequest { ID = listed.ID };
+                    await cluster.FirstAsync("/etcdserverpb.Cluster/MemberRemove", removal, MemberRemoveResponse.Parser, cancellation);
+                }
+
                 var self = settings.Self;
                 await cluster.FirstAsync(
                     "/etcdserverpb.Cluster/MemberAdd",
@@ -52,6 +56,7 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
                         Client = self.Client.ToString(),
                         Http = self.Http.ToString(),
                         IsLearner = !nameless.IsToVote,
+                        NamelessID = nameless.ID,
                     },
                     MemberAddResponse.Parser,
                     cancellation);

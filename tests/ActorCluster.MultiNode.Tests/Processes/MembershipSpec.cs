@@ -86,6 +86,7 @@ public sealed class MembershipSpec
         await Eventually.HoldsAsync("n4 has said its name", async () => (await EtcdctlAsync(0, all, "member", "list")).Output.Contains($"started, n4, http://{n4.Remoting}, http://{n4.Client}, true"));
 
         var id = await IdAsync(all, n4.Remoting);
+        Assert.Equal(nameless, id);
         await Eventually.HoldsAsync("n4 is promoted", async () => (await EtcdctlAsync(null, all, "member", "promote", id)).ExitCode == 0);
         Assert.Contains("etcdserver: can only promote a learner member", (await EtcdctlAsync(1, all, "member", "promote", id)).Error);
         Assert.Contains("etcdserver: member not found", (await EtcdctlAsync(1, all, "member", "remove", "77")).Error);
