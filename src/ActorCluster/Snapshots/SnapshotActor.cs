@@ -64,6 +64,12 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 Sender.Tell(new SnapshotMessage.Stored(store.Then, SkippedAfter(store.Chunk)));
                 break;
             case SnapshotMessage.Prune(var held):
+                if (_receiving?.Info.Id.Last.Index <= held.Last.Index)
+                {
+                    // A new leader has caught this member up from its log.
+                    GiveUpReceiving();
+                }
+
                 Try("snapshots that are not needed any more could not be deleted", () => _files.Prune(_whole, held));
                 Try("files of removed events could not be deleted", () => _events.Prune(_receiving?.Part.EventFiles ?? []));
                 break;

@@ -160,6 +160,21 @@ public sealed class SnapshotActorSpec : TestKit
         Assert.Equal(200, ((RangeQueryResult)read!).Range.Count);
     }
 
+    [Theory]
+    [InlineData(5, 1)]
+    [InlineData(12, 2)]
+    public void An_unfinished_transfer_is_given_up_once_the_member_has_a_later_snapshot(long index, int files)
+    {
+        var info = Write(State(3), 9);
+        var begun = new StoreChunk(info with { Id = new SnapshotId(Id(2, index)) }, 0, new byte[1]);
+        _files.Tell(new SnapshotMessage.Store(begun, []), TestActor);
+        ExpectMsg<SnapshotMessage.Stored>();
+        _files.Tell(new SnapshotMessage.Prune(info.Id), TestActor);
+        _files.Tell(new SnapshotMessage.Load(info), TestActor);
+        ExpectMsg<SnapshotMessage.Loaded>();
+        Assert.Equal(files, Names().Count());
+    }
+
     [Fact]
     public void A_snapshot_that_comes_with_a_wrong_byte_is_not_taken()
     {
