@@ -57,7 +57,8 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
             var level = message switch
             {
                 RangeRequest range => AccessRule.LevelOfRead(context, range.Serializable ? Consistency.Local : Consistency.Linearizable),
-                TxnRequest txn when KvService.IsSerializable(txn) => Consistency.Local,
+                TxnRequest txn when KvService.IsSerializable(txn) => AccessRule.LevelOfRead(context, Consistency.Local),
+                TxnRequest txn when KvService.IsReadOnly(txn) => AccessRule.LevelOfRead(context, Consistency.Linearizable),
                 _ => rule.IsLocal ? Consistency.Local : Consistency.Linearizable,
             };
             await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));

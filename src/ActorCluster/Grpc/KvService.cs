@@ -28,22 +28,26 @@ internal sealed class KvService
         {
             ["/etcdserverpb.KV/Put"] = services.PutAsync,
             ["/etcdserverpb.KV/DeleteRange"] = services.DeleteRangeAsync,
-            ["/etcdserverpb.KV/Txn"] = services.TxnAsync,
             ["/etcdserverpb.KV/Compact"] = services.CompactAsync,
         };
     }
 
-    /// <summary>The methods that read, by their path.</summary>
-    public static IReadOnlyDictionary<string, GrpcRead> ReadsOf(ClusterNode node) =>
-        new Dictionary<string, GrpcRead>(StringComparer.Ordinal) { ["/etcdserverpb.KV/Range"] = new KvService(node).RangeAsync };
+    /// <summary>The methods that can be reads, by their path.</summary>
+    public static IReadOnlyDictionary<string, GrpcRead> ReadsOf(ClusterNode node)
+    {
+        var services = new KvService(node);
+        return new Dictionary<string, GrpcRead>(StringComparer.Ordinal)
+        {
+            ["/etcdserverpb.KV/Range"] = services.RangeAsync,
+            ["/etcdserverpb.KV/Txn"] = services.TxnAsync,
+        };
+    }
 
-    /// <summary>Etcd's serializable is local; the metadata of <see cref="ReadHeaders"/> may ask for something else.</summary>
     private async ValueTask<IMessage> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = RangeRequest.Parser.ParseFrom(bytes);
         Require(KvRequests.Validate(request));
-        var answer = await ReadAsync(new RangeQuery(KvTranslation.ToCore(request)), Level(context, request), context.RequestAborted);
-        ReadHeaders.Prove(context.Response.Headers, answer);
+        var answer = await ReadAsync(new RangeQuery(KvTranslation.ToCore(request)), request.Serializable, context);
         var response = KvTranslation.ToWire(((RangeQueryResult)answer.Result!).Range);
         response.Header = Header(answer.Revision, answer.Term.Value);
         return response;
@@ -68,17 +72,17 @@ internal sealed class KvService
         return response;
     }
 
-    private async ValueTask<IMessage> TxnAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    private async ValueTask<IMessage> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = TxnRequest.Parser.ParseFrom(bytes);
         var most = node.Settings.Requests.MaxOperations;
         Require(KvRequests.Validate(request, most));
         if (KvTranslation.ToCore(request) is { IsReadOnly: true } reading)
         {
-            return await ReadAsync(reading with { MaxOperations = most }, IsSerializable(request), cancellation);
+            return await ReadAsync(reading with { MaxOperations = most }, IsSerializable(request), context);
         }
 
-        var answer = await ExecuteAsync(CommandBytes.Txn(Contiguous(bytes).Span), cancellation);
+        var answer = await ExecuteAsync(CommandBytes.Txn(Contiguous(bytes).Span), context.RequestAborted);
         var response = answer.Results[0].Txn;
         response.Header = Header(answer.Revision, answer.Term);
         FillHeaders(response, answer.Revision);
@@ -94,14 +98,17 @@ internal sealed class KvService
     }
 
     /// <summary>A transaction that only reads is a read, and needs no place in the log.</summary>
-    private async ValueTask<IMessage> ReadAsync(Txn txn, bool isSerializable, CancellationToken cancellation)
+    private async ValueTask<IMessage> ReadAsync(Txn txn, bool isSerializable, HttpContext context)
     {
-        var answer = await ReadAsync(new TxnQuery(txn), isSerializable ? Consistency.Local : Consistency.Linearizable, cancellation);
+        var answer = await ReadAsync(new TxnQuery(txn), isSerializable, context);
         var response = KvTranslation.ToWire(((TxnQueryResult)answer.Result!).Txn);
         response.Header = Header(answer.Revision, answer.Term.Value);
         FillHeaders(response, answer.Revision);
         return response;
     }
+
+    internal static bool IsReadOnly(TxnRequest txn) => txn.Success.Concat(txn.Failure)
+        .All(operation => operation.RequestRange is not null || (operation.RequestTxn is { } inner && IsReadOnly(inner)));
 
     /// <summary>A transaction is serializable where it reads something, and all that it reads is.</summary>
     internal static bool IsSerializable(TxnRequest txn) => txn.Success.Count + txn.Failure.Count > 0 && txn.Success.Concat(txn.Failure).All(operation => operation.RequestCase switch
@@ -156,17 +163,24 @@ internal sealed class KvService
         return answer;
     }
 
-    private async Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellation)
+    /// <summary>Etcd's serializable is local; the metadata of <see cref="ReadHeaders"/> may ask for something else.</summary>
+    private async Task<ReadAnswer> ReadAsync(Query query, bool isSerializable, HttpContext context)
     {
-        var answer = await node.ReadAsync(query, level, cancellation);
-        return answer.Rejection is { } rejection ? throw GrpcErrors.Of(Failures.Of(rejection)) : answer;
+        var answer = await node.ReadAsync(query, Level(context, isSerializable), context.RequestAborted);
+        if (answer.Rejection is { } rejection)
+        {
+            throw GrpcErrors.Of(Failures.Of(rejection));
+        }
+
+        ReadHeaders.Prove(context.Response.Headers, answer);
+        return answer;
     }
 
-    private static ReadDemand Level(HttpContext context, RangeRequest request)
+    private static ReadDemand Level(HttpContext context, bool isSerializable)
     {
         try
         {
-            return ReadHeaders.Read(context.Request.Headers, request.Serializable ? Consistency.Local : Consistency.Linearizable);
+            return ReadHeaders.Read(context.Request.Headers, isSerializable ? Consistency.Local : Consistency.Linearizable);
         }
         catch (FormatException e)
         {
