@@ -59,12 +59,20 @@ public sealed partial class KeysClient
     }
 
     private static async Task<(GrpcStream<WatchResponse> Stream, WatchResponse First)> OpenAsync(
-        NodeCalls node, WatchCreation watch, CancellationToken cancellationToken)
+        NodeCalls node, WatchCreation watch, Attempts attempts, CancellationToken cancellationToken)
     {
-        var stream = await GrpcStream<WatchResponse>
-            .OpenAsync(node, "/etcdserverpb.Watch/Watch", new WatchRequest { Create = watch }, WatchResponse.Parser, cancellationToken)
-            .ConfigureAwait(false);
-        return (stream, await stream.RequireNextAsync(cancellationToken).ConfigureAwait(false));
+        try
+        {
+            var stream = await GrpcStream<WatchResponse>
+                .OpenAsync(node, "/etcdserverpb.Watch/Watch", new WatchRequest { Create = watch }, WatchResponse.Parser, cancellationToken)
+                .ConfigureAwait(false);
+            return (stream, await stream.RequireNextAsync(cancellationToken).ConfigureAwait(false));
+        }
+        catch (CallFailedException refused) when (refused is { Code: ErrorCodes.Unavailable, IsUnreachable: false, MayBeDone: false })
+        {
+            attempts.SpareOneRound(); // The node lives but has no leader. A watch waits for one as long as it takes.
+            throw;
+        }
     }
 
     private static ActorClusterException WhyCanceled(WatchResponse response, long next) => response.CompactRevision > 0
@@ -91,7 +99,8 @@ public sealed partial class KeysClient
         var attempts = new Attempts(_calls, Repetition.Read);
         while (true)
         {
-            var opened = await attempts.RunAsync(node => OpenAsync(node, watch, cancellation), cancellation).ConfigureAwait(false);
+            var opened = await attempts
+                .RunAsync(node => OpenAsync(node, watch, attempts, cancellation), cancellation).ConfigureAwait(false);
             using var stream = opened.Stream;
             if (opened.First is { Canceled: true, CompactRevision: 0 })
             {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
@@ -27,6 +28,7 @@ internal sealed class NodeView(NodeId name)
     private volatile MachinePart _machine = new(EntryId.Zero, 0, 0);
     private volatile StateCounts? _counts;
     private long _committedAt = -1;
+    private long _leaderLostAt = Stopwatch.GetTimestamp();
     private Term _lastLed;
     private int _leaderChanges;
 
@@ -52,7 +54,22 @@ internal sealed class NodeView(NodeId name)
     public Action? ErasChanged { get; set; }
 
     /// <summary>Written by the member's actor.</summary>
-    public MemberPart Member { get => _member; set => _member = value; }
+    public MemberPart Member
+    {
+        get => _member;
+        set
+        {
+            if (value.Leader is null && _member.Leader is not null)
+            {
+                Volatile.Write(ref _leaderLostAt, Stopwatch.GetTimestamp());
+            }
+
+            _member = value;
+        }
+    }
+
+    /// <summary>How long this node has known no leader; zero while it knows one.</summary>
+    public TimeSpan WithoutLeader => _member.Leader is null ? Stopwatch.GetElapsedTime(Volatile.Read(ref _leaderLostAt)) : TimeSpan.Zero;
 
     /// <summary>Written by the state machine's actor.</summary>
     public MachinePart Machine { get => _machine; set => _machine = value; }

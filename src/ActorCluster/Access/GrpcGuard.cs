@@ -16,8 +16,23 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
 {
     public static bool Guards(HttpRequest request) => GrpcServices.Has(request.Path) || GrpcEndpoint.Takes(request);
 
-    public Task PassAsync(HttpContext context, RequestDelegate next) =>
-        node.Gate.IsOpen || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
+    public Task PassAsync(HttpContext context, RequestDelegate next)
+    {
+        if (LeaderLoss.RefusalOf(node, context.Request) is { } refusal && Guards(context.Request))
+        {
+            Refuse(context, refusal, TimeSpan.Zero);
+            return Task.CompletedTask;
+        }
+
+        return node.Gate.IsOpen || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
+    }
+
+    private void Refuse(HttpContext context, GrpcException refusal, TimeSpan after)
+    {
+        context.Response.ContentType = "application/grpc";
+        GrpcEndpoint.Refuse(context, refusal);
+        node.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(after);
+    }
 
     private async Task CheckAsync(HttpContext context, RequestDelegate next)
     {
@@ -29,9 +44,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
                 context.Features.Set(refusal);
                 break;
             case { } refusal:
-                context.Response.ContentType = "application/grpc";
-                GrpcEndpoint.Refuse(context, refusal);
-                node.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(Stopwatch.GetElapsedTime(began));
+                Refuse(context, refusal, Stopwatch.GetElapsedTime(began));
                 return;
             case null when !rule.NeedsLogin:
                 // Tells the guard of streams that this call was seen, and has no permissions to lose.

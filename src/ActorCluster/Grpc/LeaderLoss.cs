@@ -1,14 +1,24 @@
+using ActorCluster.Client.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>Tells long calls that their node is cut off from the leader.</summary>
+/// <summary>Tells calls that their node is cut off from the leader.</summary>
 internal static class LeaderLoss
 {
     /// <summary>Longer than an election takes.</summary>
     private const int SecondsWithoutLeader = 3;
 
     public static bool EndsCall(HttpRequest request) => request.Headers["hasleader"] == "true";
+
+    /// <summary>Why a new call that needs a leader is refused at once, so that its client tries another node; null if it is not.</summary>
+    public static GrpcException? RefusalOf(ClusterNode node, HttpRequest request) =>
+        node.View.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(request)
+            ? new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText)
+            {
+                Detail = $"{node.Name} has known no leader for {time.TotalSeconds:0} s; try again once a majority of the members runs",
+            }
+            : null;
 
     public static async Task WaitAsync(ClusterNode node, CancellationToken cancellationToken)
     {

@@ -24,17 +24,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
 
     public async Task AnswerAsync(WatchRequest request, string? denial, CancellationToken cancellationToken)
     {
-        // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
-        // A node that has just started may be far behind, though.
-        if (request.ProgressRequest is not null || !node.WhenServing.IsCompleted)
-        {
-            await node.CatchUpAsync(cancellationToken);
-        }
-        else
-        {
-            await node.CatchUpAsync(Consistency.Local, cancellationToken);
-        }
-
+        await CatchUpAsync(request, cancellationToken);
         await InTurnAsync(
             () => request.RequestUnionCase switch
             {
@@ -165,6 +155,26 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     }
 
     /// <summary>A progress promises that every watch has been sent all events up to its revision.</summary>
+    private async Task CatchUpAsync(WatchRequest request, CancellationToken cancellationToken)
+    {
+        // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
+        // A node that has just started may be far behind, though.
+        if (request.ProgressRequest is null && node.WhenServing.IsCompleted)
+        {
+            await node.CatchUpAsync(Consistency.Local, cancellationToken);
+            return;
+        }
+
+        try
+        {
+            await node.CatchUpAsync(cancellationToken);
+        }
+        catch (ReadUnavailableException) when (node.WhenServing.IsCompletedSuccessfully)
+        {
+            // Without a majority the progress is this node's own, and the stream's watches go on.
+        }
+    }
+
     private async ValueTask SendProgressAsync(CancellationToken cancellationToken)
     {
         var view = _feed.Latest;

@@ -97,9 +97,26 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(LocalCluster.KillAsync));
         var lost = await Assert.ThrowsAsync<RpcException>(() => NextAsync(needsLeader.ResponseStream));
         Assert.Equal((StatusCode.Unavailable, "etcdserver: no leader"), (lost.StatusCode, lost.Status.Detail));
+        Metadata withLeader = [new("hasleader", "true")];
+        await Eventually.HoldsAsync("even a local read is refused if it needs a leader", async () => await Record.ExceptionAsync(
+            async () => await calls.Kv.RangeAsync(new() { Key = Bytes("a"), Serializable = true }, withLeader)) is not null);
+        var again = await Assert.ThrowsAsync<RpcException>(() => calls.WatchAsync(new() { Key = Bytes("a") }, withLeader));
+        Assert.Equal("etcdserver: no leader", again.Status.Detail);
         Assert.Contains("etcdserver: no leader", (await calls.Maintenance.StatusAsync(new())).Errors);
         using var idle = await calls.WatchAsync(new() { Key = Bytes("a"), ProgressNotify = true });
         Assert.Equal(revision, (await NextAsync(idle.ResponseStream)).Header.Revision);
+    }
+
+    [Fact]
+    public async Task A_request_for_progress_without_a_majority_does_not_end_the_stream()
+    {
+        await using var cluster = await LocalCluster.StartAsync(restart: false);
+        var leader = await cluster.LeaderAsync();
+        using var calls = new EtcdCalls(leader.Client);
+        var revision = await calls.PutAsync("other");
+        using var watch = await calls.WatchAsync(new() { Key = Bytes("a") });
+        await Task.WhenAll(cluster.Nodes.Where(node => node.Name != leader.Name).Select(LocalCluster.KillAsync));
+        Assert.Equal(revision, (await AskAsync(watch, Progress)).Header.Revision);
     }
 
     public void Dispose() => _calls.Dispose();

@@ -50,6 +50,15 @@ public sealed class WatchResumptionTests
         Assert.Contains("another cluster", failure.Message);
     }
 
+    [Fact]
+    public async Task A_watch_waits_for_a_leader_beyond_the_time_for_retries()
+    {
+        var noLeader = ScriptedNode.Refuse(14, "etcdserver: no leader");
+        await using var node = await ScriptedNode.StartAsync(Answer(First, []), noLeader, noLeader, noLeader, Answer(First, Change(8)));
+        using var client = new ActorClusterClient(node.Address, retryFor: TimeSpan.FromMilliseconds(1));
+        Assert.Equal(8, (await client.Keys.WatchAsync("k").FirstAsync()).Revision);
+    }
+
     /// <summary>The field of a watch's answer with one put of the key "k".</summary>
     private static byte[] Change(byte revision) => [0x5A, 7, 0x12, 5, 0x0A, 1, (byte)'k', 0x18, revision];
 
