@@ -40,6 +40,7 @@ internal static class AccessTable
         ["/etcdserverpb.Maintenance/Alarm"] =
             Local(Call<AlarmRequest>((caller, alarm) => caller.RequireRoot(unless: alarm.Action == AlarmRequest.Types.AlarmAction.Get))),
         ["/etcdserverpb.Maintenance/MoveLeader"] = Local(Root),
+        ["/etcdserverpb.Maintenance/Snapshot"] = Local(Root), // Checked again once the node has caught up.
         ["/etcdserverpb.Maintenance/Status"] = Anyone,
         ["/etcdserverpb.Cluster/MemberList"] = Anyone,
         ["/etcdserverpb.Auth/Authenticate"] = Anyone,

@@ -106,6 +106,11 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         await (LongCalls.NeedsLeader(context)
             ? node.CatchUpAsync(Consistency.Linearizable, stalled.Token)
             : node.CatchUpAsync(stalled.Token));
+        await node.Gate.CheckAsync(context.GetHttpContext(), caller =>
+        {
+            caller.RequireRoot();
+            return default;
+        });
         var warning = await BackupWriter.WarnOfGapsAsync(node, stalled.Token);
         await BackupWriter.WriteAsync(node, async bytes =>
         {

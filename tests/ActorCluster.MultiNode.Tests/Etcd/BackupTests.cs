@@ -1,6 +1,8 @@
 using ActorCluster.Client;
+using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
+using Grpc.Core;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Etcd;
@@ -37,6 +39,26 @@ public sealed class BackupTests : IDisposable
         bytes[5000] ^= 1;
         await File.WriteAllBytesAsync(_file, bytes);
         Assert.Contains("checksum is wrong", await RunAsync(2, "status", _file));
+    }
+
+    [Fact]
+    public async Task Root_alone_saves_a_node_that_has_lost_its_majority()
+    {
+        var members = ServedNode.Member("n1") + ServedNode.Member("n2") + "actorcluster.auth.bcrypt-cost = 4";
+        await using var left = new ServedNode("n1", members);
+        await using var lost = new ServedNode("n2", members);
+        await Task.WhenAll(left.StartAsync(), lost.StartAsync());
+        await left.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        await left.Node.EnableAuthAsync();
+        using var calls = new EtcdCalls(left.Client);
+        await lost.StopAsync();
+        await Eventually.HoldsAsync("it knows no leader", () => Task.FromResult(left.Node.View.Member.Leader is null));
+
+        using var anonymous = calls.Maintenance.Snapshot(new());
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => EtcdCalls.NextAsync(anonymous.ResponseStream));
+        Assert.Equal("etcdserver: user name is empty", refusal.Status.Detail);
+        using var root = calls.Maintenance.Snapshot(new(), [new("token", left.Node.TokenOf("root"))]);
+        Assert.NotEmpty((await EtcdCalls.NextAsync(root.ResponseStream)).Blob);
     }
 
     public void Dispose() => File.Delete(_file);
