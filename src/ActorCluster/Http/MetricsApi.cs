@@ -10,6 +10,6 @@ internal sealed class MetricsApi(ClusterNode node)
     public Task ReadAsync(HttpContext context)
     {
         context.Response.ContentType = PrometheusText.ContentType;
-        return context.Response.WriteAsync(node.Metrics.ToPrometheus(), context.RequestAborted);
+        return context.Response.WriteAsync(node.Metrics.ToPrometheus() + PrometheusText.OfProcess(), context.RequestAborted);
     }
 }

@@ -35,6 +35,16 @@ internal static class PrometheusText
         return text.ToString();
     }
 
+    /// <summary>The usual metrics of a process. They have no labels, because <c>etcdctl check datascale</c> cannot read any.</summary>
+    public static string OfProcess()
+    {
+        return Plain("process_resident_memory_bytes", "gauge", "Memory of the process.", Environment.WorkingSet)
+            + Plain("process_cpu_seconds_total", "counter", "Processor time of the process.", Environment.CpuUsage.TotalTime.TotalSeconds);
+
+        static string Plain(string name, string type, string help, double value) =>
+            $"# HELP {name} {help}\n# TYPE {name} {type}\n{name} {Number(value)}\n";
+    }
+
     public static string NameOf(Metric metric)
     {
         var unit = metric.Unit switch

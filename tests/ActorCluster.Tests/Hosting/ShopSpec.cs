@@ -52,6 +52,7 @@ public sealed class ShopSpec : IAsyncLifetime
         Assert.Equal(HttpStatusCode.BadRequest, wrong.StatusCode);
         Assert.Contains("the body is not JSON", await wrong.Content.ReadAsStringAsync());
         Assert.Empty(await (await _http.GetAsync("/cluster/nothing")).Content.ReadAsStringAsync());
+        Assert.Matches(@"\nprocess_resident_memory_bytes [1-9]\d+\n", await _http.GetStringAsync("/cluster/metrics"));
         Assert.Matches("""_count\{.*interface="http",outcome="refused".*\} [1-9]""", await _http.GetStringAsync("/cluster/metrics"));
 
         _shop.Kill();

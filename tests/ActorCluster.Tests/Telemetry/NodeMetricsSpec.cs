@@ -190,7 +190,7 @@ public sealed partial class NodeMetricsSpec
         Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
     };
 
-    [GeneratedRegex(@"^\| `(?<name>actorcluster_\w+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| `(?<name>(actorcluster|process)_\w+)", RegexOptions.Multiline)]
     private static partial Regex Row();
 
     [GeneratedRegex(@"\bactorcluster_\w+")]

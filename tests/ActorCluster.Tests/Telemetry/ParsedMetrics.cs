@@ -24,7 +24,7 @@ internal sealed partial class ParsedMetrics
 
     /// <summary>All series of a name.</summary>
     public IReadOnlyList<(string Series, double Value)> Of(string name) =>
-        [.. _values.Where(each => each.Key.StartsWith(name + "{", StringComparison.Ordinal)).Select(each => (each.Key, each.Value))];
+        [.. _values.Where(each => each.Key.Split('{')[0] == name).Select(each => (each.Key, each.Value))];
 
     public static ParsedMetrics Parse(string text)
     {
@@ -100,7 +100,7 @@ internal sealed partial class ParsedMetrics
     [GeneratedRegex(@"^# TYPE (?<name>[a-zA-Z_:][a-zA-Z0-9_:]*) (?<type>gauge|counter|histogram)\z")]
     private static partial Regex Type();
 
-    [GeneratedRegex("""^(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)(?<labels>\{(,?(?<key>[a-zA-Z_][a-zA-Z0-9_]*)="([^"\\]|\\\\|\\n|\\")*")+\}) (?<value>\+Inf|-?\d+(\.\d+)?(E[+-]\d+)?)\z""")]
+    [GeneratedRegex("""^(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)(?<labels>\{(,?(?<key>[a-zA-Z_][a-zA-Z0-9_]*)="([^"\\]|\\\\|\\n|\\")*")+\})? (?<value>\+Inf|-?\d+(\.\d+)?(E[+-]\d+)?)\z""")]
     private static partial Regex Series();
 
     [GeneratedRegex(""",le="(?<le>[^"]+)"(?=\}$)""")]
