@@ -142,7 +142,7 @@ public sealed class HostSpec : IDisposable
         using var host = Build(settings: new() { ["ActorCluster:Members:host:Http"] = other.LocalEndpoint.ToString() });
         var error = await Assert.ThrowsAsync<IOException>(() => host.StartAsync());
         Assert.Contains(other.LocalEndpoint.ToString()!, error.Message, StringComparison.Ordinal);
-        Assert.Contains("set ActorCluster:Members:host:Client and ActorCluster:Members:host:Http, or ServesClients = false", error.Message, StringComparison.Ordinal);
+        Assert.Contains("set Client, Http and Remoting of ActorCluster:Members:host, or ServesClients = false", error.Message);
         host.Dispose();
 
         using var quiet = Build(
