@@ -31,6 +31,9 @@ internal class ClusterConnection : IDisposable
     /// <summary>After how long a request is given up; null: when the endpoint does not live any more.</summary>
     public TimeSpan? AnswersWithin => _patience.Limit;
 
+    /// <summary>How long a call that can be repeated looks for a node that takes it.</summary>
+    public TimeSpan RetryFor => AnswersWithin ?? TimeSpan.FromSeconds(10);
+
     /// <summary>TLS and the user.</summary>
     public Credentials Credentials { get; }
 
@@ -41,7 +44,7 @@ internal class ClusterConnection : IDisposable
     /// <param name="first">The endpoint to begin with.</param>
     /// <param name="mayWait">The calls wait for other clients, as for a lock: <see cref="AnswersWithin"/> does not end them.</param>
     public ClusterCalls AcrossNodes(int first = 0, bool mayWait = false) =>
-        new(_endpoints.AtTurn(first), AnswersWithin ?? TimeSpan.FromSeconds(10), Credentials, _open, mayWait ? null : AnswersWithin);
+        new(_endpoints.AtTurn(first), RetryFor, Credentials, _open, mayWait ? null : AnswersWithin);
 
     /// <summary>As <see cref="AcrossNodes"/>, beginning at an endpoint that answers.</summary>
     public async Task<ClusterCalls> AcrossNodesAsync(CancellationToken cancellation, bool mayWait = false)

@@ -56,7 +56,8 @@ internal static class ApiCalls
     {
         if (response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout or HttpStatusCode.TooManyRequests)
         {
-            throw new HttpRequestException($"the cluster takes no writes now, HTTP {(int)response.StatusCode}");
+            throw new HttpRequestException(
+                ErrorOf(await response.Content.ReadAsStringAsync(cancellation)) ?? $"HTTP {(int)response.StatusCode}");
         }
 
         return await ReadAsync(response, cancellation);

@@ -1,11 +1,10 @@
 using System.Diagnostics;
 using System.Text.Json;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>subscribe --group --exclusive</c>: a member that gets all events, and acknowledges what its output's reader took.</summary>
-internal sealed class ExclusiveMember(ClusterClient client, string path, string member, EventPrinter printer)
+internal sealed class ExclusiveMember(Reconnection nodes, string path, string member, EventPrinter printer)
 {
     // Of a slow reader: before the events are handed to another member.
     private static readonly TimeSpan AcknowledgeWithin = TimeSpan.FromSeconds(5);
@@ -23,19 +22,19 @@ internal sealed class ExclusiveMember(ClusterClient client, string path, string 
             {
                 await (_unacknowledged > 0 ? AcknowledgeAsync(cancellation) : TakeNextAsync(ending, cancellation));
             }
-            catch (Exception e) when (e is IOException or HttpRequestException)
+            catch (Exception e) when (nodes.GoesOnAfter(e))
             {
-                await SubscribeCommand.MoveOnAsync(client, e.Message, _unacknowledged > 0 ? cancellation : ending);
+                await nodes.MoveOnAsync(e.Message, _unacknowledged > 0 ? cancellation : ending);
             }
         }
     }
 
     private async Task TakeNextAsync(CancellationToken ending, CancellationToken cancellation)
     {
-        var fetched = await PostAsync("fetch", new { member, max = printer.Left, waitMs = SubscribeCommand.LongestWaitMs(client) }, ending);
+        var fetched = await PostAsync("fetch", new { member, max = printer.Left, waitMs = nodes.LongestWaitMs }, ending);
         if (fetched.TryGetProperty("noLeader", out _))
         {
-            await SubscribeCommand.MoveOnAsync(client, "the node knows no leader", ending);
+            await nodes.MoveOnAsync("the node knows no leader", ending);
         }
 
         var began = Stopwatch.GetTimestamp();
@@ -64,7 +63,7 @@ internal sealed class ExclusiveMember(ClusterClient client, string path, string 
         }
         else if (fetched.GetProperty("busyWith").ValueKind == JsonValueKind.String)
         {
-            await Task.Delay(SubscribeCommand.Pause, ending);
+            await Task.Delay(Reconnection.Pause, ending);
         }
     }
 
@@ -76,7 +75,7 @@ internal sealed class ExclusiveMember(ClusterClient client, string path, string 
 
     private async Task<JsonElement> PostAsync(string action, object body, CancellationToken cancellation)
     {
-        using var response = await client.SendAsync(HttpMethod.Post, $"{path}/{action}", JsonSerializer.Serialize(body), cancellation);
+        using var response = await nodes.SendAsync(HttpMethod.Post, $"{path}/{action}", JsonSerializer.Serialize(body), cancellation);
         return await ApiCalls.ReadForMemberAsync(response, cancellation);
     }
 }

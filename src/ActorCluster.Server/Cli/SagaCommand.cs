@@ -82,7 +82,11 @@ internal static class SagaCommand
             return ExitCodes.Ok;
         }
 
-        saga = await EndAsync(client, saga.GetProperty("id").GetString()!, cancellation);
+        if (!saga.TryGetProperty("history", out _) || !Ended.Contains(saga.GetProperty("status").GetString()))
+        {
+            saga = await EndAsync(client, saga.GetProperty("id").GetString()!, cancellation);
+        }
+
         SagaPrinter.Print(saga, asJson: parsed.GetValue(Output) == "json");
         return saga.GetProperty("status").GetString() == Ended[0] ? ExitCodes.Ok : ExitCodes.Failed;
     }
@@ -190,7 +194,7 @@ internal static class SagaCommand
             throw new ActorClusterException(e.Code, $"saga '{id}' has begun, but its end is not known: {e.Message}");
         }
 
-        static int WaitMs(ClusterClient client) => Math.Min(1000, SubscribeCommand.LongestWaitMs(client));
+        static int WaitMs(ClusterClient client) => Math.Min(1000, client.LongestWaitMs);
     }
 
     private static string Definition(string given) =>

@@ -3,12 +3,11 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>subscribe --group</c>: a member that shares a group's events, and acknowledges what was read from its output.</summary>
-internal sealed class SharingMember(ClusterClient client, string path, string member, EventPrinter printer)
+internal sealed class SharingMember(Reconnection nodes, string path, string member, EventPrinter printer)
 {
     private const int AcknowledgeWithinMs = 5000;
 
@@ -53,7 +52,7 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
 
     private async Task ReceiveAsync(string from, CancellationToken ending, CancellationToken cancellation)
     {
-        var longestWaitMs = SubscribeCommand.LongestWaitMs(client);
+        var longestWaitMs = nodes.LongestWaitMs;
         try
         {
             for (var rejoin = true; !printer.IsDone || _printed.Count > 0;)
@@ -71,10 +70,10 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
                     await TakeAsync(await PostAsync("receive", request, mayBeFenced: false, ending), cancellation);
                     rejoin = false;
                 }
-                catch (Exception e) when (e is IOException or HttpRequestException)
+                catch (Exception e) when (nodes.GoesOnAfter(e))
                 {
                     rejoin = true;
-                    await SubscribeCommand.MoveOnAsync(client, e.Message, ending);
+                    await nodes.MoveOnAsync(e.Message, ending);
                 }
             }
         }
@@ -115,7 +114,7 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
                 }
                 catch (Exception e) when (e is IOException or HttpRequestException)
                 {
-                    client.MoveOn(); // The next extension is still in time.
+                    nodes.MoveOn(); // The next extension is still in time.
                 }
             }
         }
@@ -171,7 +170,7 @@ internal sealed class SharingMember(ClusterClient client, string path, string me
     /// <exception cref="HttpRequestException">The connection or the leader is lost: the call is worth repeating.</exception>
     private async Task<JsonElement> PostAsync(string verb, object body, bool mayBeFenced, CancellationToken cancellation)
     {
-        using var response = await client.SendAsync(HttpMethod.Post, $"{path}/{verb}", EventOptions.Json(body), cancellation);
+        using var response = await nodes.SendAsync(HttpMethod.Post, $"{path}/{verb}", EventOptions.Json(body), cancellation);
         if (mayBeFenced && response.StatusCode == HttpStatusCode.Conflict)
         {
             await Console.Error.WriteLineAsync("the group has taken events back from this member; they may be printed again");

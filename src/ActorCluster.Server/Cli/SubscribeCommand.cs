@@ -10,8 +10,6 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster subscribe TOPIC [--group G]</c>: events, a line of JSON each.</summary>
 internal static class SubscribeCommand
 {
-    internal static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
     public static Command Create()
     {
         var topic = new Argument<string>("topic") { Description = "The topic" };
@@ -56,21 +54,22 @@ internal static class SubscribeCommand
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             var watch = EndWithReaderAsync(output, ending);
             var printer = new EventPrinter(output, parsed.GetValue(count), first);
+            var nodes = new Reconnection(client);
             var self = Member(parsed.GetValue(member));
             var exitCode = ExitCodes.Ok;
             try
             {
                 if (path is null)
                 {
-                    await FollowAsync(client, name, printer, ending.Token);
+                    await FollowAsync(nodes, name, printer, ending.Token);
                 }
                 else if (!isShared)
                 {
-                    await new ExclusiveMember(client, path, self, printer).RunAsync(ending.Token, cancellation);
+                    await new ExclusiveMember(nodes, path, self, printer).RunAsync(ending.Token, cancellation);
                 }
                 else
                 {
-                    exitCode = await new SharingMember(client, path, self, printer).RunAsync(start, ending.Token, cancellation);
+                    exitCode = await new SharingMember(nodes, path, self, printer).RunAsync(start, ending.Token, cancellation);
                 }
             }
             catch (OperationCanceledException) when (output.IsClosed)
@@ -129,14 +128,14 @@ internal static class SubscribeCommand
     }
 
     // Goes on behind the last event when a node dies; another endpoint may take over.
-    private static async Task FollowAsync(ClusterClient client, string topic, EventPrinter printer, CancellationToken cancellation)
+    private static async Task FollowAsync(Reconnection nodes, string topic, EventPrinter printer, CancellationToken cancellation)
     {
         var cluster = new FollowedCluster();
         while (!printer.IsDone && !cancellation.IsCancellationRequested)
         {
             try
             {
-                using var response = await client.SendAsync(
+                using var response = await nodes.SendAsync(
                     HttpMethod.Get, $"/v1/topics/{topic}/events?from={printer.Next}", null, cancellation, new(("hasleader", "true")));
                 await ApiCalls.ThrowUnlessOkAsync(response, cancellation);
                 cluster.Require(response);
@@ -147,23 +146,12 @@ internal static class SubscribeCommand
                     if (printer.IsDone) return;
                 }
 
-                await MoveOnAsync(client, "the node has ended the stream", cancellation);
+                await nodes.MoveOnAsync("the node has ended the stream", cancellation);
             }
-            catch (Exception e) when (e is IOException or HttpRequestException)
+            catch (Exception e) when (nodes.GoesOnAfter(e))
             {
-                await MoveOnAsync(client, e.Message, cancellation);
+                await nodes.MoveOnAsync(e.Message, cancellation);
             }
         }
-    }
-
-    /// <summary>How long a member waits for events in one request.</summary>
-    internal static int LongestWaitMs(ClusterClient client) =>
-        (int)Math.Min(ActorCluster.Client.BatchRules.Wait.TotalMilliseconds, (client.AnswersWithin / 2)?.TotalMilliseconds ?? int.MaxValue);
-
-    internal static async Task MoveOnAsync(ClusterClient client, string cause, CancellationToken cancellation)
-    {
-        client.MoveOn();
-        await Console.Error.WriteLineAsync($"connection lost ({cause}); going on");
-        await Task.Delay(Pause, cancellation);
     }
 }

@@ -10,6 +10,10 @@ internal sealed class ClusterClient(
     IReadOnlyList<string> endpoints, TimeSpan? answersWithin = null, Func<Socket>? open = null, Credentials? credentials = null)
     : ClusterConnection(endpoints, answersWithin, open, credentials)
 {
+    /// <summary>How long one request may wait at its node for news, so that it is answered within the timeout.</summary>
+    public int LongestWaitMs =>
+        (int)Math.Min(ActorCluster.Client.BatchRules.Wait.TotalMilliseconds, (AnswersWithin / 2)?.TotalMilliseconds ?? int.MaxValue);
+
     public Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation, GrpcMetadata? metadata = null) =>
         FirstAsync("/etcdserverpb.KV/Range", request, RangeResponse.Parser, cancellation, metadata);
 

@@ -31,6 +31,9 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
     /// <summary>Whether it may wait for data that do not exist yet. It then fails when its caller loses a permission.</summary>
     public bool MayWait { get; init; }
 
+    /// <summary>Whether it ends its wait by itself when the server stops.</summary>
+    public bool AnswersAtStop { get; init; }
+
     /// <summary>Whether a failed login is told in the answer to each message, and not by the end of the stream.</summary>
     public bool RefusesMessages { get; init; }
 

@@ -99,9 +99,9 @@ internal static class AccessTable
         ["POST /v1/events"] = Request(CheckBatchesAsync),
         ["GET /v1/openapi.json"] = Anyone,
 
-        ["POST /v1/sagas"] = Request(CheckSagaStartAsync) with { MayWait = true },
+        ["POST /v1/sagas"] = Request(CheckSagaStartAsync) with { MayWait = true, AnswersAtStop = true },
         ["GET /v1/sagas"] = Request(CheckSagaList),
-        ["GET /v1/sagas/{id}"] = OfSaga(Read) with { MayWait = true },
+        ["GET /v1/sagas/{id}"] = OfSaga(Read) with { MayWait = true, AnswersAtStop = true },
         ["POST /v1/sagas/{id}/retry"] = OfSaga(Write),
         ["POST /v1/sagas/{id}/skip"] = OfSaga(Write),
         ["POST /v1/sagas/{id}/cancel"] = OfSaga(Write),

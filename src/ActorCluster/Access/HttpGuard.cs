@@ -15,6 +15,7 @@ namespace ActorCluster.Access;
 internal sealed class HttpGuard(ClusterNode node)
 {
     private readonly ConditionalWeakTable<RouteEndpoint, AccessRule> _rules = [];
+    private readonly LongRequests _longRequests = new(node);
 
     /// <summary>Guards the node's routes under a path of an application's.</summary>
     /// <remarks>Client certificates name no user there: the application's server may trust other authorities than the node.</remarks>
@@ -96,49 +97,5 @@ internal sealed class HttpGuard(ClusterNode node)
     }
 
     private Task AnswerAsync(HttpContext context, AccessRule rule, Task authChanged, RequestDelegate next) =>
-        IsStream(context, rule) ? StreamAsync(context, next) : rule.MayWait ? WaitAsync(context, authChanged, next) : next(context);
-
-    /// <summary>Calls that may wait are many and mostly short, so their guard starts only when users or roles change.</summary>
-    private async Task WaitAsync(HttpContext context, Task authChanged, RequestDelegate next)
-    {
-        var aborted = context.RequestAborted;
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        context.RequestAborted = ended.Token;
-        try
-        {
-            var answer = next(context);
-            if (await Task.WhenAny(answer, authChanged) != answer)
-            {
-                await Task.WhenAny(answer, node.Gate.GuardStreamAsync(context, ended.Token));
-                await ended.CancelAsync();
-            }
-
-            await answer;
-        }
-        catch (OperationCanceledException)
-            when (ended.IsCancellationRequested && !aborted.IsCancellationRequested && !context.Response.HasStarted)
-        {
-            const string Reason = "the caller's permissions changed while this request waited; it may have taken effect: ask again";
-            context.RequestAborted = aborted;
-            await HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, ErrorCodes.OutcomeUnknown, Reason);
-        }
-        finally
-        {
-            context.RequestAborted = aborted;
-        }
-    }
-
-    private async Task StreamAsync(HttpContext context, RequestDelegate next)
-    {
-        using var ended = new CancellationTokenSource();
-        var guard = node.Gate.GuardStreamAsync(context, ended.Token);
-        var answer = next(context);
-        if (await Task.WhenAny(answer, guard) == guard && guard.Exception is not null)
-        {
-            context.Abort();
-        }
-
-        await ended.CancelAsync();
-        await answer;
-    }
+        rule.MayWait || IsStream(context, rule) ? _longRequests.AnswerAsync(context, rule, authChanged, next) : next(context);
 }

@@ -10,6 +10,8 @@ namespace ActorCluster.Http;
 /// <summary>A topic as server-sent events (HTML standard, §9.2): a client that reconnects goes on behind its last id.</summary>
 internal static class EventStream
 {
+    public const string MediaType = "text/event-stream";
+
     private static readonly TimeSpan KeepAliveEvery = TimeSpan.FromSeconds(15);
 
     /// <summary>Writes pages until the client goes or the node stops. The next page is read when the client has taken this one.</summary>
@@ -21,7 +23,7 @@ internal static class EventStream
         HttpContext context, IAsyncEnumerable<IReadOnlyList<Event>> pages, long? lastId, EventSelection view)
     {
         var (gone, body) = (context.RequestAborted, context.Response.BodyWriter);
-        context.Response.ContentType = "text/event-stream";
+        context.Response.ContentType = MediaType;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers["X-Accel-Buffering"] = "no"; // Otherwise nginx holds events back until its buffer is full.
         await context.Response.StartAsync(gone);
@@ -42,6 +44,7 @@ internal static class EventStream
         {
             while (await KeepAliveUntilAsync(reader.MoveNextAsync().AsTask(), body))
             {
+                gone.ThrowIfCancellationRequested(); // The caller may have lost the permission for this page.
                 foreach (var each in view.Of(reader.Current))
                 {
                     WriteFrame(body, json, each, view.IsNamed);

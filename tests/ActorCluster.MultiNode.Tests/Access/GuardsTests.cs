@@ -133,7 +133,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
 
         Assert.False(created.Canceled);
         Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(stream))).StatusCode);
-        await Assert.ThrowsAsync<HttpRequestException>(() => events.Content.ReadAsStringAsync().WaitAsync(ServedNode.Patience));
+        Assert.EndsWith(": the caller's permissions changed\n\n", await events.Content.ReadAsStringAsync().WaitAsync(ServedNode.Patience));
     }
 
     [Fact]

@@ -23,6 +23,15 @@ public sealed class SagaCommandTests
         Assert.Equal((1, "error: saga 'drawn' has begun, but its end is not known: no permission"), (run.ExitCode, run.Error.Trim()));
     }
 
+    [Fact]
+    public async Task A_saga_that_has_ended_is_not_waited_for()
+    {
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Json(200, """{"id":"s","status":"completed","history":[]}"""), ScriptedNode.Json(403, "{}"));
+        var run = await Tool.RunAsync(OwnProcess.Command($"saga show s --wait --consistency local -o json -e {node.Address}".Split(' ')));
+        Assert.True(run.ExitCode == 0, run.ToString());
+    }
+
     private static async Task<ToolResult> StartAndWaitAsync(params Func<Microsoft.AspNetCore.Http.HttpContext, Task>[] answers)
     {
         await using var node = await ScriptedNode.StartAsync([ScriptedNode.Json(201, """{"id": "drawn"}"""), .. answers]);

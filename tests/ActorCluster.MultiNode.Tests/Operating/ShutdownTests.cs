@@ -1,4 +1,7 @@
+using System.Diagnostics;
 using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
 using Akka.Actor;
 using Xunit;
 
@@ -16,5 +19,46 @@ public sealed class ShutdownTests
             CoordinatedShutdown.PhaseClusterExiting, CoordinatedShutdown.PhaseClusterExitingDone, CoordinatedShutdown.PhaseClusterShutdown,
         ];
         Assert.All(phases, phase => Assert.Equal(shutdown.Timeout(CoordinatedShutdown.PhaseClusterLeave), shutdown.Timeout(phase)));
+    }
+
+    [Fact]
+    public async Task Streams_and_waiting_members_are_told_that_their_node_stops()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var stream = await http.GetAsync($"http://{node.Http}/v1/topics/t/events", HttpCompletionOption.ResponseHeadersRead);
+        var waiting = node.PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m", "waitMs": 60000}""");
+        await Eventually.HoldsAsync("it has joined", async () => await node.Node.Topics.ListGroupsAsync("t") is [{ Members.Count: 1 }]);
+
+        await node.StopListeningAsync();
+
+        Assert.Contains("this node stops", await waiting);
+        Assert.Equal(": this node stops\n\n", await stream.Content.ReadAsStringAsync());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --group g --shared")]
+    [InlineData(" --group g --exclusive")]
+    public async Task A_subscriber_outlives_a_restart_of_its_only_node(string options)
+    {
+        await using var node = await ServedNode.AloneAsync();
+        await node.PostAsync("/v1/topics/t/events", "\"before\"");
+        var start = OwnProcess.Command($"subscribe t --timeout 2m -e {node.Client}{options}".Split(' '));
+        start.RedirectStandardOutput = start.RedirectStandardError = true;
+        using var subscriber = Process.Start(start)!;
+        try
+        {
+            Assert.True(await subscriber.PrintsAsync("before"));
+            await node.StopAsync();
+            await node.StartAsync();
+            await node.Node.WhenServing.WaitAsync(ServedNode.Patience);
+            await node.PostAsync("/v1/topics/t/events", "\"after\"");
+            Assert.True(await subscriber.PrintsAsync("after"));
+        }
+        finally
+        {
+            subscriber.Kill();
+        }
     }
 }

@@ -1,0 +1,43 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
+using Stopwatch = System.Diagnostics.Stopwatch;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary>Sends the requests of <c>subscribe</c>, and decides after which failures it goes on.</summary>
+internal sealed class Reconnection(ClusterClient client)
+{
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    private bool _wasConnected;
+    private long? _lostAt;
+
+    public int LongestWaitMs => client.LongestWaitMs;
+
+    public async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method, string path, string? json, CancellationToken cancellation, GrpcMetadata? metadata = null)
+    {
+        var response = await client.SendAsync(method, path, json, cancellation, metadata);
+        (_wasConnected, _lostAt) = (true, null);
+        return response;
+    }
+
+    /// <summary>If no node can be reached any more, the only one may be restarting: it gets some time for that.</summary>
+    public bool GoesOnAfter(Exception failure) => failure is IOException or HttpRequestException
+        || (failure is UnreachableException && _wasConnected
+            && (_lostAt is not { } lost || Stopwatch.GetElapsedTime(lost) < client.RetryFor));
+
+    public void MoveOn() => client.MoveOn();
+
+    public async Task MoveOnAsync(string cause, CancellationToken cancellation)
+    {
+        client.MoveOn();
+        if (_lostAt is null)
+        {
+            _lostAt = Stopwatch.GetTimestamp();
+            await Console.Error.WriteLineAsync($"connection lost ({cause}); going on");
+        }
+
+        await Task.Delay(Pause, cancellation);
+    }
+}

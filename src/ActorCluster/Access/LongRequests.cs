@@ -1,0 +1,69 @@
+using System.Buffers;
+using System.Text;
+using ActorCluster.Client;
+using ActorCluster.Http;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace ActorCluster.Access;
+
+/// <summary>Ends HTTP streams and waiting requests with a reason when their caller loses a permission or their server stops.</summary>
+internal sealed class LongRequests(ClusterNode node)
+{
+    /// <summary>A request that is just being answered can finish in this time.</summary>
+    private static readonly TimeSpan GraceAtStop = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Such requests are many and mostly short, so permissions are looked at only after <paramref name="authChanged"/>.</summary>
+    public async Task AnswerAsync(HttpContext context, AccessRule rule, Task authChanged, RequestDelegate next)
+    {
+        var aborted = context.RequestAborted;
+        var stopping = rule.AnswersAtStop
+            ? CancellationToken.None
+            : context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        using var atStop = stopping.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).CancelAfter(GraceAtStop), ended);
+        context.RequestAborted = ended.Token;
+        try
+        {
+            var answer = next(context);
+            if (await Task.WhenAny(answer, authChanged) != answer)
+            {
+                await Task.WhenAny(answer, node.Gate.GuardStreamAsync(context, ended.Token));
+                await ended.CancelAsync();
+            }
+
+            await answer;
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested && !aborted.IsCancellationRequested)
+        {
+            context.RequestAborted = aborted;
+            await EndAsync(context, stopping.IsCancellationRequested ? "this node stops" : "the caller's permissions changed");
+        }
+        finally
+        {
+            context.RequestAborted = aborted;
+        }
+    }
+
+    private static Task EndAsync(HttpContext context, string reason)
+    {
+        if (!context.Response.HasStarted)
+        {
+            var message = $"{reason}; the request may have taken effect: ask again";
+            return HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, ErrorCodes.OutcomeUnknown, message);
+        }
+
+        if (context.Response.ContentType == EventStream.MediaType)
+        {
+            // Not flushed here: the client may not be reading.
+            Encoding.UTF8.GetBytes($": {reason}\n\n", context.Response.BodyWriter);
+        }
+        else
+        {
+            context.Abort();
+        }
+
+        return Task.CompletedTask;
+    }
+}
