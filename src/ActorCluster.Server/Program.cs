@@ -13,7 +13,14 @@ return await CommandRun.GuardAsync(async () =>
         Console.Error.WriteLine(warning);
     }
 
-    var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false });
+    var exitCode = await parsed.InvokeAsync(new InvocationConfiguration
+    {
+        ProcessTerminationTimeout = null,
+        EnableDefaultExceptionHandler = false,
+
+        // A script must not take the help after a wrong argument for the command's result.
+        Output = parsed.Errors.Count > 0 ? Console.Error : Console.Out,
+    });
 
     // What is wrong with the arguments is printed by then, and nothing was tried.
     return parsed.Errors.Count > 0 ? ExitCodes.Refused : exitCode;

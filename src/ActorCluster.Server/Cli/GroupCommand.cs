@@ -102,22 +102,26 @@ internal static class GroupCommand
 
     private static async Task<JsonElement> ListAsync(Func<string, Task<JsonElement>> get, ParseResult parsed)
     {
-        var topics = parsed.GetValue(AnyTopic) is { } one
-            ? [one]
-            : (await get("/v1/topics")).GetProperty("topics").EnumerateArray()
-                .Where(topic => topic.GetProperty("groups").GetArrayLength() > 0).Select(topic => topic.GetProperty("topic").GetString()!);
+        var one = parsed.GetValue(AnyTopic);
+        var all = one is null ? await get("/v1/topics") : default(JsonElement?);
+        var topics = all?.GetProperty("topics").EnumerateArray().Where(topic => topic.GetProperty("groups").GetArrayLength() > 0)
+            .Select(topic => topic.GetProperty("topic").GetString()!);
+
+        // The first read is the oldest, so its proof holds for the whole list.
+        var first = all;
         List<JsonObject> groups = [];
-        foreach (var topic in topics)
+        foreach (var topic in topics ?? [one!])
         {
-            var path = $"/v1/topics/{ApiCalls.PathName("topic", topic)}/groups";
-            foreach (var group in (await get(path)).GetProperty("groups").EnumerateArray())
+            var answer = await get($"/v1/topics/{ApiCalls.PathName("topic", topic)}/groups");
+            first ??= answer;
+            foreach (var group in answer.GetProperty("groups").EnumerateArray())
             {
                 groups.Add(JsonObject.Create(group)!);
                 groups[^1].Insert(0, "topic", topic);
             }
         }
 
-        return JsonSerializer.SerializeToElement(new { groups });
+        return JsonSerializer.SerializeToElement(new { groups, proof = JsonObject.Create(first!.Value)!["proof"] });
     }
 
     private static async Task<JsonElement> ShowAsync(Func<string, Task<JsonElement>> get, ParseResult parsed)

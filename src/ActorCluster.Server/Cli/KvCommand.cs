@@ -96,6 +96,7 @@ internal static class KvCommand
         version = pair.Version,
         createRevision = pair.CreateRevision,
         modRevision = pair.ModRevision,
+        lease = pair.Lease == 0 ? null : $"{pair.Lease:x16}",
         keyBase64 = Base64UnlessText(pair.Key.Span),
         valueBase64 = Base64UnlessText(pair.Value.Span),
     };
@@ -122,28 +123,9 @@ internal static class KvCommand
 
     private static (ByteString Key, ByteString End) Range(ParseResult parsed)
     {
-        var key = ByteString.CopyFromUtf8(parsed.GetValue(Key)!);
-        if (key.IsEmpty && parsed.GetValue(Prefix))
-        {
-            // Every key: on etcd's wire a range from the smallest key without an upper end.
-            return (ByteString.CopyFrom(0), ByteString.CopyFrom(0));
-        }
-
-        return (key, parsed.GetValue(Prefix) ? EndOfPrefix(key) : ByteString.Empty);
-    }
-
-    // The smallest key above every key with the prefix; "\0" means no upper end.
-    private static ByteString EndOfPrefix(ByteString prefix)
-    {
-        var end = prefix.ToByteArray();
-        for (var i = end.Length - 1; i >= 0; i--)
-        {
-            if (end[i] == byte.MaxValue) continue;
-            end[i]++;
-            return ByteString.CopyFrom(end, 0, i + 1);
-        }
-
-        return ByteString.CopyFrom(0);
+        var key = Encoding.UTF8.GetBytes(parsed.GetValue(Key)!);
+        var keys = parsed.GetValue(Prefix) ? Core.Kv.KeyRange.Prefix(key) : Core.Kv.KeyRange.Single(key);
+        return (ByteString.CopyFrom(keys.Key.Span), ByteString.CopyFrom(keys.End.Span));
     }
 
     private static void Print(ParseResult parsed, object json, string text) =>

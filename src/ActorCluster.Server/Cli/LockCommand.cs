@@ -17,6 +17,7 @@ internal static class LockCommand
 
     /// <summary>After a signal the program has so long to end by itself.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DefaultTtl = TimeSpan.FromSeconds(10);
 
     public static Command Create()
     {
@@ -34,9 +35,8 @@ internal static class LockCommand
 
     public static Option<TimeSpan> TtlOption() => new("--ttl")
     {
-        Description = "If this process dies, the next one waits for this time",
+        Description = $"If this process dies, the next one waits for this time. Default: {DefaultTtl.TotalSeconds}s",
         HelpName = "TIME",
-        DefaultValueFactory = _ => TimeSpan.FromSeconds(10),
         CustomParser = NumberOptions.Seconds("--ttl", "2s", "1d"),
     };
 
@@ -51,7 +51,7 @@ internal static class LockCommand
         using var calls = await client.AcrossNodesAsync(CancellationToken.None, mayWait: true);
         using var stop = new StopSignal(onlyInput: false);
         using var givenUp = new CancellationTokenSource();
-        var taking = new LocksClient(calls).AcquireAsync(name, ttl, value, givenUp.Token);
+        var taking = new LocksClient(calls).AcquireAsync(name, ttl > TimeSpan.Zero ? ttl : DefaultTtl, value, givenUp.Token);
         await Task.WhenAny(taking, stop.WhenSignalled, Task.Delay(client.AnswersWithin ?? Timeout.InfiniteTimeSpan));
         await givenUp.CancelAsync();
         if ((await Task.WhenAny(taking)).IsCanceled)

@@ -48,7 +48,8 @@ internal static class MemberCommand
         var command = new Command("promote", "Gives a learner a vote") { name };
         return command.Printing(async (client, parsed, cancellation) =>
         {
-            return PrintoutOf((await client.PromoteMemberAsync(await IdOfAsync(client, parsed.GetValue(name)!, cancellation), cancellation)).Members);
+            var id = await IdOfAsync(client, parsed.GetValue(name)!, cancellation);
+            return PrintoutOf((await client.PromoteMemberAsync(id, cancellation)).Members);
         });
     }
 
@@ -58,7 +59,8 @@ internal static class MemberCommand
         var command = new Command("remove", "Removes a member; its node stops for good") { name };
         return command.Printing(async (client, parsed, cancellation) =>
         {
-            return PrintoutOf((await client.RemoveMemberAsync(await IdOfAsync(client, parsed.GetValue(name)!, cancellation), cancellation)).Members);
+            var id = await IdOfAsync(client, parsed.GetValue(name)!, cancellation);
+            return PrintoutOf((await client.RemoveMemberAsync(id, cancellation)).Members);
         });
     }
 
@@ -71,6 +73,11 @@ internal static class MemberCommand
         var command = new Command("update", "Changes a member's addresses in the log; a node that starts at others does it by itself") { name, remoting, address, http };
         return command.Printing(async (client, parsed, cancellation) =>
         {
+            if ((parsed.GetValue(remoting) ?? parsed.GetValue(address) ?? parsed.GetValue(http)) is null)
+            {
+                throw new FormatException("give at least one of --remoting, --client and --http");
+            }
+
             var request = new MemberUpdateRequest
             {
                 ID = await IdOfAsync(client, parsed.GetValue(name)!, cancellation),

@@ -108,7 +108,7 @@ internal sealed class GroupsApi(ClusterNode node)
             isBusy ? fetched.BusyWith : null,
             isBusy ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : null,
             NoLeader: fetched.Events.Count == 0 && node.View.Member.Leader is null,
-            IgnoredNames.InBody(body, "member", "max", "waitMs", "redeliverAfterMs").ForReply()));
+            IgnoredNames.InQuery(context).Concat(IgnoredNames.InBody(body, "member", "max", "waitMs", "redeliverAfterMs")).ForReply()));
     }
 
     public async Task AcknowledgeAsync(HttpContext context)

@@ -14,20 +14,14 @@ namespace ActorCluster.Kv;
 /// <inheritdoc cref="IKeyValueStore"/>
 internal sealed class KeyValueStore(IReplica replica) : IKeyValueStore
 {
-    // In etcd's interface a zero as the key begins a range with the first key, and as its end means that there is none.
-    private static readonly byte[] Zero = [0];
-
     public async Task<KeyValue?> GetAsync(string key, ReadDemand level, CancellationToken cancellationToken)
     {
         var found = await ReadAsync(new KeyRange(Encoding.UTF8.GetBytes(key), default), level, cancellationToken);
         return found.Count == 0 ? null : found[0];
     }
 
-    public Task<IReadOnlyList<KeyValue>> ListAsync(string prefix, ReadDemand level, CancellationToken cancellationToken)
-    {
-        var from = Encoding.UTF8.GetBytes(prefix);
-        return ReadAsync(from.Length == 0 ? new KeyRange(Zero, Zero) : new KeyRange(from, After(from)), level, cancellationToken);
-    }
+    public Task<IReadOnlyList<KeyValue>> ListAsync(string prefix, ReadDemand level, CancellationToken cancellationToken) =>
+        ReadAsync(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)), level, cancellationToken);
 
     public Task<long> PutAsync(string key, string value, CancellationToken cancellationToken) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
@@ -60,14 +54,6 @@ internal sealed class KeyValueStore(IReplica replica) : IKeyValueStore
 
     private static PutRequest Put(string key, ReadOnlyMemory<byte> value) =>
         new() { Key = ByteString.CopyFromUtf8(key), Value = UnsafeByteOperations.UnsafeWrap(value) };
-
-    /// <summary>The first key that does not begin with these bytes; UTF-8 has none that are all 255.</summary>
-    private static byte[] After(byte[] prefix)
-    {
-        byte[] end = [.. prefix];
-        end[^1]++;
-        return end;
-    }
 
     private static Activity? BeginSpan(string operation) =>
         Traces.Begin(ActivityKind.Client, operation)?.SetTag("db.system.name", "actorcluster").SetTag("db.operation.name", operation);

@@ -96,7 +96,9 @@ public sealed class SharedData
         var within = demand.Within ?? _settings.Requests.Timeout;
         if (within <= TimeSpan.Zero || within > TimeSpan.FromDays(1) || !Enum.IsDefined(demand.Level))
         {
-            throw Invalid("the level must be one, majority or all, and its time limit more than nothing and at most a day");
+            throw Invalid(Enum.IsDefined(demand.Level)
+                ? "within must be more than zero and at most a day"
+                : "the level must be one, majority or all");
         }
 
         var request = new SharedRequest(key, change is null ? null : Limited(key, change), demand.Level, within);

@@ -22,7 +22,8 @@ public sealed class CommonOptionsTests
         Assert.Equal("""["a"]""", $"{(await JsonAsync(0, "lease", "show", id)).GetProperty("keys")}");
         Assert.Equal($$"""{"leases":["{{id}}"]}""", $"{await JsonAsync(0, "lease", "list")}");
         Assert.Equal(
-            """{"succeeded":false,"revision":2,"kvs":[{"key":"a","value":"1","version":1,"createRevision":2,"modRevision":2}]}""",
+            """{"succeeded":false,"revision":2,"kvs":["""
+                + $$"""{"key":"a","value":"1","version":1,"createRevision":2,"modRevision":2,"lease":"{{id}}"}]}""",
             $"{await JsonAsync(1, "kv", "txn", "--if", "value(a) = 2", "--else", "get a")}");
 
         var backup = Path.Combine(node.Node.Settings.DataDirectory, "backup");
@@ -47,10 +48,11 @@ public sealed class CommonOptionsTests
     [InlineData("saga show s")]
     public async Task Each_read_of_a_command_has_the_chosen_consistency(string command)
     {
-        const string Answer = """{"exists": true, "topics": [{"topic": "t", "groups": ["g"]}], "groups": []}""";
+        const string Answer = """{"exists": true, "topics": [{"topic": "t", "groups": ["g"]}], "groups": [], "proof": 1}""";
         await using var node = await ScriptedNode.StartAsync(context =>
             ScriptedNode.Json(context.Request.Headers[ReadHeaders.Consistency] == "local" ? 200 : 503, Answer)(context));
         var run = await Tool.RunAsync(OwnProcess.Command($"{command} --consistency local -o json -e {node.Address}".Split(' ')));
         Assert.True(run.ExitCode == 0, run.ToString());
+        Assert.Equal(1, JsonElement.Parse(run.Output).GetProperty("proof").GetInt32());
     }
 }

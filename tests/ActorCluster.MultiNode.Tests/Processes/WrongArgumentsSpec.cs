@@ -29,6 +29,7 @@ public sealed class WrongArgumentsSpec
     [InlineData("--max-age: only a bounded read has a greatest age, and --consistency is local", "kv", "get", "a", "--consistency", "local", "--max-age", "5s")]
     [InlineData("--consistency: a bounded read needs the greatest age that it may have, such as --max-age 500ms", "kv", "get", "a", "--consistency", "bounded")]
     [InlineData("--id '': a name has 1 to 200 characters", "saga", "start", "order", "--id", "")]
+    [InlineData("give at least one of --remoting, --client and --http", "member", "update", "n1")]
     [InlineData("Unrecognized command", "nothing")]
     [InlineData("'--prefx' is not an option of 'del'", "kv", "del", "--prefx", "a")]
     [InlineData("'ftp://x' is not an endpoint: give host:port", "kv", "get", "a", "-e", "ftp://x")]
@@ -44,6 +45,7 @@ public sealed class WrongArgumentsSpec
         Assert.Equal(2, result.ExitCode);
         Assert.Contains(message, result.Error);
         Assert.DoesNotContain("   at ", result.Error);
+        Assert.Empty(result.Output);
     }
 
     [Theory]

@@ -138,7 +138,7 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         var first = $"{await node.CallAsync(201, "POST /v1/sagas", Start, "Idempotency-Key: order 1/0")}";
         Assert.Equal(first, $"{await node.CallAsync(201, "POST /v1/sagas", Start, "Idempotency-Key: order 1/0")}");
         Assert.NotEqual(first, $"{await node.CallAsync(201, "POST /v1/sagas", Start, "Idempotency-Key: order 2/0")}");
-        var other = await node.CallAsync(409, "POST /v1/sagas", $$"""{"input": 2, {{Start.TrimStart()[1..]}}""", "Idempotency-Key: order 1/0");
+        var other = await node.CallAsync(409, "POST /v1/sagas", $$"""{"input": 2, {{Start[1..]}}""", "Idempotency-Key: order 1/0");
         Assert.EndsWith("the header Idempotency-Key decides the id", other.GetProperty("error").GetString());
     }
 
