@@ -1,7 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Machine.Wire;
 using Akka.Event;
 using Google.Protobuf;
 using Grpc.Core;
@@ -23,35 +22,23 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
         lease = lease != 0 ? lease : (await node.Leases.GrantAsync(0, DefaultTtlSeconds, context.CancellationToken)).Lease.Id;
         var queue = QueueOf(name);
         var own = await queue.JoinAsync(lease, value);
+
+        // A call that was given up before it joined has lain at a paused node. A repetition of it may be waiting with the same key.
+        var mayLeave = own.Version == 1 || !context.CancellationToken.IsCancellationRequested;
         ReadAnswer? confirmed = null;
         try
         {
-            await calls.RunAsync(context, WaitAsync);
+            await calls.RunAsync(context, async cancellationToken => confirmed = await queue.WhenFirstAsync(own, cancellationToken));
         }
         finally
         {
-            if (context.CancellationToken.IsCancellationRequested && (await queue.LeaveAsync(own)).Failure is { } failure)
+            var leaves = mayLeave && context.CancellationToken.IsCancellationRequested;
+            if (leaves && (await queue.LeaveAsync(own)).Failure is { } failure)
             {
                 node.System.Log.Info("A waiter that gave up keeps its place until lease {0} ends: {1}", $"{lease:x}", failure.Message);
             }
         }
 
-        return (own, node.Header(confirmed!));
-
-        // Another call with the same lease takes the key along when it gives up. This one still wants the lock, and joins again.
-        async Task WaitAsync(CancellationToken cancellationToken)
-        {
-            while ((confirmed = await queue.WhenFirstAsync(own, cancellationToken)) is null)
-            {
-                try
-                {
-                    own = await queue.JoinAsync(lease, value);
-                }
-                catch (CommandFailedException failed) when (failed.Code == Failure.Types.Code.NotFound)
-                {
-                    throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText);
-                }
-            }
-        }
+        return (own, node.Header(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText)));
     }
 }

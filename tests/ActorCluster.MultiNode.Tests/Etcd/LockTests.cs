@@ -36,22 +36,19 @@ public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluste
     }
 
     [Fact]
-    public async Task A_repeated_call_that_is_given_up_does_not_end_the_first()
+    public async Task A_repeated_call_that_is_given_up_leaves_the_key_of_a_holder()
     {
-        var holder = await _one.Locks.LockAsync(new() { Name = Bytes("twice") });
-        var request = new V3Lockpb.LockRequest { Name = Bytes("twice"), Lease = await _one.GrantAsync() };
-        using var watch = await _one.WatchAsync(new() { Key = Bytes($"twice/{request.Lease:x}") });
-        using var first = _one.Locks.LockAsync(request, deadline: Deadline);
-        await NextAsync(watch.ResponseStream);
-        using (_other.Locks.LockAsync(request))
-        {
-            await NextAsync(watch.ResponseStream);
-        }
+        await using var served = await Access.ServedNode.AloneAsync();
+        using var calls = new EtcdCalls(served.Client);
+        var queue = new Kv.KeyQueue(served.Node, served.Node.View.KeyFeed, TimeProvider.System, Bytes("twice"));
+        var lease = await calls.GrantAsync();
+        await queue.JoinAsync(lease, Bytes(""));
+        var repeated = await queue.JoinAsync(lease, Bytes(""));
+        await queue.JoinAsync(await calls.GrantAsync(), Bytes(""));
 
-        await _other.PutAsync("after the cancellation");
-        await _other.Locks.UnlockAsync(new() { Key = holder.Key });
-        await first;
-        Assert.Equal(1, await _one.CountAsync("twice/"));
+        Assert.Null((await queue.LeaveAsync(repeated)).Failure);
+
+        Assert.Equal(2, await calls.CountAsync("twice/"));
     }
 
     [Fact]
@@ -60,10 +57,11 @@ public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluste
         await _one.Locks.LockAsync(new() { Name = Bytes("again") });
         var request = new V3Lockpb.LockRequest { Name = Bytes("again"), Lease = await _one.GrantAsync() };
         await _one.PutAsync($"again/{request.Lease:x}", lease: request.Lease); // As a call leaves it whose node has stopped.
-        using var watch = await _one.WatchAsync(new() { Key = Bytes($"again/{request.Lease:x}") });
         using (_other.Locks.LockAsync(request))
         {
-            await NextAsync(watch.ResponseStream);
+            var key = new Etcdserverpb.RangeRequest { Key = Bytes($"again/{request.Lease:x}") };
+            await Eventually.HoldsAsync("it has joined", async () => (await _other.Kv.RangeAsync(key)).Kvs[0].Version == 2);
+            await _other.PutAsync("after the answer to the join");
         }
 
         await Eventually.HoldsAsync("the holder is alone", async () => await _one.CountAsync("again/") == 1);
