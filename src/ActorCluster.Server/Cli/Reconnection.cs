@@ -18,7 +18,11 @@ internal sealed class Reconnection(ClusterClient client)
         HttpMethod method, string path, string? json, CancellationToken cancellation, GrpcMetadata? metadata = null)
     {
         var response = await client.SendAsync(method, path, json, cancellation, metadata);
-        (_wasConnected, _lostAt) = (true, null);
+        if (response.IsSuccessStatusCode)
+        {
+            (_wasConnected, _lostAt) = (true, null);
+        }
+
         return response;
     }
 

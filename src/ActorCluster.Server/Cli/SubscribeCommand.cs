@@ -137,7 +137,7 @@ internal static class SubscribeCommand
             {
                 using var response = await nodes.SendAsync(
                     HttpMethod.Get, $"/v1/topics/{topic}/events?from={printer.Next}", null, cancellation, new(("hasleader", "true")));
-                await ApiCalls.ThrowUnlessOkAsync(response, cancellation);
+                await RequireStreamAsync(response, cancellation);
                 cluster.Require(response);
                 await using var body = await response.Content.ReadAsStreamAsync(cancellation);
                 await foreach (var item in SseParser.Create(body).EnumerateAsync(cancellation))
@@ -152,6 +152,19 @@ internal static class SubscribeCommand
             {
                 await nodes.MoveOnAsync(e.Message, cancellation);
             }
+        }
+    }
+
+    /// <summary>A node that is still reading its log gets as much time as one that cannot be reached.</summary>
+    private static async Task RequireStreamAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
+        try
+        {
+            await ApiCalls.ThrowUnlessOkAsync(response, cancellation);
+        }
+        catch (GrpcException refusal) when (CallFailedException.IsOfProxy(response.StatusCode))
+        {
+            throw new UnreachableException(refusal.Message);
         }
     }
 }

@@ -38,7 +38,8 @@ internal sealed class LongRequests(ClusterNode node)
         catch (OperationCanceledException) when (ended.IsCancellationRequested && !aborted.IsCancellationRequested)
         {
             context.RequestAborted = aborted;
-            await EndAsync(context, stopping.IsCancellationRequested ? "this node stops" : "the caller's permissions changed");
+            var reason = stopping.IsCancellationRequested ? "this node stops" : "the caller's permissions changed";
+            await EndAsync(context, rule, reason);
         }
         finally
         {
@@ -46,22 +47,22 @@ internal sealed class LongRequests(ClusterNode node)
         }
     }
 
-    private static Task EndAsync(HttpContext context, string reason)
+    private static Task EndAsync(HttpContext context, AccessRule rule, string reason)
     {
-        if (!context.Response.HasStarted)
+        if (!context.Response.HasStarted && !rule.IsStream)
         {
             var message = $"{reason}; the request may have taken effect: ask again";
             return HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, ErrorCodes.OutcomeUnknown, message);
         }
 
-        if (context.Response.ContentType == EventStream.MediaType)
+        if (context.Response.HasStarted && context.Response.ContentType == EventStream.MediaType)
         {
             // Not flushed here: the client may not be reading.
             Encoding.UTF8.GetBytes($": {reason}\n\n", context.Response.BodyWriter);
         }
         else
         {
-            context.Abort();
+            context.Abort(); // A browser's EventSource comes back after this, but not after an error status.
         }
 
         return Task.CompletedTask;

@@ -62,6 +62,9 @@ public sealed class GuardedNode : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
+    /// <summary>Tells the application that it stops; its server goes on.</summary>
+    public void BeginToStop() => _application.Lifetime.StopApplication();
+
     /// <summary>Sends an HTTP request, and waits for the headers of its answer.</summary>
     public Task<HttpResponseMessage> SendAsync(string method, string url, string body, params (string Name, string? Value)[] headers) =>
         SendAsync(new HttpRequestMessage(new HttpMethod(method), url) { Content = new StringContent(body) }, headers);

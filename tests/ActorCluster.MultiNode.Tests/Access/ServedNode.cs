@@ -43,9 +43,6 @@ internal sealed class ServedNode(string name, string settings) : IAsyncDisposabl
         _listener = await ClientListener.StartAsync(Node);
     }
 
-    /// <summary>Stops serving clients in good order.</summary>
-    public Task StopListeningAsync() => _listener!.StopAsync();
-
     public async Task StopAsync()
     {
         if (_listener is not null)

@@ -41,6 +41,15 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    public async Task A_subscriber_waits_for_a_node_that_has_not_read_its_log_yet()
+    {
+        await using var node =
+            await ScriptedNode.StartAsync(ScriptedNode.EventOf("a", 1), ScriptedNode.Json(503, "{}"), ScriptedNode.EventOf("a", 2));
+        var run = await Tool.RunAsync(OwnProcess.Command("subscribe", "t", "--count", "2", "-e", node.Address));
+        Assert.True(run.ExitCode == 0, run.ToString());
+    }
+
+    [Fact]
     public async Task A_subscriber_ends_in_a_restored_cluster()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.EventOf("a", 1), ScriptedNode.EventOf("b", 2));

@@ -24,16 +24,25 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Streams_and_waiting_members_are_told_that_their_node_stops()
     {
-        await using var node = await ServedNode.AloneAsync();
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var stream = await http.GetAsync($"http://{node.Http}/v1/topics/t/events", HttpCompletionOption.ResponseHeadersRead);
-        var waiting = node.PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m", "waitMs": 60000}""");
-        await Eventually.HoldsAsync("it has joined", async () => await node.Node.Topics.ListGroupsAsync("t") is [{ Members.Count: 1 }]);
+        var guarded = new GuardedNode();
+        await guarded.InitializeAsync();
+        try
+        {
+            var (topic, root) = ($"{guarded.Mapped}/v1/topics/t", ("token", guarded.Node.TokenOf("root")));
+            using var stream = await guarded.SendAsync("GET", $"{topic}/events", "", root);
+            var waiting = guarded.SendAsync("POST", $"{topic}/groups/g/receive", """{"member": "m", "waitMs": 60000}""", root);
+            await Eventually.HoldsAsync("it waits", async () => await guarded.Node.Topics.ListGroupsAsync("t") is [{ Members.Count: 1 }]);
 
-        await node.StopListeningAsync();
+            guarded.BeginToStop();
 
-        Assert.Contains("this node stops", await waiting);
-        Assert.Equal(": this node stops\n\n", await stream.Content.ReadAsStringAsync());
+            using var answer = await waiting.WaitAsync(ServedNode.Patience);
+            Assert.Contains("this node stops", await answer.Content.ReadAsStringAsync());
+            Assert.Equal(": this node stops\n\n", await stream.Content.ReadAsStringAsync().WaitAsync(ServedNode.Patience));
+        }
+        finally
+        {
+            await guarded.DisposeAsync();
+        }
     }
 
     [Theory]
