@@ -182,7 +182,8 @@ internal sealed class InFlightRequests
             return;
         }
 
-        foreach (var pending in commands)
+        // A late refusal says nothing of a command that a later leader has by now.
+        foreach (var pending in commands.Where(pending => pending.TryWithdrawFrom(refused.Term)))
         {
             Complete(pending, Failures.TooManyUncommitted(_maxUncommittedBytes));
         }

@@ -11,6 +11,7 @@ namespace ActorCluster.Replication;
 internal sealed class Inbox<T>(Action wake)
 {
     private readonly ConcurrentQueue<T> _waiting = new();
+    private readonly Lock _taking = new();
     private int _isWoken;
 
     public void Add(T item)
@@ -37,5 +38,23 @@ internal sealed class Inbox<T>(Action wake)
         return !_waiting.IsEmpty;
     }
 
-    public bool TryTake([System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out T item) => _waiting.TryDequeue(out item);
+    public bool TryTake([System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out T item)
+    {
+        lock (_taking)
+        {
+            return _waiting.TryDequeue(out item);
+        }
+    }
+
+    /// <summary>Drops the oldest items that have ended. Without a leader the role takes none, and clients go on adding.</summary>
+    public void DropEnded(Func<T, bool> hasEnded)
+    {
+        lock (_taking)
+        {
+            while (_waiting.TryPeek(out var item) && hasEnded(item))
+            {
+                _waiting.TryDequeue(out _);
+            }
+        }
+    }
 }

@@ -50,6 +50,9 @@ internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, in
     /// <summary>Whether it still waited, and will never be handed to a leader.</summary>
     public bool TryWithdraw() => Interlocked.CompareExchange(ref _handedInTerm, Withdrawn, Waiting) == Waiting;
 
+    /// <summary>Whether the leader of this term had it last; then it will never be handed to another.</summary>
+    public bool TryWithdrawFrom(Term term) => Interlocked.CompareExchange(ref _handedInTerm, Withdrawn, term.Value) == term.Value;
+
     /// <summary>Lets the client give up. The command may still be applied.</summary>
     public void CancelWith(CancellationToken cancellationToken, Action<PendingCommand> ended)
     {

@@ -18,7 +18,16 @@ internal sealed class PendingReads(RequestIds ids, bool mayUseLease)
     /// <summary>Whether reads are waiting and the leader is not being asked already.</summary>
     public bool MayAsk => _asking is null && _waiting.Count > 0;
 
-    public void Wait(ReadRequest read) => _waiting.Add(read);
+    public void Wait(ReadRequest read)
+    {
+        // Without a leader nothing is asked, and reads that have timed out would pile up.
+        if (_waiting.Count == _waiting.Capacity && _waiting.RemoveAll(static each => each.IsCompleted) < _waiting.Count)
+        {
+            _waiting.EnsureCapacity(2 * _waiting.Count);
+        }
+
+        _waiting.Add(read);
+    }
 
     /// <summary>What to ask the rules; null where there is nothing to ask now.</summary>
     public Input.ReadRequested? Ask()

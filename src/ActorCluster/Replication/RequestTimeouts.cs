@@ -90,6 +90,8 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
         }
 
         GiveUpBoundedReads(now);
+        requests.Commands.DropEnded(static command => command.IsCompleted);
+        requests.Reads.DropEnded(static read => read.IsCompleted);
         Interlocked.Exchange(ref _isLooking, 0);
         if (!IsEmpty)
         {

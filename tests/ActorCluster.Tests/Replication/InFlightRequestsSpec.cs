@@ -57,6 +57,7 @@ public sealed class InFlightRequestsSpec : TestKit
     {
         var (handed, waiting) = (Execute(1), Execute(1));
         Take(new Term(3));
+        Assert.True(_requests.Commands.TryTake(out var late));
         Pass(4);
         Assert.False(handed.IsCompleted || waiting.IsCompleted);
         Pass(2);
@@ -65,7 +66,6 @@ public sealed class InFlightRequestsSpec : TestKit
         Assert.Equal(Failure.Types.Code.Unavailable, (await waiting).Failure.Code);
 
         // Told that nothing was applied: no leader gets it any more.
-        Assert.True(_requests.Commands.TryTake(out var late));
         Assert.False(late.TryHandTo(new Term(4)));
     }
 
@@ -164,6 +164,27 @@ public sealed class InFlightRequestsSpec : TestKit
         var before = GC.GetAllocatedBytesForCurrentThread();
         Pass(1);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * Commands);
+    }
+
+    [Fact]
+    public async Task Requests_that_no_role_takes_are_let_go_when_their_time_is_over()
+    {
+        var (command, read) = (Execute(1), Read(Consistency.Linearizable));
+        Pass(6);
+        await command;
+        await Assert.ThrowsAsync<ReadUnavailableException>(() => read);
+        Assert.False(_requests.Commands.HasAny() || _requests.Reads.HasAny());
+    }
+
+    [Fact]
+    public void A_late_refusal_of_an_earlier_leader_does_not_end_a_command_that_the_next_one_has()
+    {
+        var answer = Execute(1);
+        var number = Take(new Term(2)).Number;
+        _requests.TakeBackBefore(new Term(3));
+        Take(new Term(3));
+        _requests.Refused(new RefusedCommands(new Term(2), [number], IsOverLimit: true));
+        Assert.False(answer.IsCompleted);
     }
 
     private Task<Answer> Execute(int size) => _requests.ExecuteAsync(new byte[size], CancellationToken.None);

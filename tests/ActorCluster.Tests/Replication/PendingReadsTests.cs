@@ -23,4 +23,22 @@ public sealed class PendingReadsTests
         Assert.NotEqual(next.ReadId, retried.ReadId);
         Assert.Equal([second], pending.Decided(new ReadDecision(retried.ReadId, new LogIndex(8))));
     }
+
+    [Fact]
+    public void Reads_that_have_ended_do_not_pile_up_while_nobody_can_be_asked()
+    {
+        var pending = new PendingReads(new RequestIds(1), mayUseLease: false);
+        var waiting = new ReadRequest(null, Consistency.Linearizable);
+        pending.Wait(waiting);
+        for (var i = 0; i < 1000; i++)
+        {
+            var read = new ReadRequest(null, Consistency.Linearizable);
+            pending.Wait(read);
+            read.CancelWith(new CancellationToken(canceled: true));
+        }
+
+        var kept = pending.Decided(new ReadDecision(pending.Ask()!.ReadId, new LogIndex(7)));
+        Assert.InRange(kept.Count, 1, 10);
+        Assert.Same(waiting, kept[0]);
+    }
 }
