@@ -37,7 +37,11 @@ internal sealed partial class MemberActor
                 }
 
                 break;
+            case ChangeRequest { Task.IsCompleted: true }:
+                // Its time was over before this node had a cluster.
+                break;
             case ChangeRequest request:
+                Timers.Cancel(request);
                 Change(request);
                 break;
             case ConfigurationRequest forwarded when IsLeading:

@@ -22,6 +22,7 @@ internal sealed partial class MemberActor
     private bool _hasLookedForBackup;
     private int _journals = 1;
     private TimeSpan _pause = FirstPause;
+    private TimeSpan _journalFailedAt;
 
     /// <summary>Until the journal and the newest snapshot are read, everything waits except the messages of a new cluster.</summary>
     protected override void OnReceive(object message)
@@ -48,6 +49,16 @@ internal sealed partial class MemberActor
                     _journal.Forward(heard.Message);
                 }
 
+                break;
+            case TransferRequest transfer:
+                transfer.Complete(new TransferAnswer(TransferOutcome.NotLeader, null, Term.Zero));
+                break;
+            case ChangeRequest change:
+                Timers.StartSingleTimer(change, new ChangeIsLate(change), _parts.Settings.Requests.Timeout);
+                Stash.Stash();
+                break;
+            case ChangeIsLate(var late):
+                late.Complete(new MembershipAnswer(ChangeOutcome.NotLeader, null, "this node has no cluster yet", Configuration.None));
                 break;
             default:
                 Stash.Stash();
@@ -98,6 +109,9 @@ internal sealed partial class MemberActor
 
     private void ReadJournalLater(MemberMessage.JournalFailed failed)
     {
+        // A nearly full disk takes the small write after the reading, and then fails again.
+        var now = _clock.HighResMonotonicClock;
+        (_pause, _journalFailedAt) = (now - _journalFailedAt < 5 * LongestPause ? _pause : FirstPause, now);
         _log.Warning("{0}: {1}. It is read again in {2} ms; until it can be written this member takes no part", failed.What, failed.Cause.Message, _pause.TotalMilliseconds);
         Timers.StartSingleTimer("journal", MemberMessage.ReadJournal.Instance, _pause);
         _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
@@ -115,8 +129,9 @@ internal sealed partial class MemberActor
     /// <summary>Starts the first role on what is on disk.</summary>
     private void Play(PersistedState state, SnapshotInfo? newest, bool isNew)
     {
-        _pause = FirstPause;
         Follow(state);
         _role.Tell(new RoleMessage.Begin(_journal, state, newest, isNew, (ulong)_parts.Random.NextInt64()), Self);
     }
+
+    private sealed record ChangeIsLate(ChangeRequest Request) : INoSerializationVerificationNeeded;
 }

@@ -26,6 +26,17 @@ public sealed class NewMemberTests
     }
 
     [Fact]
+    public async Task Requests_about_members_end_at_a_node_that_has_no_cluster_yet()
+    {
+        var members = ServedNode.Member("n1") + ServedNode.Member("n2");
+        await using var node = new ServedNode("n1", $"{members}actorcluster.requests.timeout = 100ms");
+        await node.StartAsync();
+        var change = node.Node.ChangeMembersAsync(new Core.Raft.ConfigurationChange.Promote(new("n2")), default);
+        Assert.Equal(TransferOutcome.NotLeader, (await node.Node.TransferLeadershipAsync(null).WaitAsync(ServedNode.Patience)).Outcome);
+        Assert.Equal(ChangeOutcome.NotLeader, (await change.WaitAsync(ServedNode.Patience)).Outcome);
+    }
+
+    [Fact]
     public async Task A_cluster_takes_fifty_members_and_no_more()
     {
         await using var node = await ServedNode.AloneAsync();

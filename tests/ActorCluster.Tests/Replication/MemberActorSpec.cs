@@ -154,6 +154,19 @@ public sealed class MemberActorSpec : TestKit
     }
 
     [Fact]
+    public void The_pause_grows_while_the_disk_fails_right_after_each_recovery()
+    {
+        _member.Start(N1, N2, N3);
+        var failed = new MemberMessage.JournalFailed("the journal could not write its event 3", new IOException("the disk is full"));
+        EventFilter.Warning(contains: "read again in 200 ms").ExpectOne(() =>
+        {
+            _member.Member.Tell(failed);
+            _member.Member.Tell(new MemberMessage.Recovered(Bootstrapped(N1, N2, N3)));
+            _member.Member.Tell(failed);
+        });
+    }
+
+    [Fact]
     public void After_its_disk_has_failed_a_snapshot_that_is_further_than_the_log_shortens_it_once_the_log_is_there()
     {
         _member.Start(N1, N2, N3);
