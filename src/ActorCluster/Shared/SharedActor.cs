@@ -201,7 +201,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         request.Own = request.State;
         request.Members = Math.Max(1, _parts.Members.Count);
         request.Nodes.Add(_parts.Settings.Name);
-        if (request.IsReached)
+        if (request.IsReached || request.IsLate)
         {
             End(request);
             SpreadLater(request);
@@ -237,7 +237,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     {
         if (request.Nodes.Count == 0)
         {
-            // The disk has not answered yet: whoever waits is told after a while.
+            // The disk has not answered yet: the request ends when it does.
+            request.IsLate = true;
             return;
         }
 

@@ -126,9 +126,13 @@ public sealed class SharedData
 
         // If too few nodes answer, the write is kept here all the same: half of the time is left for it.
         var (within, began) = (demand.Within ?? _settings.Requests.Timeout, _time.GetTimestamp());
-        await AskAsync(key, null, valueOf, demand with { Within = within / 2 }, cancellationToken);
+        var read = await AskAsync(key, null, valueOf, demand with { Within = within / 2 }, cancellationToken);
         var left = within - _time.GetElapsedTime(began);
-        return await AskAsync(key, change, valueOf, demand with { Within = left > within / 2 ? left : within / 2 }, cancellationToken);
+        demand = demand with { Within = left > within / 2 ? left : within / 2 };
+        var written = await AskAsync(key, change, valueOf, demand, cancellationToken);
+
+        // After a read of too few nodes, the write may not replace what the others have.
+        return read.IsReached ? written : written with { Nodes = [.. written.Nodes.Intersect(read.Nodes)] };
     }
 
     private static int Compare(SharedName one, SharedName other) =>

@@ -74,5 +74,8 @@ internal sealed class SharedRequest(string key, Func<SharedState?, Writer, Share
 
     public int Members { get; set; }
 
+    /// <summary>Its time was over before this node had done its part.</summary>
+    public bool IsLate { get; set; }
+
     public bool IsReached => Nodes.Count >= SharedAnswer<bool>.Needed(level, Members);
 }

@@ -46,6 +46,21 @@ public sealed class SharedDataSpec
     }
 
     [Fact]
+    public async Task A_request_whose_time_is_over_before_the_own_disk_answers_gives_its_place_back()
+    {
+        await using var cluster = await LocalCluster.StartAsync("requests.max-waiting = 1");
+        await cluster.KillAsync(cluster.Nodes[2]);
+        var counter = cluster.Nodes[0].Shared.Counter("c");
+
+        // The first use starts the replicator, which takes longer than this. On a slow machine the caller gives up first.
+        var failure = await Record.ExceptionAsync(() => counter.IncrementAsync(1, new(SharedLevel.All, TimeSpan.FromTicks(1))));
+
+        Assert.True(failure is null or CommandFailedException { Code: Failure.Types.Code.OutcomeUnknown }, $"{failure}");
+        await Eventually.HoldsAsync("a read is taken", async () => await Record.ExceptionAsync(() => counter.GetAsync()) is null);
+        Assert.Equal(1, (await counter.GetAsync()).Value);
+    }
+
+    [Fact]
     public async Task Two_nodes_agree_while_the_first_member_stays_away()
     {
         await using var cluster = await LocalCluster.StartAsync("");

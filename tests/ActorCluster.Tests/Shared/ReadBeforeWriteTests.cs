@@ -1,0 +1,29 @@
+using ActorCluster.Shared;
+using Akka.TestKit.Xunit2;
+using Xunit;
+using static ActorCluster.Tests.Replication.Given;
+
+namespace ActorCluster.Tests.Shared;
+
+public sealed class ReadBeforeWriteTests : TestKit
+{
+    [Fact]
+    public async Task A_removal_has_not_reached_its_level_if_its_read_has_not()
+    {
+        var shared = new SharedData(Replication.Given.Settings(N1), Sys, TestActor);
+        var removal = shared.Set("s").RemoveAsync("x", SharedLevel.Majority);
+
+        Answer(N1);
+        Answer(N1, N2);
+
+        Assert.False((await removal).IsReached);
+    }
+
+    private void Answer(params Core.NodeId[] nodes)
+    {
+        var request = ExpectMsg<SharedRequest>();
+        request.Members = 3;
+        request.Nodes.UnionWith(nodes);
+        request.SetResult(true);
+    }
+}
