@@ -61,7 +61,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private TimeSpan _acceptorFrom;
     private int _acceptors;
     private bool _isFlushDue;
-    private bool _isAsleep;
+    private long _wakesAtTick = long.MaxValue;
 
     public RegistersActor(RegisterParts parts)
     {
@@ -110,7 +110,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
                 Flush();
                 break;
             case RegisterNews.WakeUp:
-                _isAsleep = false;
+                _wakesAtTick = long.MaxValue;
                 Step(new ProposerInput.Tick(Now()));
                 break;
             case RegisterNews.Move move:
@@ -318,10 +318,11 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private void Sleep()
     {
-        if (!_isAsleep && _rules.TicksUntilDue is { } ticks)
+        // A new proposal must not wait for the end of a long sleep before the next sweep.
+        if (_rules.TicksUntilDue is { } due && Math.Min(due, 200) is var ticks && Now() + ticks < _wakesAtTick)
         {
-            _isAsleep = true;
-            Timers.StartSingleTimer(RegisterNews.WakeUp.Instance, RegisterNews.WakeUp.Instance, Tick * Math.Min(ticks, 200));
+            _wakesAtTick = Now() + ticks;
+            Timers.StartSingleTimer(RegisterNews.WakeUp.Instance, RegisterNews.WakeUp.Instance, Tick * ticks);
         }
     }
 
