@@ -54,6 +54,14 @@ internal sealed class Signals
         lock (_gate)
         {
             _isClosed = true;
+            RaiseAll();
+        }
+    }
+
+    public void RaiseAll()
+    {
+        lock (_gate)
+        {
             _waiting.Keys.ToList().ForEach(Raise);
         }
     }

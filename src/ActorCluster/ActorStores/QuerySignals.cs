@@ -35,5 +35,8 @@ internal sealed class QuerySignals
         }
     }
 
+    /// <summary>A snapshot has replaced the state, so anything may have changed.</summary>
+    public void Replaced() => _signals.RaiseAll();
+
     private void Raise(string store, string? name) => _signals.Raise($"{store}/{name}");
 }

@@ -115,6 +115,7 @@ internal sealed class StateMachineActor(
         (_state, _term) = (state, state.Applied.Term);
         view.Counts = state.Counts;
         view.Auth.Show(state.Auth);
+        view.QuerySignals.Replaced();
         _leases.Replaced(state);
         if (view.SagaArchive is { } archive)
         {

@@ -87,6 +87,16 @@ public sealed class StateMachineActorSpec : TestKit
     }
 
     [Fact]
+    public async Task A_snapshot_that_takes_the_place_of_the_state_wakes_live_queries()
+    {
+        var woken = _view.QuerySignals.Next("store", "id").WaitAsync(Timeout.InfiniteTimeSpan, TimeProvider.System, default);
+        var info = new SnapshotInfo(new SnapshotId(Id(3, 20)), Configuration.None, 100, 1);
+        _machine.Tell(new MachineMessage.Restore(info));
+        _machine.Tell(new SnapshotMessage.Loaded(info, StateThrough(20)));
+        Assert.Null(await Record.ExceptionAsync(() => woken.WaitAsync(LocalCluster.Patience)));
+    }
+
+    [Fact]
     public async Task A_read_is_answered_once_its_index_is_applied()
     {
         var read = new ReadRequest(new RangeQuery(new ReadRange(KeyRange.Single(Encoding.UTF8.GetBytes("k")))), Consistency.Linearizable);
