@@ -30,7 +30,7 @@ internal static partial class NodeSettingsReader
         var dataDirectory = Path.Combine(reader.FullPath("data-directory"), name.Name);
         var settings = new NodeSettings(
             name,
-            reader.Text("cluster-name", "must be letters, digits, '-' and '_'", IsName),
+            reader.Text("cluster-name", "must be up to 64 letters, digits and '-', and not begin with '-'", IsClusterName),
             members,
             ReadJoin(reader),
             dataDirectory,
@@ -58,7 +58,10 @@ internal static partial class NodeSettingsReader
 
     public static bool IsName(string text) => NamePattern().IsMatch(text);
 
-    [GeneratedRegex("^[A-Za-z0-9_-]{1,64}$")]
+    /// <summary>It is the name of the actor system, for which Akka.NET allows less.</summary>
+    private static bool IsClusterName(string text) => IsName(text) && text[0] != '-' && !text.Contains('_');
+
+    [GeneratedRegex(@"^[A-Za-z0-9_-]{1,64}\z")]
     private static partial Regex NamePattern();
 
     private static List<MemberSettings> ReadMembers(SettingsReader reader, NodeId self)

@@ -111,6 +111,12 @@ public sealed class NodeSettingsSpec
         Assert.All(["n1", "n2", "n3"], name => Assert.Equal(3, NodeSettings.Read(example, new NodeId(name)).Members.Count));
     }
 
+    [Theory]
+    [InlineData("my_cluster")]
+    [InlineData("-x")]
+    public void A_cluster_name_that_no_actor_system_can_have_is_refused(string name) =>
+        Assert.Equal("actorcluster.cluster-name", Assert.Single(Errors($"{Members}\nactorcluster.cluster-name = \"{name}\"").Errors).Key);
+
     [Fact]
     public void Every_error_is_told_at_once_each_on_a_line_with_key_value_and_rule()
     {
