@@ -33,6 +33,12 @@ internal sealed record FilledCall(
         {
             message.Content = new StringContent(Body, Encoding.UTF8, MediaTypeNames.Application.Json);
         }
+        else if (Method != HttpMethod.Get && Method != HttpMethod.Head)
+        {
+            // .NET silently sends a request without content again if its connection is lost, and reports only the last failure.
+            // "Connection refused" would then hide that the service has got the first one.
+            message.Content = new ByteArrayContent([]);
+        }
 
         foreach (var (name, value) in Headers)
         {

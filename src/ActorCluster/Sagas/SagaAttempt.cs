@@ -187,7 +187,7 @@ internal sealed class SagaAttempt(
     {
         Definition = definition,
         Report = report,
-        IsRepeated = isRepeated || saga.Attempt > 1,
+        IsRepeated = IsInDoubt,
         Trace = report?.Span is { } span ? TraceContext.Parse(span.Id, span.TraceStateString) : saga.Trace,
     };
 

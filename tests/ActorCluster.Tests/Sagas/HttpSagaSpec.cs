@@ -98,6 +98,7 @@ public sealed class HttpSagaSpec : TestKit
     [InlineData("/pay?code=402", 1, false)]
     [InlineData("/pay?code=429", 2, false)]
     [InlineData("/pay?code=429&first=1&then=402", 2, false)]
+    [InlineData("/pay?code=429&first=1&then=409", 2, false)]
     [InlineData("/pay?code=503&body=over%20loaded&first=1&then=402", 2, true)]
     [InlineData("/pay?code=503&body=over%20loaded&first=1&then=422", 2, true)]
     [InlineData("/pay?code=503&body=over%20loaded&first=1&then=409", 2, true)]
@@ -283,6 +284,27 @@ public sealed class HttpSagaSpec : TestKit
 
             await caller.GetStream().WriteAsync("SMTP\r\n\r\n"u8.ToArray());
         }
+    }
+
+    [Fact]
+    public async Task A_call_without_a_body_is_undone_if_its_service_dies_while_it_has_it()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var reserve = $"http://{listener.LocalEndpoint}/reserve";
+        var ended = RunAsync(Pay("/pay").Replace($"{_service.Url}/reserve", reserve, StringComparison.Ordinal));
+        using (var caller = await listener.AcceptTcpClientAsync())
+        {
+            using var request = new StreamReader(caller.GetStream());
+            while (await request.ReadLineAsync() is not ("" or null))
+            {
+            }
+
+            listener.Stop();
+        }
+
+        await ended;
+        Assert.Equal(["POST /release"], _service.Calls);
     }
 
     [Fact]
