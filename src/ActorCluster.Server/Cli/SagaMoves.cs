@@ -12,7 +12,7 @@ internal static class SagaMoves
     {
         var undone = new Option<string?>("--undone")
         {
-            Description = "The step at which it is stuck, which you have undone by hand: go on without its compensation",
+            Description = "Go on without this step's compensation, because you have undone the step by hand",
         };
         return Of("retry", "Has a stuck saga go on, and one that waits for its next attempt make it now", [s_id, undone], parsed =>
             new Move("retry", parsed.GetValue(undone) is { } step ? $"?undone={Uri.EscapeDataString(step)}" : ""));

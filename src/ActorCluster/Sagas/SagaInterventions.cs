@@ -14,6 +14,9 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
 {
     private const int MaxReasonLength = 1000;
 
+    /// <summary>Stored histories hold this text, so it must not change.</summary>
+    private const string DoneByHand = "done by hand";
+
     /// <summary>Each stuck step is tried again, and each that waits for its next attempt makes it now. A delayed saga starts now.</summary>
     public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken) => RetryAsync(id, isMended: false, cancellationToken);
 
@@ -26,11 +29,18 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             saga => WhereIs(saga, step) switch
             {
                 (_, { } problem) => problem,
-                (var at, _) when FlowRules.IsBeingUndone(saga) => IsUndone(saga, at) ? Already(saga) : Undone(saga, at, step),
+                (var at, _) when FlowRules.IsBeingUndone(saga) && IsUndone(saga, at) => Already(saga),
+
+                // This may repeat the skip of the step's action, and must not pass over its compensation then.
+                (var at, _) when FlowRules.IsBeingUndone(saga) && IsDoneByHand(saga, at)
+                    && (saga.Status != SagaStatus.Stuck || !json.IsEmpty) => Conflict(
+                        $"step '{step}' was done by hand, and now saga '{id}' is being undone. "
+                        + $"If you have undone the step too, say so with 'actorcluster saga retry {id} --undone {step}'"),
+                (var at, _) when FlowRules.IsBeingUndone(saga) => Undone(saga, at, step),
                 (var at, _) when FlowRules.OpenSteps(saga).FirstOrDefault(each => each.Step == at) is { } open =>
                     Unfit(saga, at, json) is { } unfit
                         ? Refusal(unfit)
-                        : Move(saga, open, new StepOutcome.Succeeded(json) { Note = "done by hand" }),
+                        : Move(saga, open, new StepOutcome.Succeeded(json) { Note = DoneByHand }),
                 (var at, _) when !saga.IsFinal && (FlowRules.StageOf(saga, at) > saga.Step || saga.Flow is { Gate: not SagaWait.None }) =>
                     NotYetAt(saga, step),
                 _ => Already(saga),
@@ -75,7 +85,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), new Operation { SignalSaga = signal }), cancellationToken);
     }
 
-    /// <summary>Somebody has undone by hand the step at which a saga is stuck.</summary>
+    /// <summary>Somebody has undone by hand the step at which a saga is stuck, or one that was done by hand.</summary>
     public Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken) => MoveAsync(
         id,
         saga => WhereIs(saga, step) switch
@@ -84,7 +94,8 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             (var at, _) when saga.Status == SagaStatus.Compensated || IsUndone(saga, at) => Already(saga),
             _ when saga.Status == SagaStatus.Stuck && !FlowRules.IsBeingUndone(saga) =>
                 Refused(saga, "nothing is undone; retry or skip it"),
-            (var at, _) when saga.Status == SagaStatus.Stuck && saga.Step == at => Undone(saga, at, step),
+            (var at, _) when saga.Step == at
+                && (saga.Status == SagaStatus.Stuck || (FlowRules.IsBeingUndone(saga) && IsDoneByHand(saga, at))) => Undone(saga, at, step),
             _ => Conflict($"saga '{id}' is {Place(saga)}: it is not stuck at step '{step}'"),
         },
         cancellationToken);
@@ -112,6 +123,9 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
 
     private static bool IsUndone(SagaState saga, int step) =>
         SagaRules.LastCompensation(saga, step)?.Outcome is "succeeded" or "skipped" or "undone";
+
+    private static bool IsDoneByHand(SagaState saga, int step) =>
+        saga.History.Any(entry => entry.Step == step && entry is { Compensating: false, Outcome: "succeeded", Error: DoneByHand });
 
     private static (int At, Decision? Problem) WhereIs(SagaState saga, string step) =>
         Array.IndexOf([.. saga.Steps], step) is >= 0 and var at

@@ -55,6 +55,14 @@ public sealed record SagaMend
             ?? throw new FormatException($"it has no step '{Step}'; there are {string.Join(", ", saga.Steps)}");
         var direction = FlowRules.IsBeingUndone(saga) ? "compensation" : "action";
         var url = step[direction]?["url"] ?? throw new FormatException($"the {direction} of step '{Step}' is no HTTP call");
+        var wasMended = saga.History.Any(entry => entry.Outcome == "mended" && saga.Steps[entry.Step] == Step);
+        if (wasMended && (string?)url != Url && (string?)step["action"]?["url"] == Url)
+        {
+            throw new FormatException(
+                $"the action of step '{Step}' was given this URL, and now the saga is being undone. "
+                + "If its compensation is to have the same URL, end the URL with #");
+        }
+
         url.Parent!["url"] = Url;
         return Encoding.UTF8.GetBytes(root.ToJsonString());
     }

@@ -93,6 +93,12 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
             return Decide(result.Step).Move(result.Outcome);
         }
 
+        // A child must not go on towards its pivot while it waits for its turn to be undone.
+        if (Saga.Status == SagaStatus.Compensating && _children.FirstOrDefault(CanBeStopped) is { } child)
+        {
+            return Decide(new OpenStep(Saga.Step, Saga.Attempt)).Cancel(child);
+        }
+
         // A call that a person has overtaken ends first: its compensation must not arrive before it.
         if (Saga.IsEnded || !_calls.All(openSet.Contains))
         {
@@ -179,6 +185,9 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         return Saga.Flow is not { Children.Count: > 0 };
     }
 
+    private static bool CanBeStopped(SagaState child) =>
+        child.Status == SagaStatus.Running && !FlowRules.IsAtPivot(child) && !FlowRules.IsPastPivot(child);
+
     /// <summary>Finds another command for one that can never be applied: a smaller one, or the failure of its step.</summary>
     private bool Replace(SagaTask.Commit commit, SagaState after, Failure failure)
     {
@@ -191,6 +200,8 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
 
         StepOutcome? outcome = commit switch
         {
+            { Effects.Count: > 0, Move.Outcome: StepOutcome.Succeeded } when failure.Code == Failure.Types.Code.NoSpace =>
+                Decide(Open()).FailWithoutRoom(failure.Message),
             { Effects.Count: > 0 } => new StepOutcome.Failed(failure.Message),
 
             // Later steps must not go on with a state that lacks this step's changes.

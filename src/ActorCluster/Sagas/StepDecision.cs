@@ -24,6 +24,17 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     public StepOutcome FailDone(string why) =>
         attempt.OutcomeOf(new SagaStepFailedException(why) { MayHaveHappened = true }, leader.Time.GetUtcNow());
 
+    /// <summary>Has a write made again later that found no room, if the saga has no way back.</summary>
+    public StepOutcome FailWithoutRoom(string why) => open.Compensating || FlowRules.IsPastPivot(saga)
+        ? attempt.OutcomeOf(new IOException(why), leader.Time.GetUtcNow())
+        : new StepOutcome.Failed(why);
+
+    /// <summary>Has a child undone.</summary>
+    public SagaTask.Commit Cancel(SagaState child) => new(
+        child,
+        new AdvanceSaga(child.Id, child.Step, child.Attempt, false, new StepOutcome.Canceled($"saga '{saga.Id}' is undone")),
+        leader.Registry.For(child).Definition?.Topic);
+
     /// <param name="children">The saga's children.</param>
     /// <param name="refusedUntilUnixMs">A breaker allows no call before this time.</param>
     public SagaTask Next(IReadOnlyList<SagaState> children, long refusedUntilUnixMs)
@@ -151,7 +162,6 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
             return new SagaTask.Wait();
         }
 
-        var cancel = new AdvanceSaga(child.Id, child.Step, child.Attempt, false, new StepOutcome.Canceled($"saga '{saga.Id}' is undone"));
-        return new SagaTask.Commit(child, cancel, leader.Registry.For(child).Definition?.Topic);
+        return Cancel(child);
     }
 }

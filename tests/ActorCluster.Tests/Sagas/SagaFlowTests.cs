@@ -125,6 +125,51 @@ public class SagaFlowTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_repeated_mend_does_not_make_an_action_its_own_compensation()
+    {
+        var id = await host.StartAsync($"{Go},{Reserve.Replace("release", "release?code=503")},{Refused}");
+        await host.WaitsAsync(id, "signal");
+        await Sagas.MendAsync(id, "reserve", $"{host.Service.Url}/debit");
+        await Sagas.SignalAsync(id, "go");
+        await host.UntilAsync(id, saga => saga.Status == SagaStatus.Compensating);
+
+        await RefusedAsync("end the URL with #", Sagas.MendAsync(id, "reserve", $"{host.Service.Url}/debit"));
+
+        await Sagas.MendAsync(id, "reserve", $"{host.Service.Url}/debit#");
+        Assert.Equal(SagaStatus.Compensated, (await host.EndAsync(id)).Status);
+    }
+
+    [Fact]
+    public async Task A_repeated_skip_does_not_pass_over_the_compensation()
+    {
+        var id = await host.StartAsync($"{Reserve.Replace("/re", "/re?code=503&after=600&to=")},{Refused}");
+        await host.UntilAsync(id, saga => saga.History.Count == 1);
+        await Sagas.SkipAsync(id, "reserve");
+        await host.UntilAsync(id, saga => saga.History.Count == 4);
+
+        await RefusedAsync("--undone reserve", Sagas.SkipAsync(id, "reserve"));
+
+        Assert.Equal(SagaStatus.Compensated, await Sagas.RetryAsync(id, undone: "reserve"));
+    }
+
+    [Fact]
+    public async Task A_running_child_is_stopped_while_a_call_beside_it_is_still_under_way()
+    {
+        using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        silent.Start();
+        var slow = $"{{'name':'slow','timeout':'5m','action':{{'url':'http://{silent.LocalEndpoint}/'}}}}";
+        var id = await host.StartAsync($"{{'parallel':[{slow},{Child($"{Go},{Pivot}")}]}}");
+        await host.WaitsAsync($"{id}:part", "signal");
+        using (await silent.AcceptTcpClientAsync())
+        {
+            await Sagas.CancelAsync(id);
+            Assert.Equal(SagaStatus.Compensated, (await host.EndAsync($"{id}:part")).Status);
+        }
+
+        Assert.Equal((SagaStatus.Compensated, ""), ((await host.EndAsync(id)).Status, Calls));
+    }
+
+    [Fact]
     public async Task Completed_children_are_undone_and_deleted_with_their_parent()
     {
         var saga = await host.RunAsync($"{Child(Child(Reserve))},{Refused}");

@@ -192,6 +192,22 @@ public class SagaSpec : TestKit
     }
 
     [Fact]
+    public async Task A_step_on_keys_waits_for_space_if_there_is_no_way_back()
+    {
+        var json = """
+            {"name":"x","backoff":{"min":"1ms","max":"1ms"},"steps":[
+              {"name":"a","pivot":true,"action":{"keys":{"delete":[{"key":"k"}]}}},
+              {"name":"b","action":{"keys":{"put":[{"key":"k","value":1}]}}}]}
+            """u8.ToArray();
+        await sagas.StartAsync("o-1", json, "{}");
+        await sagas.SkipAsync("o-1", "a");
+        replica.FailNext(Failure.Types.Code.NoSpace, isApplied: false);
+        Lead(1);
+        var saga = (await sagas.WhenEndedAsync("o-1").WaitAsync(Soon))!;
+        Assert.Equal(["succeeded", "retry", "succeeded"], saga.History.Select(each => each.Outcome));
+    }
+
+    [Fact]
     public async Task The_history_says_which_steps_had_nothing_to_undo()
     {
         Lead(1);
