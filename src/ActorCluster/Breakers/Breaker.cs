@@ -47,23 +47,19 @@ internal sealed class Breaker
         caller.ThrowIfCancellationRequested();
         var (epoch, began) = Enter();
         var cancellation = CancellationTokenSource.CreateLinkedTokenSource(caller);
-        CallDeadlines.Deadline? deadline = null;
+        var deadline = isLimited ? _deadlines.Watch(cancellation) : null; // Before the call, which may block.
         Task<T>? made = null;
         T result;
         try
         {
             made = call(cancellation.Token);
-            if (made.IsCompleted)
+            if (deadline is { HasPassed: true })
             {
-                result = await made.ConfigureAwait(false);
+                throw new OperationCanceledException(cancellation.Token);
             }
-            else
-            {
-                deadline = isLimited ? _deadlines.Watch(cancellation) : null;
 
-                // Only a call with its own time limit can tell that limit from a caller's cancellation, so it is awaited to its end.
-                result = await (isLimited ? made.WaitAsync(cancellation.Token) : made).ConfigureAwait(false);
-            }
+            // Only a call with its own time limit can tell that limit from a caller's cancellation, so it is awaited to its end.
+            result = await (isLimited ? made.WaitAsync(cancellation.Token) : made).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (caller.IsCancellationRequested)
         {

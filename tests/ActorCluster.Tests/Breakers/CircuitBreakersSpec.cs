@@ -99,6 +99,21 @@ public class CircuitBreakersSpec : TestKit
     }
 
     [Fact]
+    public async Task The_time_limit_also_covers_a_call_that_blocks()
+    {
+        var isCancelled = false;
+        var call = breakers.CallAsync("fragile", token =>
+        {
+            Clock.Advance(Rule.CallTimeout);
+            isCancelled = token.WaitHandle.WaitOne(RemainingOrDefault);
+            return Task.FromResult("late");
+        }, default);
+        await Assert.ThrowsAsync<TimeoutException>(() => call);
+        Assert.True(isCancelled);
+        ExpectChange("fragile", BreakerState.Closed, BreakerState.Open);
+    }
+
+    [Fact]
     public async Task A_caller_that_gives_up_counts_neither_way()
     {
         using var caller = new CancellationTokenSource();
