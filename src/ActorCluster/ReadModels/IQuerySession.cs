@@ -18,17 +18,18 @@ internal sealed record SqlRequest(
     /// <summary>No event is larger; functions could make larger values, and take all memory.</summary>
     public const int MaxValueBytes = 100_000_000;
 
+    private ILookup<string, string>? _keys;
+
     /// <summary>The built-in tables that it names.</summary>
     public IReadOnlyList<(TableShape Shape, List<object?[]> Rows)> BuiltIn { get; init; } = [];
 
     /// <summary>The value of a parameter as the query writes it. Capital letters count only if two names differ in nothing else.</summary>
     public object? ValueOf(string name)
     {
-        var given = Parameters.Keys.Where(key => Matches(key, StringComparer.OrdinalIgnoreCase))
-            .OrderByDescending(key => (key == name, Matches(key, StringComparer.Ordinal))).FirstOrDefault();
+        _keys ??= Parameters.Keys.ToLookup(key => key, StringComparer.OrdinalIgnoreCase);
+        var given = _keys[name].Concat(_keys[name[1..]])
+            .OrderByDescending(key => (key == name, key == name[1..])).FirstOrDefault();
         return given is null ? throw new QueryRefusedException($"Must add values for the following parameters: {name}") : Parameters[given];
-
-        bool Matches(string key, StringComparer comparer) => comparer.Equals(key, name) || comparer.Equals(key, name[1..]);
     }
 
     public QueryRefusedException TooSlow() =>

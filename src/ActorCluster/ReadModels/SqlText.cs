@@ -13,7 +13,7 @@ internal sealed partial class SqlText
     private const string Gap = @"(?>[ \t\r\n\f\v]+|--[^\r\n]*|/\*(?s:.*?)\*/)+";
 
     private readonly StringBuilder _text = new();
-    private readonly List<string> _names = [];
+    private readonly Dictionary<string, int> _numbers = [];
 
     /// <exception cref="QueryRefusedException">It is not one SELECT, or a parameter has no value.</exception>
     public SqlText(SqlRequest request)
@@ -103,16 +103,14 @@ internal sealed partial class SqlText
         if (token.Groups["tested"].Success)
         {
             Values.Add(value);
-            _names.Add("");
             return $" ${Values.Count}{(value is null or string ? "::text" : "")} ";
         }
 
-        if (!_names.Contains(name))
+        if (_numbers.TryAdd(name, Values.Count + 1))
         {
-            _names.Add(name);
             Values.Add(value);
         }
 
-        return $" ${_names.IndexOf(name) + 1} ";
+        return $" ${_numbers[name]} ";
     }
 }
