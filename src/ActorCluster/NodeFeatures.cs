@@ -78,6 +78,11 @@ internal sealed class NodeFeatures
         if (settings.Keys.KeepRevisions > 0)
             Subscribe<LeadershipChanged>(system.ActorOf(Props.Create(() => new CompactionActor(replica, settings.Keys.KeepRevisions, null)), CompactionActor.Name));
         var databaseFile = DataDirectory.ReadModelsFile(settings);
+        if (settings.ReadModelStore is null)
+        {
+            UndeclaredTables.PutAsideOrBack(databaseFile, isAnyDeclared: models.Count > 0, system.Log);
+        }
+
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, time);
         Projections = progress;
         var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)

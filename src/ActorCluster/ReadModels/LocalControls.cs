@@ -21,9 +21,21 @@ internal enum ModelMove
 /// <param name="Move">What to do.</param>
 /// <param name="Name">To which read model; null asks for all.</param>
 /// <param name="IsSharedDone">The asking node has made the move in PostgreSQL, which counts for all nodes.</param>
-internal sealed record ModelQuestion(ulong Cluster, ModelMove Move, string? Name, bool IsSharedDone);
+internal sealed record ModelQuestion(ulong Cluster, ModelMove Move, string? Name, bool IsSharedDone)
+{
+    /// <summary>For a skip: only a member that stands at this change passes over it. An earlier release names none.</summary>
+    public string? ChangeId { get; init; }
+}
 
-internal sealed record ModelAnswer(IReadOnlyList<ReadModelReport> Models, string? Code = null, string? Error = null);
+internal sealed record ModelAnswer(IReadOnlyList<ReadModelReport> Models, string? Code = null, string? Error = null)
+{
+    /// <summary>The change at which the read model stands still; null if there is none, or the question was about several.</summary>
+    public FailedChange? Failed { get; init; }
+}
+
+/// <param name="Position">Of the tables that cannot take it.</param>
+/// <param name="Id">See <see cref="ProjectionProblem.ChangeId"/>.</param>
+internal sealed record FailedChange(long Position, string Id);
 
 /// <summary>This node's part of <see cref="ReadModelControls"/>.</summary>
 internal sealed class LocalControls(ReadModelParts parts)
@@ -35,10 +47,14 @@ internal sealed class LocalControls(ReadModelParts parts)
         var states = parts.Progress.Models.Where(state => question.Name is null || state.Model.Name == question.Name).ToList();
         try
         {
+            var move = question.IsSharedDone && parts.Store.IsShared ? ModelMove.None : question.Move;
             var conflict = question.Move != ModelMove.None && states is [var moved]
-                ? await MoveAsync(moved, question.IsSharedDone && parts.Store.IsShared ? ModelMove.None : question.Move)
+                ? await MoveAsync(moved, move, question.ChangeId)
                 : null;
-            return new ModelAnswer(await Task.WhenAll(states.Select(ReportAsync)), conflict is null ? null : ErrorCodes.Conflict, conflict);
+            return new ModelAnswer(await Task.WhenAll(states.Select(ReportAsync)), conflict is null ? null : ErrorCodes.Conflict, conflict)
+            {
+                Failed = states is [var only] ? FailedOf(only) : null,
+            };
         }
         catch (Exception cause) when (
             cause is DbException or SocketException or ProjectionException or ReadUnavailableException or ObjectDisposedException)
@@ -47,16 +63,22 @@ internal sealed class LocalControls(ReadModelParts parts)
         }
     }
 
+    private static FailedChange? FailedOf(ModelState state) =>
+        (state.Live.Problem is { ChangeId: not null } live ? live : state.Next.Problem) is { ChangeId: { } id } problem
+            ? new(problem.Record?.At.Position ?? 0, id)
+            : null;
+
     /// <returns>Null, or why it is refused.</returns>
-    private async Task<string?> MoveAsync(ModelState state, ModelMove move)
+    private async Task<string?> MoveAsync(ModelState state, ModelMove move, string? changeId)
     {
         var name = state.Model.Name;
-        var failed = state.Live.Problem?.ChangeId ?? state.Next.Problem?.ChangeId;
+        var failed = FailedOf(state)?.Id;
         var known = state.Control ?? throw new ReadUnavailableException($"read model {name} has not reached its database yet");
         var refusal = move switch
         {
             ModelMove.Pause or ModelMove.Resume when known.Cluster != parts.Owner => ProjectionLane.Foreign,
             ModelMove.Skip when failed is null => "it does not stand still at an event",
+            ModelMove.Skip when changeId is not null && failed != changeId => "another member stands still at an earlier event",
             ModelMove.Rebuild when await LostAsync(state.Model) is { } lost =>
                 $"{lost}, so new tables would lack what those have added; force the rebuild to go on",
             _ => null,

@@ -43,7 +43,13 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
 
             if (_table is not null)
             {
-                Take(await _source!.NextAsync(_table, _table.MaxChanges));
+                var batch = await _source!.NextAsync(_table, _table.MaxChanges);
+                if (lane == Lane.Next && !batch.HasMore)
+                {
+                    await SwapGuard.RequireHarmlessAsync(parts, _table.Record);
+                }
+
+                Take(batch);
             }
         }
         catch (TablesMovedException)

@@ -70,6 +70,11 @@ public sealed class ReadModelControls
     internal async Task<ReadModelReports> AskAsync(ModelMove move, string? name, CancellationToken cancellation)
     {
         var question = new ModelQuestion(_parts.ClusterId(), move, name, IsSharedDone: false);
+        if (move == ModelMove.Skip)
+        {
+            question = question with { ChangeId = await EarliestFailedAsync(question with { Move = ModelMove.None }, cancellation) };
+        }
+
         var own = await new LocalControls(_parts).AnswerAsync(question).WaitAsync(cancellation);
         if (own is { Code: ErrorCodes.Conflict } && move != ModelMove.Skip)
         {
@@ -77,8 +82,9 @@ public sealed class ReadModelControls
         }
 
         question = question with { IsSharedDone = _parts.Store.IsShared && own is { Code: null, Models.Count: > 0 } };
+        var within = move == ModelMove.None || question.IsSharedDone ? ReportWithin : MoveWithin;
         var peers = await Task.WhenAll(
-            _parts.Peers().Select(async peer => (peer.Name, await AskAsync(peer.Address, question, cancellation))));
+            _parts.Peers().Select(async peer => (peer.Name, await AskAsync(peer.Address, question, within, cancellation))));
         List<(NodeId Node, ModelAnswer? Answer)> all = [(_parts.Replica.Name, own), .. peers];
         var answers = all.Select(each => each.Answer).OfType<ModelAnswer>().ToList();
         if (name is not null && !answers.Exists(answer => answer is { Code: null, Models.Count: > 0 }))
@@ -93,11 +99,18 @@ public sealed class ReadModelControls
         return new ReadModelReports([.. models], [.. silent]);
     }
 
-    private async Task<ModelAnswer?> AskAsync(Address? member, ModelQuestion question, CancellationToken cancellation)
+    /// <summary>A skip is repeated for a member that missed it. The others may stand at a later change by then, which must stay.</summary>
+    private async Task<string?> EarliestFailedAsync(ModelQuestion question, CancellationToken cancellation)
+    {
+        var peers = Task.WhenAll(_parts.Peers().Select(peer => AskAsync(peer.Address, question, MoveWithin, cancellation)));
+        var own = await new LocalControls(_parts).AnswerAsync(question).WaitAsync(cancellation);
+        return (await peers).Append(own).Select(answer => answer?.Failed).OfType<FailedChange>().MinBy(failed => failed.Position)?.Id;
+    }
+
+    private async Task<ModelAnswer?> AskAsync(Address? member, ModelQuestion question, TimeSpan within, CancellationToken cancellation)
     {
         try
         {
-            var within = question.Move == ModelMove.None || question.IsSharedDone ? ReportWithin : MoveWithin;
             return member is null ? null : JsonSerializer.Deserialize<ModelAnswer>(await _system
                 .ActorSelection($"{member}/user/{ReadModelsActor.Name}")
                 .Ask<byte[]>(JsonSerializer.SerializeToUtf8Bytes(question), within, cancellation));

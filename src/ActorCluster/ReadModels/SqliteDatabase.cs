@@ -205,7 +205,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         return command;
     }
 
-    private static SqliteConnection Connect(string database, SqliteOpenMode mode)
+    internal static SqliteConnection Connect(string database, SqliteOpenMode mode)
     {
         var settings = new SqliteConnectionStringBuilder { DataSource = UriOf(database), Mode = mode, Pooling = false };
         var connection = new SqliteConnection(settings.ToString()) { DefaultTimeout = 30 };

@@ -37,6 +37,20 @@ public sealed class LossyRebuildTests(PostgresServer server)
         await HeldAsync(bench.Start($"{Counting}, m.columns.more.count = on"));
     }
 
+    [Theory, BothDatabases]
+    public async Task Another_read_model_takes_the_name_of_such_a_table_only_after_its_rebuild_is_forced(string database)
+    {
+        const string Both = $$"""{{Plain}}, o { topic = other, table = o, key = id, columns.id { path = "$", type = TEXT } }""";
+        using var bench = await AfterRetentionAsync(database, ModelBench.Declare(Both));
+        using var node = bench.Start($"{Both}, m.table = later, o.table = m");
+        var other = node.Parts.Progress.Models[1];
+        await node.StepUntilAsync(() => other.Problem is not null || other.Live.Record?.Tables.Contains("m") is true);
+        Assert.Contains(Advice, other.Problem?.Text);
+
+        Assert.Null(await node.MoveAsync(ModelMove.RebuildFromRest));
+        Assert.Equal("2 0", await node.SettledAsync("select id, (select count(*) from m) from later"));
+    }
+
     [Fact]
     public async Task A_class_says_why_it_is_behind_and_its_old_version_finds_its_rows_again()
     {

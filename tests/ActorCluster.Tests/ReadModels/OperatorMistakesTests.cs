@@ -1,0 +1,62 @@
+using System.Text.Json;
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.ReadModels;
+using Xunit;
+
+namespace ActorCluster.Tests.ReadModels;
+
+/// <summary>Slips of an operator that must cost no rows.</summary>
+public sealed class OperatorMistakesTests
+{
+    [Fact]
+    public async Task One_start_without_the_declarations_loses_no_rows()
+    {
+        const string Model = """read-models.m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""";
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        NodeId[] names = [new("n1")];
+        var first = await LocalCluster.OpenAsync(folder, names, Model);
+        await first.Nodes[0].Topics.PublishAllAsync([new("t", [new("", "", "1"u8.ToArray()), new("", "", "2"u8.ToArray())])]);
+        Assert.Equal(2L, await CountAsync(first));
+        await first.Nodes[0].Topics.ConfigureAsync("t", new TopicOptions { MaxEvents = 1 });
+        await first.KillAsync(first.Nodes[0]);
+
+        var forgetful = await LocalCluster.OpenAsync(folder, names, "");
+        Assert.Null((await forgetful.Nodes[0].ReadModels.QueryAsync("select * from m", null, 1, default)).Table);
+        await forgetful.KillAsync(forgetful.Nodes[0]);
+
+        await using var last = await LocalCluster.OpenAsync(folder, names, Model);
+        Assert.Equal(2L, await CountAsync(last));
+
+        static async Task<object?> CountAsync(LocalCluster cluster) =>
+            (await cluster.Nodes[0].ReadModels.QueryAsync("select count(*) from m", null, 1, default)).Table!.Rows[0][0];
+    }
+
+    [Fact]
+    public async Task A_skip_that_is_repeated_for_a_member_that_was_away_passes_over_no_second_change()
+    {
+        await using var cluster = await LocalCluster.StartAsync("""
+            read-models.m { keys = "k/", table = m, key = id }
+            read-models.m.columns.id { path = "$.id", type = TEXT }
+            read-models.m.columns.n { sum = "$.n", type = INTEGER }
+            read-models.m.columns.keys.count = on
+            """);
+        var node = cluster.Nodes[0];
+        await node.Keys.PutAsync("k/1", $$"""{"id": "a", "n": {{long.MaxValue}}}""");
+        await Task.WhenAll(cluster.Nodes.Select(each => each.ReadModels.QueryAsync("select * from m", null, 1, default)));
+        await node.Keys.PutAsync("k/2", """{"id": "a", "n": 1}""");
+        await node.Keys.PutAsync("k/3", """{"id": "a", "n": 1}""");
+        await AllFailAfterSkippingAsync(0, 0, 0);
+        var skip = JsonSerializer.SerializeToUtf8Bytes(new ModelQuestion(node.FoundedClusterId, ModelMove.Skip, "m", IsSharedDone: false));
+        await Task.WhenAll(cluster.Nodes.Take(2).Select(reached => reached.ReadModels.Controls.AnswerAsync(skip)));
+        await AllFailAfterSkippingAsync(1, 1, 0);
+
+        await node.ReadModels.Controls.SkipAsync("m");
+
+        await AllFailAfterSkippingAsync(1, 1, 1);
+
+        Task AllFailAfterSkippingAsync(params long[] counts) => Eventually.HoldsAsync($"skipped: {string.Join(' ', counts)}", async () =>
+            (await node.ReadModels.Controls.GetAsync("m")).ReadModels.Where(model => model.State == "failed")
+                .Select(model => model.Skipped).SequenceEqual(counts));
+    }
+}
