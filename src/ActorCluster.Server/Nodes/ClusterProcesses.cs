@@ -145,8 +145,13 @@ public sealed class ClusterProcesses : IAsyncDisposable
             NodeChild child;
             lock (state) child = children[node.Name];
             var exitCode = await child.WhenEndedAsync();
-            lock (state) children.Remove(node.Name);
-            Record();
+            lock (state)
+            {
+                children.Remove(node.Name);
+                child.CloseInput();
+            }
+
+            TryRecord(node);
             if (stopping.IsCancellationRequested) return;
             var again = restart && exitCode is not (ExitCodes.Refused or ExitCodes.Removed or ExitCodes.WrongData);
             print(node.Name, $"process {child.Pid} ended with exit code {exitCode}{(again ? "; starting it again" : "")}");
@@ -158,15 +163,47 @@ public sealed class ClusterProcesses : IAsyncDisposable
             }
 
             delay = child.Age > Settled ? FirstRestart : delay;
-            await Task.Delay(delay, stopping.Token).ContinueWith(_ => { }, TaskScheduler.Default);
-            delay = TimeSpan.FromTicks(Math.Min(delay.Ticks * 2, SlowestRestart.Ticks));
+            do
+            {
+                await Task.Delay(delay, stopping.Token).ContinueWith(_ => { }, TaskScheduler.Default);
+                delay = TimeSpan.FromTicks(Math.Min(delay.Ticks * 2, SlowestRestart.Ticks));
+                if (stopping.IsCancellationRequested)
+                {
+                    return;
+                }
+            }
+            while (!TryRestart(node));
+
+            TryRecord(node);
+        }
+    }
+
+    private bool TryRestart(RunningNode node)
+    {
+        try
+        {
             lock (state)
             {
-                if (stopping.IsCancellationRequested) return;
-                StartChild(node);
+                return !stopping.IsCancellationRequested && StartChild(node) is not null;
             }
+        }
+        catch (System.ComponentModel.Win32Exception cause)
+        {
+            print(node.Name, $"its process cannot be started: {cause.Message}");
+            return false;
+        }
+    }
 
+    /// <summary>A full disk must not end the guard of a node.</summary>
+    private void TryRecord(RunningNode node)
+    {
+        try
+        {
             Record();
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            print(node.Name, $"{layout.NodesFile} is out of date: {cause.Message}");
         }
     }
 

@@ -51,10 +51,19 @@ internal sealed class NodeChild
     /// <summary>Writes a line to the process's standard input.</summary>
     public Task TellAsync(string line) => process.StandardInput.WriteLineAsync(line);
 
+    /// <summary>Closes this end of the pipe, also after the process has ended.</summary>
+    public void CloseInput()
+    {
+        lock (process)
+        {
+            process.StandardInput.Close();
+        }
+    }
+
     /// <summary>Asks the process to stop, waits for it, and ends it by force when it has not stopped in time.</summary>
     public async Task StopAsync(TimeSpan patience)
     {
-        process.StandardInput.Close();
+        CloseInput();
         using var patienceOver = new CancellationTokenSource(patience);
         try
         {
@@ -69,6 +78,12 @@ internal sealed class NodeChild
 
     private static async Task PumpAsync(StreamReader reader, string name, Action<string, string> print)
     {
-        while (await reader.ReadLineAsync() is { } line) print(name, line);
+        using (reader)
+        {
+            while (await reader.ReadLineAsync() is { } line)
+            {
+                print(name, line);
+            }
+        }
     }
 }

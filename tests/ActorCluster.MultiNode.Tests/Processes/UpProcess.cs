@@ -26,6 +26,8 @@ internal sealed class UpProcess : IAsyncDisposable
     /// <summary>What it and its nodes have printed.</summary>
     public string Output => string.Join('\n', _lines);
 
+    public int Pid => _process.Id;
+
     /// <summary>Starts it, and waits until it says that the cluster serves.</summary>
     public static async Task<UpProcess> ServingAsync(string data)
     {

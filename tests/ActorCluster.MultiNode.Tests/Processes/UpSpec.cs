@@ -23,6 +23,24 @@ public sealed class UpSpec : IDisposable
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
     [Fact]
+    public async Task ANodeIsStartedAgainWhileItsFileCannotBeWrittenAndLeavesNoPipesBehind()
+    {
+        await using var up = await UpProcess.ServingAsync(_data);
+        var (file, pipes) = (Path.Combine(_data, "nodes.json"), Pipes());
+        var pid = System.Text.Json.JsonElement.Parse(await File.ReadAllTextAsync(file)).GetProperty("nodes")[0].GetProperty("pid");
+        Directory.CreateDirectory($"{file}.new");
+
+        Faults.UnixSignal.Send(pid.GetInt32(), Faults.UnixSignal.Kill);
+
+        await Eventually.HoldsAsync("a fourth process serves", () => Task.FromResult(up.Output.Split(" serves clients at ").Length == 5));
+        Assert.Contains("nodes.json is out of date", up.Output);
+        Assert.Equal(pipes, Pipes());
+
+        int Pipes() => !OperatingSystem.IsLinux() ? 0
+            : new DirectoryInfo($"/proc/{up.Pid}/fd").GetFileSystemInfos().Count(fd => fd.LinkTarget?.StartsWith("pipe:") is true);
+    }
+
+    [Fact]
     public async Task ANodeWhoseDataIsLostIsNamedWithTheCommandThatMendsIt()
     {
         await using (await UpProcess.ServingAsync(_data))
