@@ -63,11 +63,8 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
     /// <param name="level">How fresh the answer must be; null: linearizable.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="ActorClusterException">The query is wrong, or no node can answer it.</exception>
-    public async Task<QueryTable> QueryAsync(string sql, ReadLevel? level = null, CancellationToken cancellationToken = default)
-    {
-        var request = new ApiRequest(HttpMethod.Get, $"/v1/query?sql={Uri.EscapeDataString(sql)}", Level: level);
-        return new QueryTable(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false));
-    }
+    public Task<QueryTable> QueryAsync(string sql, ReadLevel? level = null, CancellationToken cancellationToken = default) =>
+        ReadModels.QueryAsync(sql, level: level, cancellationToken: cancellationToken);
 
     /// <summary>Ends all calls and streams.</summary>
     public void Dispose() => _calls.Dispose();

@@ -31,7 +31,12 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
         }
 
         ConsumedEvent[] events = [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this))];
-        _fetched = events is [.., var last] ? last.Offset : _fetched;
+        if (events is [var first, ..])
+        {
+            // After a seek these may be events that were acknowledged before.
+            (_fetched, _acknowledged) = (events[^1].Offset, Math.Min(_acknowledged, first.Offset - 1));
+        }
+
         return (events, answer.GetProperty("busyWith").ValueKind == JsonValueKind.String);
     }
 

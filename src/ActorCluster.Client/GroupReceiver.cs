@@ -31,19 +31,29 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         }
     }
 
-    /// <summary>A lost answer may have held events: the next attempt rejoins, and gets them again at once.</summary>
+    /// <summary>
+    /// A lost answer may have held events: the next attempt rejoins, and gets them again at once. After other failures it does not,
+    /// because a rejoin also takes back the events that the application is still working on.
+    /// </summary>
     private Task<JsonElement> AskAsync(bool isFirst, CancellationToken cancellation)
     {
-        var attempts = 0;
-        return new Attempts(calls, Repetition.Idempotent).RunAsync(
-            node =>
+        var rejoin = isFirst;
+        return new Attempts(calls, Repetition.Idempotent).RunAsync(AskAtAsync, cancellation);
+
+        async Task<JsonElement> AskAtAsync(NodeCalls node)
+        {
+            var waitMs = rejoin ? 0 : (int)BatchRules.Wait.TotalMilliseconds;
+            var body = new { member, max, rejoin, create = isFirst, waitMs, onePerKey = false };
+            try
             {
-                var rejoin = attempts++ > 0 || isFirst;
-                var waitMs = rejoin ? 0 : (int)BatchRules.Wait.TotalMilliseconds;
-                var body = new { member, max, rejoin, create = isFirst, waitMs, onePerKey = false };
-                return node.SendAsync(Post("receive", body), cancellation);
-            },
-            cancellation);
+                return await node.SendAsync(Post("receive", body), cancellation).ConfigureAwait(false);
+            }
+            catch (CallFailedException failure) when (failure.MayBeDone)
+            {
+                rejoin = true;
+                throw;
+            }
+        }
     }
 
     /// <param name="current">The event at which the application left its loop, mostly by an exception: that is a failed attempt.</param>

@@ -75,9 +75,15 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException)
         {
-            return Of(ErrorCodes.Internal, $"{endpoint} answered HTTP {(int)status} without a reason; is it a client address of a node?");
+            return IsOfProxy(status)
+                ? Lost($"{endpoint} answered HTTP {(int)status}, as a proxy does that cannot reach its node")
+                : Of(ErrorCodes.Internal, $"{endpoint} answered HTTP {(int)status} without a reason; is it a client address of a node?");
         }
     }
+
+    /// <summary>Whether a proxy gives this status when the node behind it fails. The request may have reached that node.</summary>
+    public static bool IsOfProxy(HttpStatusCode status) =>
+        status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 
     private static string ReasonOf(GrpcException failure) => failure.Detail is { Length: > 0 } detail ? detail : failure.Message;
 }

@@ -71,8 +71,8 @@ internal sealed class GrpcClient : IDisposable
         {
             using var response = await (_patience is null
                 ? _http.SendAsync(message, cancellation)
-                : _patience.AwaitAsync(Endpoint, limited => _http.SendAsync(message, limited), cancellation));
-            var body = await response.Content.ReadAsByteArrayAsync(cancellation);
+                : _patience.AwaitAsync(Endpoint, limited => _http.SendAsync(message, limited), cancellation)).ConfigureAwait(false);
+            var body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
             ThrowUnlessOk(response);
             if (metadata is not null)
             {
@@ -132,7 +132,9 @@ internal sealed class GrpcClient : IDisposable
     {
         if (response.StatusCode != HttpStatusCode.OK)
         {
-            throw new GrpcException(GrpcStatusCode.Unknown, $"{Endpoint} answered HTTP {(int)response.StatusCode}; is it a client endpoint?");
+            throw CallFailedException.IsOfProxy(response.StatusCode)
+                ? new GrpcException(GrpcStatusCode.Unavailable, $"{Endpoint} answered HTTP {(int)response.StatusCode}")
+                : new(GrpcStatusCode.Unknown, $"{Endpoint} answered HTTP {(int)response.StatusCode}; is it a client endpoint?");
         }
 
         var status = Header(response, "grpc-status")

@@ -120,17 +120,18 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
         async Task<Received> TakeAsync() => TopicChangeTranslation.ToCore((await ExecuteAsync([receive], cancellationToken)).Received);
     }
 
-    /// <summary>Makes a call until it ends otherwise than by a passing failure. The call is told whether it is a repetition.</summary>
+    /// <summary>Repeats a call after passing failures. The call is told whether an earlier attempt may have taken effect.</summary>
     public async Task<T> RepeatAsync<T>(Func<bool, Task<T>> call, CancellationToken cancellationToken)
     {
-        for (var isRepeated = false; ; isRepeated = true)
+        for (var mayBeDone = false; ;)
         {
             try
             {
-                return await call(isRepeated);
+                return await call(mayBeDone);
             }
             catch (Exception failure) when (IsPassing(failure) && !signals.IsClosed)
             {
+                mayBeDone |= failure is CommandFailedException { Code: Code.OutcomeUnknown };
                 await Task.Delay(RetryPause, time, cancellationToken);
             }
         }
@@ -150,12 +151,11 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
         return answer.Result is ReceiveDue { HasDefaultOptions: true } ? extend with { DelayMs = holdMs } : extend;
     }
 
+    /// <summary>Why a change is refused before the log: it is wrong, or names a secret that this node lacks. Null if it is not.</summary>
+    public Rejection? Check(TopicChange change) => TopicChangeRules.Check(change) ?? (change is ConfigureGroup { Options.Webhook: { } hook }
+        ? WebhookRequests.Check(hook.Url) ?? WebhookSecrets.CheckSpelling(hook) ?? Secrets.Check(hook)
+        : null);
+
     private T Checked<T>(T change)
-        where T : TopicChange
-    {
-        var rejection = TopicChangeRules.Check(change) ?? (change is ConfigureGroup { Options.Webhook: { } hook }
-            ? WebhookRequests.Check(hook.Url) ?? WebhookSecrets.CheckSpelling(hook) ?? Secrets.Check(hook)
-            : null);
-        return rejection is null ? change : throw new CommandFailedException(Failures.Of(rejection));
-    }
+        where T : TopicChange => Check(change) is { } rejection ? throw new CommandFailedException(Failures.Of(rejection)) : change;
 }

@@ -61,7 +61,12 @@ internal sealed class GroupConsumer(
             () => topics.FetchAsync(topic, group, member, settings.MaxFetchEvents, Client.BatchRules.Wait, null, cancellationToken),
             cancellationToken);
         var events = answer.Results[0].Fetched.Events;
-        _fetched = events is [.., var last] ? last.Offset : _fetched;
+        if (events is [var first, ..])
+        {
+            // After a seek these may be events that were acknowledged before.
+            (_fetched, _acknowledged) = (events[^1].Offset, Math.Min(_acknowledged, first.Offset - 1));
+        }
+
         return events;
     }
 

@@ -17,8 +17,8 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
             for (; ; request = request with { Rejoin = false, CreateAt = null })
             {
                 var received = await calls.RepeatAsync(
-                    isRepeated =>
-                        calls.ReceiveAsync(isRepeated ? request with { Rejoin = true } : request, BatchRules.Wait, cancellationToken),
+                    mayBeDone =>
+                        calls.ReceiveAsync(mayBeDone ? request with { Rejoin = true } : request, BatchRules.Wait, cancellationToken),
                     cancellationToken);
                 var batch = new Batch(calls, request, received);
                 foreach (var next in batch.Events())

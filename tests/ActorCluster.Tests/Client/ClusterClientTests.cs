@@ -39,6 +39,45 @@ public sealed class ClusterClientTests
         Assert.Equal((1, 1), (cut.Calls.Count, well.Calls.Count));
     }
 
+    [Theory]
+    [InlineData(502)]
+    [InlineData(503)]
+    [InlineData(504)]
+    public async Task A_proxy_without_its_node_is_a_lost_connection(int status)
+    {
+        await using var proxy = await ScriptedNode.StartAsync(ScriptedNode.Json(status, "<html>"));
+        await using var well = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Completed), ScriptedNode.PutAsync);
+        await using var reader = new ActorClusterClient($"{proxy.Address},{well.Address}");
+        Assert.NotNull(await reader.Sagas.GetAsync("a"));
+        await using var writer = new ActorClusterClient($"{proxy.Address},{well.Address}");
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writer.Keys.PutAsync("k", "v"));
+        Assert.Equal(7, await writer.Keys.PutAsync("k", "v"));
+    }
+
+    [Fact]
+    public async Task A_member_rejoins_only_at_its_start_and_after_a_lost_answer()
+    {
+        var none = ScriptedNode.Json(200, """{"generation": 1, "redeliverAfterMs": 30000, "events": []}""");
+        await using var node = await ScriptedNode.StartAsync(
+            none, ScriptedNode.Json(503, NoLeader), ScriptedNode.Lose, ScriptedNode.Json(400, """{"error": "end", "code": "invalid"}"""));
+        await using var cluster = new ActorClusterClient(node.Address);
+        await Assert.ThrowsAsync<ActorClusterException>(async () => await cluster.Topics.ReceiveAsync("t", "g").FirstAsync());
+        Assert.Equal([true, false, false, true], node.Calls.Take(4).Select(call => call.Contains("\"rejoin\":true")));
+    }
+
+    [Fact]
+    public async Task A_call_does_not_need_the_synchronization_context_of_its_caller()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.PutAsync);
+        await using var cluster = new ActorClusterClient(node.Address);
+        var put = await Task.Factory.StartNew(() =>
+        {
+            SynchronizationContext.SetSynchronizationContext(new BlockedContext());
+            return cluster.Keys.PutAsync("k", "v");
+        }, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Assert.Equal(7, await put.WaitAsync(LocalCluster.Patience));
+    }
+
     [Fact]
     public async Task A_write_whose_outcome_is_unknown_is_not_repeated()
     {
@@ -187,7 +226,7 @@ public sealed class ClusterClientTests
         var answer = await cluster.QueryAsync("select * from t where a = 'x & y'");
         Assert.Equal(["a", "b", "c", "d"], answer.Columns);
         Assert.Equal([1L, 1.5, "x & y", null], Assert.Single(answer.Rows));
-        Assert.Equal("GET /v1/query?sql=select%20%2A%20from%20t%20where%20a%20%3D%20%27x%20%26%20y%27", node.Calls.Single());
+        Assert.StartsWith("""POST /v1/query {"sql":"select * from t""", node.Calls.Single()); // A URL cannot hold a long query.
     }
 
     [Fact]
@@ -254,4 +293,12 @@ public sealed class ClusterClientTests
 
     private static string Body(int offset) =>
         JsonSerializer.Serialize(new { offset, at = DateTimeOffset.UnixEpoch, type = "placed", key = "a", data = new { n = offset } });
+
+    /// <summary>As that of a user interface whose thread waits for the call.</summary>
+    private sealed class BlockedContext : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+        }
+    }
 }

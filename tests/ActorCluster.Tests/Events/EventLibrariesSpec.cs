@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
@@ -78,6 +79,29 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
         await using var remote = node.Client.Topics.ReceiveAsync("jobs", "g", maxEvents: 1).GetAsyncEnumerator(_patience.Token);
         Assert.True(await embedded.MoveNextAsync() && await remote.MoveNextAsync());
         Assert.True(await topics.ListGroupsAsync("jobs") is [{ Members: [{ Held: 1 }, { Held: 1 }] }]);
+    }
+
+    [Theory]
+    [InlineData("embedded")]
+    [InlineData("client")]
+    public async Task An_exclusive_member_releases_events_that_it_got_again_after_a_seek(string topic)
+    {
+        ITopics topics = node.Node.Topics;
+        await node.CallAsync(201, $"POST {topic}/events", "1");
+        var acknowledgements = topic == "client"
+            ? node.Client.Topics.ConsumeAsync(topic, "g", _patience.Token).Select(each => (Func<Task>)(() => each.AcknowledgeAsync()))
+            : topics.ConsumeAsync(topic, "g", _patience.Token).Select(each => (Func<Task>)(() => each.AcknowledgeAsync()));
+        await using (var member = acknowledgements.GetAsyncEnumerator())
+        {
+            Assert.True(await member.MoveNextAsync());
+            await member.Current();
+            await topics.SeekAsync(topic, "g", StartAt.First);
+            Assert.True(await member.MoveNextAsync());
+        }
+
+        var next = await node.CallAsync(200, $"POST {topic}/groups/g/fetch", """{"member": "next"}""");
+        Assert.True(next.GetProperty("busyUntil") is var until && (until.ValueKind == JsonValueKind.Null
+            || until.GetDateTimeOffset() < DateTimeOffset.UtcNow.AddSeconds(1)), $"{next}");
     }
 
     [Fact]

@@ -28,6 +28,21 @@ public sealed class GroupCallsSpec : TestKit
         Assert.Equal(generation, current.Ask<ReceiveDue>(new ReceiveDueQuery("t", "g", "m")).Generation);
     }
 
+    [Fact]
+    public async Task A_repeated_call_is_told_only_of_attempts_that_may_have_taken_effect()
+    {
+        Queue<Failure.Types.Code> failures = new([Failure.Types.Code.Unavailable, Failure.Types.Code.OutcomeUnknown]);
+        List<bool> told = [];
+        await CallsOf(new FakeReplica(Sys)).RepeatAsync(
+            mayBeDone =>
+            {
+                told.Add(mayBeDone);
+                return failures.TryDequeue(out var code) ? throw new CommandFailedException(new() { Code = code }) : Task.FromResult(0);
+            },
+            default);
+        Assert.Equal([false, false, true], told);
+    }
+
     private GroupCalls CallsOf(IReplica replica) => new(replica, new Signals(), Settings, _clock);
 
     private static EventSettings Settings => new(TimeSpan.FromSeconds(5), 500, 1 << 20);
