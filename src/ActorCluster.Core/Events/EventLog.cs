@@ -55,14 +55,17 @@ internal sealed class EventLog(EventArchive archive)
         Restore(next);
     }
 
-    /// <summary>The first event comes whatever its size.</summary>
-    public List<Event> Slice(long from, int maxEvents, long maxBytes)
+    /// <summary>
+    /// The first event comes whatever its size. Without <paramref name="countsTexts"/>, keys, types and message IDs count nothing: logged
+    /// fetches must hand out what they always did.
+    /// </summary>
+    public List<Event> Slice(long from, int maxEvents, long maxBytes, bool countsTexts = false)
     {
         List<Event> slice = [];
         for (var offset = from; offset <= Last && slice.Count < maxEvents; offset++)
         {
             var next = this[offset];
-            maxBytes -= next.Data.Length + EventChunk.SizeOfHeaders(next.Headers);
+            maxBytes -= countsTexts ? EventChunk.SizeOf(next) : next.Data.Length + EventChunk.SizeOfHeaders(next.Headers);
             if (maxBytes < 0 && slice.Count > 0)
             {
                 break;

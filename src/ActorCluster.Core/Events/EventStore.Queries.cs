@@ -21,7 +21,7 @@ public sealed partial class EventStore
             return (null, EventRules.Removed(query.Topic, query.From, new(log.First)));
         }
 
-        var events = log.Slice(Math.Max(log.First, query.From.Value), query.MaxEvents, query.MaxBytes);
+        var events = log.Slice(Math.Max(log.First, query.From.Value), query.MaxEvents, query.MaxBytes, countsTexts: true);
         return (new EventsResult(events, new(log.Last)) { First = new(log.First) }, null);
     }
 

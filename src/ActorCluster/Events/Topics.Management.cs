@@ -45,7 +45,7 @@ public sealed partial class Topics
         string topic, StartAt from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var start = await Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, from), Consistency.Linearizable, cancellationToken);
-        await foreach (var page in PagesAsync(topic, start.Offset, skipsRemoved: from.Kind != StartKind.Offset, cancellationToken))
+        await foreach (var page in PagesAsync(topic, start.Offset, skipsRemoved: from.Kind == StartKind.First, cancellationToken))
         {
             foreach (var each in page)
             {

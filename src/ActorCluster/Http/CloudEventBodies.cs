@@ -50,11 +50,7 @@ internal static class CloudEventBodies
     private static async Task<NewEvent> BinaryAsync(HttpContext context)
     {
         var request = context.Request;
-        if (request.Headers.ContentEncoding.ToString() is not ("" or "identity"))
-        {
-            throw new BadRequestException("the body is packed; send it as it is", StatusCodes.Status415UnsupportedMediaType);
-        }
-
+        JsonBodies.RefusePacked(request);
         var attributes = request.Headers.Where(header => header.Key.StartsWith(CloudEventJson.Prefix, StringComparison.OrdinalIgnoreCase))
             .ToDictionary(each => each.Key[CloudEventJson.Prefix.Length..].ToLowerInvariant(), each => Decode(AsSent($"{each.Value}")));
         using var body = new MemoryStream();

@@ -26,6 +26,11 @@ internal sealed class CommandsApi(ClusterNode node)
             operation.TopicChange?.Receive?.MaxEvents = Math.Min(operation.TopicChange.Receive.MaxEvents, most);
             operation.Actors?.QuotaBytes = node.Settings.Actors.QuotaBytes;
             operation.Actors?.MaxBytesPerId = node.Settings.Actors.MaxBytesPerId;
+            if (operation.TopicChange is { ConfigureGroup.Webhook: not null } change
+                && node.Topics.Calls.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
+            {
+                throw new BadRequestException(rejection.Message);
+            }
         }
 
         var answer = await node.Sagas.ExecuteAsync(command.Operations, context.RequestAborted);

@@ -49,9 +49,11 @@ internal sealed class EventsApi(ClusterNode node)
             ? new Publish(context.Topic(), await CloudEventBodies.ReadAsync(context))
             : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context), EventBodies.IsEnvelope(context.Request));
         var publish = EventsTranslation.ToWire(WithIds(context.Request, [read])[0]);
-        if (context.Request.QueryString.HasValue && context.QueryNumber(EventBodies.Expected) is { } expected)
+        if (context.Request.QueryString.HasValue && context.Request.Query.ContainsKey(EventBodies.Expected))
         {
-            publish.ExpectedLastOffset = expected;
+            // An unset variable of a script must not make a publish without its condition.
+            publish.ExpectedLastOffset = context.QueryNumber(EventBodies.Expected)
+                ?? throw new BadRequestException($"the query parameter {EventBodies.Expected} is empty; give an offset, or leave it out");
         }
 
         var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
@@ -116,7 +118,7 @@ internal sealed class EventsApi(ClusterNode node)
             context.Response.Headers[FollowedCluster.Header] = $"{cluster:x16}";
         }
 
-        await StreamAsync(context, from, isExact, isMoving ? from.Value - 1 : null, view);
+        await StreamAsync(context, from, skipsRemoved: start.Kind == StartKind.First, isMoving ? from.Value - 1 : null, view);
     }
 
     /// <summary>The topic's last offset, if a majority confirms that it is less than <paramref name="offset"/>.</summary>
@@ -152,10 +154,10 @@ internal sealed class EventsApi(ClusterNode node)
     }
 
     /// <summary>A client that sends <c>hasleader</c> knows other nodes: its stream ends when this one can get no new events.</summary>
-    private async Task StreamAsync(HttpContext context, Offset from, bool isExact, long? lastId, EventSelection view)
+    private async Task StreamAsync(HttpContext context, Offset from, bool skipsRemoved, long? lastId, EventSelection view)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        var pages = node.Topics.PagesAsync(context.Topic(), from, skipsRemoved: !isExact, ended.Token);
+        var pages = node.Topics.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token);
         var writing = EventStream.WriteAsync(context, pages, lastId, view);
         if (LeaderLoss.EndsCall(context.Request))
         {

@@ -240,6 +240,38 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     }
 
     [Fact]
+    public async Task A_stream_from_now_ends_if_retention_removes_its_first_event()
+    {
+        await node.CallAsync(201, "PUT brief", """{"maxEvents": 1}""");
+        using var reader = new StreamReader(await node.Http.GetStreamAsync("brief/events?from=now"));
+        Assert.Equal(("id: 0", ""), (await reader.ReadLineAsync(), await reader.ReadLineAsync()));
+        await node.CallAsync(201, "POST brief/events", """{"events": [1, 2]}""");
+        Assert.Contains("was removed", await reader.ReadLineAsync().WaitAsync(LocalCluster.Patience));
+    }
+
+    [Fact]
+    public async Task Keys_count_for_the_size_of_a_page()
+    {
+        var large = $$"""{"key": "{{new string('k', 600_000)}}", "data": 1}""";
+        await node.CallAsync(201, "POST keyed/events", $$"""{"events": [{{large}}, {{large}}]}""");
+        Assert.Single(await PageAsync("keyed/events"));
+    }
+
+    [Fact]
+    public Task An_empty_condition_is_refused() => node.CallAsync(400, "POST unset/events?expectedLastOffset=", "1");
+
+    [Fact]
+    public async Task A_command_cannot_store_a_mistyped_secret()
+    {
+        var refusal = await node.CallAsync(400, "POST /v1/commands", """
+            {"operations": [{"topicChange": {"topic": "t", "group": "g", "configureGroup": {
+                "redeliverAfterMs": 1000, "sessionTimeoutMs": 10000, "backoffMs": 1000, "maxBackoffMs": 1000,
+                "webhook": {"url": "http://127.0.0.1:1/", "secret": "{secret.mail}"}}}}]}
+            """);
+        Assert.Contains("secrets.", refusal.GetProperty("error").GetString());
+    }
+
+    [Fact]
     public async Task A_stream_names_its_cluster()
     {
         await node.CallAsync(201, "POST named/events", "1");
