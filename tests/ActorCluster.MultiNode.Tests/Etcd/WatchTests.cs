@@ -100,7 +100,8 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
         Metadata withLeader = [new("hasleader", "true")];
         await Eventually.HoldsAsync("even a local read is refused if it needs a leader", async () => await Record.ExceptionAsync(
             async () => await calls.Kv.RangeAsync(new() { Key = Bytes("a"), Serializable = true }, withLeader)) is not null);
-        var again = await Assert.ThrowsAsync<RpcException>(() => calls.WatchAsync(new() { Key = Bytes("a") }, withLeader));
+        using var another = calls.OpenWatches(withLeader);
+        var again = await Assert.ThrowsAsync<RpcException>(() => NextAsync(another.ResponseStream));
         Assert.Equal("etcdserver: no leader", again.Status.Detail);
         Assert.Contains("etcdserver: no leader", (await calls.Maintenance.StatusAsync(new())).Errors);
         using var idle = await calls.WatchAsync(new() { Key = Bytes("a"), ProgressNotify = true });

@@ -78,9 +78,18 @@ public abstract class MembersSpec(string settings = "") : MultiProcessSpec
     /// <summary>Waits until all processes are here, and says which of them has the leader.</summary>
     protected async Task<string> FindLeaderAsync(string barrier)
     {
-        var status = await Member.StatusAsync(CancellationToken.None);
-        var roles = await ExchangeAsync(barrier, status.Leader == Member.Name ? "leader" : "follower");
-        return Assert.Single(roles, role => role.Value == "leader").Key;
+        // An election may lie between the looks of two processes. All get the same answers, so all look again.
+        for (var look = 1; ; look++)
+        {
+            await Eventually.HoldsAsync("a leader is known", () => Task.FromResult(Member.View.Member.Leader is not null));
+            var roles = await ExchangeAsync($"{barrier} {look}", Member.View.Member.Leader?.Name ?? "");
+            if (roles.Values.Distinct().ToList() is [var leader] && roles.ContainsKey(leader))
+            {
+                return leader;
+            }
+
+            Assert.True(look < 10_000, $"the processes do not agree on a leader: {string.Join(", ", roles)}");
+        }
     }
 
     /// <summary>Cuts, or mends, the links of one member with all others.</summary>
