@@ -154,7 +154,6 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         return writer.WriteAsync(response, cancellationToken);
     }
 
-    /// <summary>A progress promises that every watch has been sent all events up to its revision.</summary>
     private async Task CatchUpAsync(WatchRequest request, CancellationToken cancellationToken)
     {
         // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
@@ -175,6 +174,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         }
     }
 
+    /// <summary>A progress promises that every watch has been sent all events up to its revision.</summary>
     private async ValueTask SendProgressAsync(CancellationToken cancellationToken)
     {
         var view = _feed.Latest;
