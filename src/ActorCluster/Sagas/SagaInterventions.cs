@@ -96,7 +96,9 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
                 Refused(saga, "nothing is undone; retry or skip it"),
             (var at, _) when saga.Step == at
                 && (saga.Status == SagaStatus.Stuck || (FlowRules.IsBeingUndone(saga) && IsDoneByHand(saga, at))) => Undone(saga, at, step),
-            _ => Conflict($"saga '{id}' is {Place(saga)}: it is not stuck at step '{step}'"),
+            (var at, _) when saga.Step == at && FlowRules.IsBeingUndone(saga) =>
+                Conflict($"saga '{id}' is still trying to undo step '{step}': 'actorcluster saga skip {id} {step}' ends that"),
+            _ => Conflict($"saga '{id}' is {Place(saga)}, and not stuck at the compensation of '{step}'"),
         },
         cancellationToken);
 

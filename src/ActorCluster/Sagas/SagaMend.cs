@@ -38,7 +38,8 @@ public sealed record SagaMend
 
         var (definition, problem) = registry.For(saga with { DefinitionJson = json });
         problem ??= definition!.ProblemWith(null) ?? definition.ProblemWith(Encoding.UTF8.GetString(input.Span));
-        var note = isSameUrl ? "new input" : SagaText.Short($"new {(isSameInput ? "" : "input and ")}URL {Url}", SagaAttempt.MaxErrorText);
+        var url = FlowRules.IsBeingUndone(saga) ? $"URL {Url} for the compensation" : $"URL {Url}";
+        var note = isSameUrl ? "new input" : SagaText.Short($"new {(isSameInput ? "" : "input and ")}{url}", SagaAttempt.MaxErrorText);
         return problem is null ? new(note, isSameInput ? default : input, isSameUrl ? default : json) : throw new FormatException(problem);
     }
 

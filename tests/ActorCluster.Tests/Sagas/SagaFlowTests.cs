@@ -135,8 +135,11 @@ public class SagaFlowTests(SagaHost host)
 
         await RefusedAsync("end the URL with #", Sagas.MendAsync(id, "reserve", $"{host.Service.Url}/debit"));
 
+        await RefusedAsync($"saga skip {id} reserve", Sagas.RetryAsync(id, undone: "reserve"));
         await Sagas.MendAsync(id, "reserve", $"{host.Service.Url}/debit#");
-        Assert.Equal(SagaStatus.Compensated, (await host.EndAsync(id)).Status);
+        var saga = await host.EndAsync(id);
+        Assert.Equal(SagaStatus.Compensated, saga.Status);
+        Assert.EndsWith("for the compensation", saga.History.Last(entry => entry.Outcome == "mended").Error);
     }
 
     [Fact]
