@@ -33,7 +33,7 @@ internal sealed record FilledCall(
         {
             message.Content = new StringContent(Body, Encoding.UTF8, MediaTypeNames.Application.Json);
         }
-        else if (Method != HttpMethod.Get && Method != HttpMethod.Head)
+        else
         {
             // .NET silently sends a request without content again if its connection is lost, and reports only the last failure.
             // "Connection refused" would then hide that the service has got the first one.

@@ -286,12 +286,16 @@ public sealed class HttpSagaSpec : TestKit
         }
     }
 
-    [Fact]
-    public async Task A_call_without_a_body_is_undone_if_its_service_dies_while_it_has_it()
+    [Theory]
+    [InlineData("POST")]
+    [InlineData("DELETE")]
+    [InlineData("GET")]
+    [InlineData("HEAD")]
+    public async Task A_call_without_a_body_is_undone_if_its_service_dies_while_it_has_it(string method)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var reserve = $"http://{listener.LocalEndpoint}/reserve";
+        var reserve = $"http://{listener.LocalEndpoint}/reserve\", \"method\": \"{method}";
         var ended = RunAsync(Pay("/pay").Replace($"{_service.Url}/reserve", reserve, StringComparison.Ordinal));
         using (var caller = await listener.AcceptTcpClientAsync())
         {
