@@ -1,5 +1,5 @@
-using System.Runtime.Serialization;
 using ActorCluster.Core.Paxos;
+using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
@@ -108,7 +108,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        if (reason is SerializationException)
+        if (JournalActor.IsDamage(reason))
         {
             var what = $"The journal of registers cannot be read: {DataDirectory.JournalPlace(_settings)}, persistence id {PersistenceId}, after sequence number {LastSequenceNr}: {reason.Message}";
             _fault.Report(DataErrorMessages.Damaged(_settings, what), reason, NodeFailureKind.Damaged);

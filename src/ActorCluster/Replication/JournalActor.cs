@@ -140,7 +140,7 @@ internal sealed class JournalActor(
     }
 
     /// <summary>Whether the data itself is wrong: a row, the order of rows, or SQLite's file. Otherwise it could not be read.</summary>
-    private static bool IsDamage(Exception reason) =>
+    public static bool IsDamage(Exception reason) =>
         reason is SerializationException or InvariantViolation
             || reason.GetBaseException() is SqliteException { SqliteErrorCode: SqliteCorrupt or SqliteNotADatabase };
 

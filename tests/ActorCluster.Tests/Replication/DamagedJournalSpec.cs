@@ -45,6 +45,33 @@ public sealed class DamagedJournalSpec
         Directory.Delete(_folder, recursive: true);
     }
 
+    [Fact]
+    public async Task A_broken_page_of_the_registers_stops_the_node_too()
+    {
+        var config = Config();
+        var node = ClusterNode.Start(config, new NodeId("n1"));
+        await node.WhenServing.WaitAsync(Patience);
+        var value = Enumerable.Repeat((byte)'x', 200_000).ToArray();
+        Assert.Null((await node.Registers.SetAsync("k", value)).Failure);
+        await node.StopAsync();
+
+        // A long row is a chain of pages. Each begins with the number of the next one.
+        var database = Path.Combine(_folder, "n1", "journal.db");
+        var file = await File.ReadAllBytesAsync(database);
+        var pageSize = (file[16] << 8) | file[17];
+        var page = Enumerable.Range(1, (file.Length / pageSize) - 1)
+            .First(each => !file.AsSpan((each * pageSize) + 4, pageSize - 4).ContainsAnyExcept((byte)'x'));
+        file[page * pageSize] = 0x7f;
+        await File.WriteAllBytesAsync(database, file);
+
+        node = ClusterNode.Start(config, new NodeId("n1"));
+        Assert.NotNull((await node.Registers.GetAsync("k")).Failure);
+        await node.WhenTerminated.WaitAsync(Patience);
+        Assert.Contains("The journal of registers cannot be read", node.Failed!.What);
+        Assert.Contains("actorcluster member repair n1", node.Failed.What);
+        Directory.Delete(_folder, recursive: true);
+    }
+
     private Config Config()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
