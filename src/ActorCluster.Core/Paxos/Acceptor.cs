@@ -80,11 +80,11 @@ public sealed class Acceptor
         _send.Clear();
         if (message is Enter enter)
         {
-            Take(enter.Eras);
+            Enter(enter);
         }
         else if (message.Era != Eras.Index || Eras.Current is null)
         {
-            _send.Add(new Entered(Eras));
+            _send.Add(new Entered(Eras) { Floor = Floor });
         }
         else
         {
@@ -122,13 +122,20 @@ public sealed class Acceptor
         return events;
     }
 
-    private void Take(Eras heard)
+    private void Enter(Enter enter)
     {
         var before = Eras;
-        Eras = Eras.Merge(heard);
+        Eras = Eras.Merge(enter.Eras);
         if (Eras.Index < before.Index)
         {
             throw Broken(4, $"the acceptor would go back from era {before.Index} to {Eras.Index}");
+        }
+
+        if (Eras.Settled > before.Settled)
+        {
+            // The voters of earlier eras are not asked any more, so their floor must be known here.
+            Floor = Floor.Raise(enter.Floor.Ballot, enter.Floor.Version);
+            Hear(Floor.Ballot);
         }
 
         if (!Eras.IsSame(before))
@@ -136,7 +143,7 @@ public sealed class Acceptor
             _persist.Add(new PaxosEvent.Standing(Eras, Floor));
         }
 
-        _send.Add(new Entered(Eras));
+        _send.Add(new Entered(Eras) { Floor = Floor });
     }
 
     private void Take(AcceptorMessage message)
@@ -258,7 +265,7 @@ public sealed class Acceptor
             _persist.Add(new PaxosEvent.Standing(Eras, Floor));
         }
 
-        _send.Add(new Entered(Eras));
+        _send.Add(new Entered(Eras) { Floor = Floor });
     }
 
     private Register Of(string key)

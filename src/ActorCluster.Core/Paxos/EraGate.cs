@@ -16,6 +16,7 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
     private readonly HashSet<Voter> _entered = [];
     private readonly HashSet<Voter> _settledBy = [];
     private readonly List<Era> _log = [];
+    private Floor _floor = Floor.None;
     private Stage _stage;
     private long _due;
 
@@ -98,8 +99,9 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
     }
 
     /// <summary>A voter says that the earlier eras count no more.</summary>
-    public void Settle()
+    public void Settle(Floor floor)
     {
+        _floor = _floor.Raise(floor.Ballot, floor.Version);
         if (!Eras.IsSettled)
         {
             Eras = Eras.SettledAt(Eras.Index);
@@ -107,9 +109,10 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
     }
 
     /// <summary>A voter says which eras it knows.</summary>
-    public void Take(Voter from, Eras heard)
+    public void Take(Voter from, Entered entered)
     {
-        var before = Eras;
+        var (before, heard) = (Eras, entered.Eras);
+        _floor = _floor.Raise(entered.Floor.Ballot, entered.Floor.Version);
         Eras = Eras.Merge(heard);
         if (Eras.Index != before.Index)
         {
@@ -139,7 +142,7 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
                 EnterLast();
                 break;
             case Stage.Entering or Stage.Open when heard.Index < Eras.Index:
-                outbox.Send([from], new Enter(Eras));
+                outbox.Send([from], new Enter(Eras) { Floor = _floor });
                 break;
             case Stage.Entering when Eras.IsSettled && !before.IsSettled:
                 _entered.Add(from);
@@ -175,7 +178,7 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
         else if (_stage == Stage.Open && !IsSettledForAll && proposals.Active > 0)
         {
             // Another proposer may have settled it.
-            outbox.Send(Eras.Voters, new Enter(Eras));
+            outbox.Send(Eras.Voters, new Enter(Eras) { Floor = _floor });
         }
         else if (relocation.IsWanted && !relocation.IsDone)
         {
@@ -192,7 +195,7 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
         }
         else
         {
-            outbox.Send(Eras.Voters.Except(Eras.IsSettled ? _settledBy : _entered), new Enter(Eras));
+            outbox.Send(Eras.Voters.Except(Eras.IsSettled ? _settledBy : _entered), new Enter(Eras) { Floor = _floor });
         }
     }
 

@@ -54,10 +54,18 @@ public sealed record StateRead(LogIndex Era, string Key, long ReadId, AcceptedSt
 public sealed record Forget(LogIndex Era, string Key, Ballot Ballot) : AcceptorMessage(Era);
 
 /// <summary>Enter the last of these eras, if it is later than your own. Without any it only asks.</summary>
-public sealed record Enter(Eras Eras) : AcceptorMessage(Eras.Index);
+public sealed record Enter(Eras Eras) : AcceptorMessage(Eras.Index)
+{
+    /// <summary>At least that of the voter which has said that earlier eras count no more.</summary>
+    internal Floor Floor { get; init; } = Floor.None;
+}
 
 /// <summary>The eras that an acceptor knows; it is in the last. Also the answer to a message of another era.</summary>
-public sealed record Entered(Eras Eras) : ProposerMessage(Eras.Index);
+public sealed record Entered(Eras Eras) : ProposerMessage(Eras.Index)
+{
+    /// <summary>The acceptor's own.</summary>
+    internal Floor Floor { get; init; } = Floor.None;
+}
 
 /// <summary>Name the registers that you know, in the order of their names, after this one.</summary>
 public sealed record ListKeys(LogIndex Era, string After) : AcceptorMessage(Era);

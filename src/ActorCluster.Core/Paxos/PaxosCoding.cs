@@ -29,6 +29,47 @@ public static class PaxosCoding
         StandingEvent = 36,
     }
 
+    /// <summary>Writes messages that travel together. The floors of eras come last, where earlier releases pass over them.</summary>
+    public static void WriteMessages(ref CompactWriter writer, IReadOnlyList<PaxosMessage> messages)
+    {
+        writer.Number(messages.Count);
+        for (var i = 0; i < messages.Count; i++)
+        {
+            Write(ref writer, messages[i]);
+        }
+
+        for (var i = 0; i < messages.Count; i++)
+        {
+            if (((messages[i] as Enter)?.Floor ?? (messages[i] as Entered)?.Floor) is { } floor)
+            {
+                Write(ref writer, floor);
+            }
+        }
+    }
+
+    /// <summary>Reads what <see cref="WriteMessages"/> has written, also in a release that wrote no floors.</summary>
+    /// <exception cref="FormatException">The bytes are no messages that this version knows.</exception>
+    public static IReadOnlyList<PaxosMessage> ReadMessages(ref CompactReader reader)
+    {
+        var messages = new PaxosMessage[reader.Count()];
+        for (var i = 0; i < messages.Length; i++)
+        {
+            messages[i] = ReadMessage(ref reader);
+        }
+
+        for (var i = 0; i < messages.Length && !reader.IsAtEnd; i++)
+        {
+            messages[i] = messages[i] switch
+            {
+                Enter enter => enter with { Floor = ReadFloor(ref reader) },
+                Entered entered => entered with { Floor = ReadFloor(ref reader) },
+                var other => other,
+            };
+        }
+
+        return messages;
+    }
+
     /// <summary>Writes a message.</summary>
     public static void Write(ref CompactWriter writer, PaxosMessage message)
     {

@@ -94,7 +94,7 @@ internal sealed class ProposalRunner(
         {
             if (promise.IsSettled)
             {
-                gate.Settle();
+                gate.Settle(promise.Floor);
             }
 
             proposal.Floor = proposal.Floor.Raise(promise.Floor.Ballot, promise.Floor.Version);

@@ -63,8 +63,9 @@ internal sealed class Proposals(int maxHeld)
             var oldest = _held.Dequeue();
             if (oldest != proposal && !_held.Contains(oldest))
             {
+                // After a deletion the register may have another proposal.
                 oldest.Held = null;
-                if (!oldest.IsActive)
+                if (!oldest.IsActive && Find(oldest.Key) == oldest)
                 {
                     _byKey.Remove(oldest.Key);
                 }

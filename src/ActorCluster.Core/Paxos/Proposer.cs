@@ -95,7 +95,7 @@ public sealed class Proposer
         _outbox.Heard(from);
         if (message is Entered entered)
         {
-            _gate.Take(from, entered.Eras);
+            _gate.Take(from, entered);
             return;
         }
 

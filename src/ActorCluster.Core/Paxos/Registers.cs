@@ -28,7 +28,7 @@ public sealed record RegisterState(long Version, ReadOnlyMemory<byte>? Data, IRe
         new(version, data, [.. Writers.Where(writer => writer.Proposer != ballot.Proposer).TakeLast(MaxWriters - 1), ballot], Forgotten);
 
     /// <summary>Whether a proposal may have written although it is not among the writers.</summary>
-    public bool MayHideWriteOf(Ballot ballot) => Forgotten >= ballot || Writers.Count == MaxWriters;
+    public bool MayHideWriteOf(Ballot ballot) => Forgotten >= ballot || (Writers.Count == MaxWriters && Writers[0] > ballot);
 }
 
 /// <summary>What an acceptor has accepted last for a register.</summary>

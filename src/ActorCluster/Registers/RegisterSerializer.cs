@@ -61,12 +61,7 @@ internal sealed class RegisterSerializer(ExtendedActorSystem system) : Serialize
                 MemberIdentityCoding.Write(ref writer, envelope.ClusterId);
                 Write(ref writer, envelope.From);
                 Write(ref writer, envelope.To);
-                writer.Number(envelope.Messages.Count);
-                for (var i = 0; i < envelope.Messages.Count; i++)
-                {
-                    PaxosCoding.Write(ref writer, envelope.Messages[i]);
-                }
-
+                PaxosCoding.WriteMessages(ref writer, envelope.Messages);
                 break;
             case RegisterEvents events:
                 writer.Number(events.Events.Count);
@@ -84,13 +79,7 @@ internal sealed class RegisterSerializer(ExtendedActorSystem system) : Serialize
     private static RegisterEnvelope ReadEnvelope(ref CompactReader reader)
     {
         var (cluster, from, to) = (MemberIdentityCoding.ReadId(ref reader), ReadVoter(ref reader), ReadVoter(ref reader));
-        var messages = new PaxosMessage[reader.Count()];
-        for (var i = 0; i < messages.Length; i++)
-        {
-            messages[i] = PaxosCoding.ReadMessage(ref reader);
-        }
-
-        return new RegisterEnvelope(cluster, from, to, messages);
+        return new RegisterEnvelope(cluster, from, to, PaxosCoding.ReadMessages(ref reader));
     }
 
     private static RegisterEvents ReadEvents(byte[] bytes)

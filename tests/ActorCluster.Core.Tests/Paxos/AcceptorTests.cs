@@ -92,4 +92,13 @@ public sealed class AcceptorTests
         acceptor = new Acceptor();
         journal.ForEach(acceptor.Recover);
     }
+
+    [Fact]
+    public void A_register_with_many_writers_hides_only_writes_that_are_older_than_theirs()
+    {
+        var state = Enumerable.Range(1, RegisterState.MaxWriters + 1)
+            .Aggregate(RegisterState.Absent, (before, i) => before.Write(new byte[1], i, Ballot(i, $"n{i}")));
+        Assert.True(state.MayHideWriteOf(Ballot(1, "n1")));
+        Assert.False(state.MayHideWriteOf(Ballot(100, "n1")));
+    }
 }

@@ -110,6 +110,56 @@ public sealed class ProposerTests
         Assert.Empty(network);
     }
 
+    [Fact]
+    public void A_write_of_a_register_that_was_deleted_ends_while_other_registers_are_written()
+    {
+        Write(Voters[0], "lock");
+        Deliver();
+        Step(Voters[0], new ProposerInput.Requested(new RegisterOperation(50, "lock", RegisterOperationKind.Delete)));
+        Deliver();
+        Step(Voters[0], new ProposerInput.Requested(new RegisterOperation(100, "lock", RegisterOperationKind.Set, new byte[] { 2 })));
+        var delayed = network.ToList();
+        network.Clear();
+        for (var i = 0; i < 2 * Options.MaxHeld; i++)
+        {
+            Write(Voters[0], $"other {i}");
+            Deliver();
+        }
+
+        network.AddRange(delayed);
+        Deliver();
+        PassTicks(Options.ResendTicks + Options.MaxPauseTicks);
+        Assert.Equal(RegisterOutcome.Done, Assert.Single(results, result => result.Id == 100).Outcome);
+    }
+
+    [Fact]
+    public void A_voter_that_misses_the_end_of_a_move_still_learns_the_versions_of_forgotten_registers()
+    {
+        var floor = new Floor(Ballot.Zero, 10);
+        acceptors[Voters[0]].Recover(new PaxosEvent.Forgotten("gone", floor));
+        var added = Founder("n4");
+        acceptors.Add(added, new Acceptor());
+        proposers.Add(added, new Proposer(added.Name, 1, Options, 1));
+        var era = new Era(new LogIndex(5), [Voters[0], added]);
+        Step(Voters[0], new ProposerInput.Configured(era));
+        Step(Voters[0], ProposerInput.MoveRequested.Instance);
+        while (acceptors[Voters[0]].Eras.Settled != era.Index && now < 100)
+        {
+            Step(Voters[0], new ProposerInput.Tick(++now));
+            network.RemoveAll(message => message.Sent is { Message: Settle } && message.Sent.To == added);
+            Deliver(rounds: 1);
+        }
+
+        network.Clear();
+        Assert.Equal(era.Index, acceptors[Voters[0]].Eras.Settled);
+        Assert.False(acceptors[added].Eras.IsSettled);
+        Step(added, new ProposerInput.Configured(era));
+        Write(added, "k");
+        Deliver();
+        Assert.True(acceptors[added].Eras.IsSettled);
+        Assert.Equal(floor.Version, acceptors[added].Floor.Version);
+    }
+
     private void LoseThird()
     {
         foreach (var voter in Voters[..2]) Step(voter, new ProposerInput.VoterLost(Voters[2].Name));

@@ -57,7 +57,7 @@ internal class RegistersProtocol(RaftOptions options, Coverage coverage) : RaftP
     {
         if (encoded is not CarriedRegister carried) return base.Decode(to, encoded);
         var reader = new CompactReader(carried.Bytes);
-        var message = PaxosCoding.ReadMessage(ref reader);
+        var message = PaxosCoding.ReadMessages(ref reader).Single();
         return reader.IsAtEnd ? new HeardRegister(carried.To, carried.From, message) : throw new SimulationFailure($"{message} is read, and bytes are left over");
     }
 
@@ -85,10 +85,10 @@ internal class RegistersProtocol(RaftOptions options, Coverage coverage) : RaftP
     private static byte[] Write(PaxosMessage message)
     {
         var count = CompactWriter.Counting();
-        PaxosCoding.Write(ref count, message);
+        PaxosCoding.WriteMessages(ref count, [message]);
         var bytes = new byte[count.Length];
         var writer = CompactWriter.Into(bytes);
-        PaxosCoding.Write(ref writer, message);
+        PaxosCoding.WriteMessages(ref writer, [message]);
         return bytes;
     }
 }
@@ -107,6 +107,7 @@ internal class RegistersMember(Role role, RaftChecks checks) : RaftMember(role, 
     public const long AdmissionReads = -1;
 
     private static readonly PaxosOptions Options = new(TimeoutTicks: 60, ResendTicks: 4, MaxPauseTicks: 16, KeepDeletedTicks: 1, SweepTicks: 5, MaxHeld: 2);
+    private readonly Dictionary<long, long> askedAt = [];
     private Voter self;
     private Proposer proposer = null!;
     private AcceptorTurns turns = null!;
@@ -132,6 +133,7 @@ internal class RegistersMember(Role role, RaftChecks checks) : RaftMember(role, 
             case Happening.Received { Message: HeardRegister heard }:
                 return heard.To.Id != 0 && heard.To != self || !IsAdmitted ? Nothing() : Take(heard);
             case Happening.RegisterRequested requested:
+                askedAt[requested.Operation.Id] = ticks;
                 return Propose(Nothing(), new ProposerInput.Requested(requested.Operation));
             case Happening.PeerLost lost:
                 return Answer(Propose(base.Step(happening), new ProposerInput.VoterLost(lost.Peer)), turns.Lose(lost.Peer));
@@ -178,6 +180,11 @@ internal class RegistersMember(Role role, RaftChecks checks) : RaftMember(role, 
     private Asked Tick(Asked asked)
     {
         ticks++;
+        if (askedAt.Count > 0 && ticks - askedAt.Values.Min() > 3 * Options.TimeoutTicks)
+        {
+            throw new SimulationFailure($"registers: an operation at {self.Name} has no result long after its time limit");
+        }
+
         if (!IsAdmitted) return proposer.TicksUntilDue is null ? asked : Propose(asked, new ProposerInput.Tick(ticks));
         foreach (var era in Era.CommittedAfter(Role.Log, Role.Committed, configured))
         {
@@ -194,6 +201,7 @@ internal class RegistersMember(Role role, RaftChecks checks) : RaftMember(role, 
         proposer.Hear(Math.Max(Acceptor.HighestRound, turns.HighestRound));
         if (input is not ProposerInput.Tick) asked = Propose(asked, new ProposerInput.Tick(ticks));
         var (send, results) = proposer.Step(input);
+        foreach (var result in results) askedAt.Remove(result.Id);
         if (send.Count + results.Count == 0) return asked;
         return asked with
         {
