@@ -7,7 +7,7 @@ namespace ActorCluster.Core.Kv;
 internal sealed class Writes
 {
     private readonly HashSet<ReadOnlyMemory<byte>> puts = new(KeyBytes.Comparer);
-    private readonly List<KeyRange> deletes = [];
+    private KeyRangeSet? deletes;
     private HashSet<ReadOnlyMemory<byte>>? singleDeletes;
 
     private Writes()
@@ -55,8 +55,11 @@ internal sealed class Writes
                 return false;
         }
 
-        deletes.AddRange(success.deletes);
-        deletes.AddRange(failure.deletes);
+        foreach (var keys in (success.deletes?.Ranges ?? []).Concat(failure.deletes?.Ranges ?? []))
+        {
+            AddDelete(keys);
+        }
+
         foreach (var key in (success.singleDeletes ?? []).Concat(failure.singleDeletes ?? []))
         {
             AddDelete(KeyRange.Single(key));
@@ -73,10 +76,10 @@ internal sealed class Writes
         }
         else
         {
-            deletes.Add(keys);
+            (deletes ??= new()).Add(keys);
         }
     }
 
     private bool AddPut(ReadOnlyMemory<byte> key) =>
-        puts.Add(key) && singleDeletes?.Contains(key) != true && !deletes.Exists(range => range.Contains(key.Span));
+        puts.Add(key) && singleDeletes?.Contains(key) != true && deletes?.Contains(key) != true;
 }

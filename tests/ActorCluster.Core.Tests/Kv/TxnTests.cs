@@ -96,6 +96,21 @@ public class TxnTests
     }
 
     [Fact]
+    public void A_put_conflicts_with_exactly_the_deleted_ranges_that_hold_its_key()
+    {
+        var random = new Random(1);
+        for (var round = 0; round < 5000; round++)
+        {
+            var deletes = Enumerable.Range(0, random.Next(6)).Select(_ => Delete(Key(), random.Next(10) == 0 ? "\0" : Key())).ToList();
+            var put = Put(Key(), "");
+            var expected = deletes.Exists(delete => delete.Keys.Contains(put.Key.Span));
+            Assert.True(expected == KvRules.Check(new Txn([], [.. deletes, put], [])) is not null, $"round {round}");
+        }
+
+        string Key() => new([.. Enumerable.Range(0, random.Next(1, 3)).Select(_ => (char)('a' + random.Next(4)))]);
+    }
+
+    [Fact]
     public void A_transaction_has_at_most_128_operations_with_all_that_is_nested_in_it()
     {
         KvOperation[] Gets(int count) => [.. Enumerable.Repeat(Get("a"), count)];
