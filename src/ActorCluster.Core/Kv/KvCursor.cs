@@ -53,7 +53,8 @@ internal sealed class KvCursor(KvStore store) : IRecordSource
         switch (reader.Octet())
         {
             case NextKey:
-                last = new KeyHistory(reader.Bytes());
+                // A copy: a key outlives its values, and would keep their whole block.
+                last = new KeyHistory(reader.Bytes().ToArray());
                 keys.Add(last);
                 break;
             case SameKey when last is not null:

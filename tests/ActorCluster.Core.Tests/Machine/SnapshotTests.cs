@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
@@ -43,6 +44,15 @@ public class SnapshotTests(ITestOutputHelper output)
         var blocks = Blocks(cursor).ToList();
         Assert.All(blocks, block => Assert.InRange(block.Length, 1, 1200));
         Assert.Equal(1000, ((RangeQueryResult)Load(blocks).Ask(new RangeQuery(Get("hot", at: 1001))).Result!).Range.KeyValues[0].Version);
+    }
+
+    [Fact]
+    public void A_key_does_not_keep_the_block_that_it_was_read_from()
+    {
+        state.Apply(new(new(1), new(1)), new Command(1, [Put("a", new string('x', 1000))]));
+        var read = (RangeQueryResult)Load(Blocks(state.BeginSnapshot())).Ask(new RangeQuery(Get("a"))).Result!;
+        Assert.True(MemoryMarshal.TryGetArray(read.Range.KeyValues[0].Key, out var key));
+        Assert.Single(key.Array!);
     }
 
     [Fact]
