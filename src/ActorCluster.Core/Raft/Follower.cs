@@ -45,6 +45,8 @@ public sealed class Follower : Role
                 Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
             }
 
+            Leave();
+            leader = null;
             WaitAnew();
             return this;
         }

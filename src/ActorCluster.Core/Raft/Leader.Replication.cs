@@ -18,7 +18,7 @@ public sealed partial class Leader
             // It may be one that an earlier leader sent, of more than this one knows to be committed yet; its log holds it then (§5.4.3).
             var last = reply.Snapshot.Last;
             if (last.Index > Member.Commit && !Log.Holds(last)) throw Member.Broken(7, $"{from} speaks of a {reply.Snapshot}");
-            peer.Accepted(reply.Snapshot.Last.Index, Log.Base.Index);
+            peer.Accepted(reply.Snapshot.Last.Index, Log.Base.Index, Member.Commit);
             AdvanceCommit();
             Replicate(peer);
         }

@@ -150,7 +150,7 @@ public sealed partial class Leader : Role
         LogIndex? needed = null;
         foreach (var peer in peers)
         {
-            if (peer.SnapshotUnderWay is { } sent && !(sent.Index > needed)) needed = sent.Index;
+            if (peer.NeedsAfter is { } after && after >= Log.Base.Index && !(after > needed)) needed = after;
         }
 
         Member.Take(snapshot, needed);
@@ -219,7 +219,7 @@ public sealed partial class Leader : Role
         reads.Confirm(from, reply.Round);
         if (reply.Accepted)
         {
-            peer.Accepted(reply.Match, Log.Base.Index);
+            peer.Accepted(reply.Match, Log.Base.Index, Member.Commit);
             AdvanceCommit();
             Replicate(peer);
             if (peer == successor) AskSuccessor();

@@ -13,6 +13,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
 {
     private readonly LogIndex first = next;
     private readonly Queue<(LogIndex Last, long Bytes)> inflight = new(options.MaxInflightAppends);
+    private LogIndex? lastSnapshot;
     private long inflightBytes;
     private long allowance = long.MaxValue;
 
@@ -133,11 +134,15 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     {
         ForgetInflight();
         IsProbing = false;
+        lastSnapshot = snapshot.Last.Index;
         return Transfer = new SnapshotTransfer(snapshot);
     }
 
-    /// <summary>The last entry of the snapshot that the member is being sent; null where it is sent none, or is silent.</summary>
-    public EntryId? SnapshotUnderWay => IsSilent ? null : Transfer?.Snapshot.Last;
+    /// <summary>
+    /// A member that was sent a snapshot needs the entries after this one, or it would need the next snapshot too. Null if it has
+    /// caught up, or is silent.
+    /// </summary>
+    public LogIndex? NeedsAfter => IsSilent || lastSnapshot is not { } sent ? null : Match > sent ? Match : sent;
 
     /// <summary>The member is said to have stored that snapshot: the probe goes on after it. True where that is the one that it is sent.</summary>
     public bool SaysItStored(SnapshotId snapshot)
@@ -155,16 +160,18 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// <summary>The member holds everything through <paramref name="match"/>.</summary>
     /// <param name="match">An index of the leader's log.</param>
     /// <param name="logBase">The leader's log holds what comes after it: a member that has that needs no snapshot any more.</param>
-    public void Accepted(LogIndex match, LogIndex logBase)
+    /// <param name="commit">A member that has this has caught up.</param>
+    public void Accepted(LogIndex match, LogIndex logBase, LogIndex commit)
     {
         if (match > Match) Match = match;
         if (Transfer is not null)
         {
             if (Match < logBase && Match < Transfer.Snapshot.Last.Index) return;
-            Transfer = null;
+            (Transfer, lastSnapshot) = (null, Match);
             Next = Match.Next;
         }
 
+        if (Match >= commit) lastSnapshot = null;
         while (inflight.TryPeek(out var sent) && sent.Last <= Match) inflightBytes -= inflight.Dequeue().Bytes;
         if (Match.Next < Next) return;
         Next = Match.Next;

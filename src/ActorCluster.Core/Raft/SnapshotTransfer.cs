@@ -60,6 +60,9 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
         Offset = next;
         repeats = 0;
 
+        // The member begins anew, perhaps because this file is damaged.
+        isBegun = next > 0;
+
         // At the end nothing is left to send: the member looks at the checksum, and is asked again only if that takes too long.
         isOnItsWay = next == snapshot.Size;
         waitedTicks = 0;

@@ -52,7 +52,7 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     public (SnapshotInfo Info, ReplicatedState State) Load(SnapshotId id, Action<EventArchive>? unload = null, SagaArchive? sagas = null)
     {
         using var file = folder.Open(NameOf(id));
-        var checksum = Check(file);
+        var checksum = ChecksumOf(file) ?? throw new FormatException("its checksum is wrong");
         var eventFiles = EventManifest.Read(file, folder) ?? throw new FormatException("it ends too early");
         foreach (var each in eventFiles)
         {
@@ -92,9 +92,10 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
             : throw new FormatException($"it goes through {loader.State.Applied}, which is not what its name says");
     }
 
-    /// <summary>The checksum of a whole file, which stands at its end.</summary>
-    private static uint Check(Stream file)
+    /// <summary>The checksum at a file's end; null if the bytes before it have another.</summary>
+    public static uint? ChecksumOf(Stream file)
     {
+        file.Position = 0;
         var buffer = new byte[1 << 20];
         var (crc, left) = (0u, file.Length - ChecksumSize);
         while (left > 0)
@@ -112,7 +113,7 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         var end = buffer.AsSpan(0, ChecksumSize);
         return left == 0 && file.ReadAtLeast(end, ChecksumSize, throwOnEndOfStream: false) == ChecksumSize && BinaryPrimitives.ReadUInt32LittleEndian(end) == crc
             ? crc
-            : throw new FormatException("its checksum is wrong");
+            : null;
     }
 
     /// <summary>Deletes what is older than the newest two of those that are known to be whole, and parts that nobody writes any more.</summary>

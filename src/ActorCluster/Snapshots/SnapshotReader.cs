@@ -17,6 +17,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
     private readonly SnapshotFiles _files = new(folder);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private (SnapshotInfo Info, SnapshotSource File)? _open;
+    private bool _hasSentEnd;
 
     public static Props Props(ISnapshotFolder folder) =>
         Akka.Actor.Props.Create(() => new SnapshotReader(folder)).WithDispatcher(SnapshotActor.Dispatcher);
@@ -52,7 +53,8 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
             if (_open is not { } open || !open.Info.IsSameFile(chunk.Snapshot))
             {
                 Close();
-                open = (chunk.Snapshot, new SnapshotSource(folder, chunk.Snapshot.Id, LogDamage));
+                var source = new SnapshotSource(folder, chunk.Snapshot.Id, file => LogDamage(Path.Combine(folder.Path, file.Name)));
+                open = (chunk.Snapshot, source);
                 _open = open;
             }
 
@@ -63,6 +65,13 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
                 return null;
             }
 
+            if (chunk.Offset == 0 && _hasSentEnd && !open.File.HasRightChecksum())
+            {
+                LogDamage(_files.PathOf(chunk.Snapshot.Id));
+                return null;
+            }
+
+            _hasSentEnd = chunk.Offset + chunk.Length == chunk.Snapshot.Size;
             return chunk with { Data = open.File.Read(chunk.Offset, chunk.Length) };
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
@@ -73,13 +82,13 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
         }
     }
 
-    private void LogDamage(EventFile file) => _log.Error(
+    private void LogDamage(string path) => _log.Error(
         "{0} is damaged, so a member that lacks it cannot catch up: let another member lead, then use 'actorcluster member repair' here",
-        Path.Combine(folder.Path, file.Name));
+        path);
 
     private void Close()
     {
         _open?.File.Dispose();
-        _open = null;
+        (_open, _hasSentEnd) = (null, false);
     }
 }

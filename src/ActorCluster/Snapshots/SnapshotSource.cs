@@ -35,6 +35,9 @@ internal sealed class SnapshotSource : IDisposable
 
     public long Length => _files.Count == 0 ? 0 : _files[^1].End;
 
+    /// <summary>Reads all of the snapshot's own file.</summary>
+    public bool HasRightChecksum() => SnapshotFiles.ChecksumOf(_files[0].File) is not null;
+
     public byte[] Read(long offset, int length)
     {
         var bytes = new byte[length];

@@ -169,6 +169,22 @@ public sealed class RaftFacts
         Assert.Equal(2, thrown.Rule);
     }
 
+    [Fact]
+    public void A_learner_names_no_leader_that_it_has_not_heard_for_an_election_timeout()
+    {
+        MemberInfo[] members = [.. new Configuration([new NodeId("n1"), new NodeId("n2")]).Members];
+        var state = PersistedState.Of(Bootstrap.Events(new Configuration(members[..1], learners: members[1..])));
+        var learner = Core.Raft.Raft.Start(new NodeId("n2"), state, null, Options, 5)
+            .Step(From("n1", new AppendRequest(new Term(2), Id(1, 1), [], LogIndex.Zero, 0))).Next;
+        Assert.Equal(new NodeId("n1"), learner.KnownLeader);
+        for (var tick = 0; tick <= Options.MaxElectionTimeoutTicks; tick++)
+        {
+            learner = learner.Step(Input.Tick.Instance).Next;
+        }
+
+        Assert.Null(learner.KnownLeader);
+    }
+
     internal static Role Recovered(string self, params string[] voters) => Core.Raft.Raft.Start(
         new NodeId(self), PersistedState.Of(Bootstrap.Events(new Configuration(voters.Select(name => new NodeId(name))))), null, Options, 5);
 

@@ -129,6 +129,31 @@ public sealed class SnapshotFacts
         Assert.Equal(Id(2, 14), leader.Log.Base);
     }
 
+    [Fact]
+    public void What_follows_a_snapshot_stays_while_the_member_that_has_stored_it_catches_up()
+    {
+        var (leader, snapshot) = Compacted();
+        Rejected(leader);
+        leader.Step(From("n3", new SnapshotReply(leader.Term, snapshot.Id, 25, IsComplete: true)));
+        Commit(leader, commands: 6, size: 10).Step(new Input.SnapshotTaken(Snapshot(leader, 13)));
+        Assert.Equal(Id(2, 6), leader.Log.Base);
+
+        leader.Step(From("n3", new AppendReply(leader.Term, true, new LogIndex(8), Term.Zero, LogIndex.Zero, 0)));
+        leader.Step(new Input.SnapshotTaken(Snapshot(leader, 14)));
+        Assert.Equal(Id(2, 8), leader.Log.Base);
+    }
+
+    [Fact]
+    public void A_newer_snapshot_takes_the_place_of_one_that_did_not_arrive_whole()
+    {
+        var (leader, snapshot) = Compacted();
+        Rejected(leader);
+        Reply(leader, snapshot, next: 25);
+        var newer = Snapshot(leader, 8);
+        leader.Step(new Input.SnapshotTaken(newer));
+        Assert.Equal(newer, Assert.IsType<SnapshotChunk>(Assert.Single(Reply(leader, snapshot, next: 0).Send).Message).Snapshot);
+    }
+
     [Theory]
     [InlineData(5, 20, 20)]
     [InlineData(5, 25, 24)]

@@ -39,6 +39,24 @@ public sealed class SnapshotActorSpec : TestKit
     }
 
     [Fact]
+    public void A_reader_that_is_asked_for_a_damaged_snapshot_again_names_it_and_sends_nothing()
+    {
+        var info = Write(State(3), 9);
+        var file = Assert.Single(Directory.GetFiles(_path, "*.snapshot"));
+        var bytes = File.ReadAllBytes(file);
+        bytes[^10] ^= 1;
+        File.WriteAllBytes(file, bytes);
+        var reader = Sys.ActorOf(SnapshotReader.Props(new DiskFolder(_path)));
+        var piece = new Core.Raft.Envelope(new Core.NodeId("n2"), new SnapshotChunk(new Term(2), info, 0, (int)info.Size, default));
+        reader.Tell(piece, TestActor);
+        ExpectMsg<Core.Raft.Envelope>();
+
+        EventFilter.Error(contains: $"{file} is damaged").ExpectOne(() => reader.Tell(piece, TestActor));
+        reader.Tell(new Identify(1), TestActor);
+        ExpectMsg<ActorIdentity>();
+    }
+
+    [Fact]
     public void The_events_of_a_large_snapshot_that_holds_them_itself_go_to_files_while_it_is_read()
     {
         var state = new ReplicatedState();
