@@ -52,7 +52,7 @@ public sealed partial class ClusterNode : IReplica
         System = system;
         _namedClusterId = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _view = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
-        Checkup = new NodeCheckup(settings, system.Log);
+        Checkup = new NodeCheckup(settings, system.Log) { Clock = ClusterClock.Of(system.Scheduler) };
         Gate = new AccessGate(this);
         _fault = new NodeFault(system);
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
@@ -212,7 +212,7 @@ public sealed partial class ClusterNode : IReplica
         var status = _view.Status(System.Scheduler.HighResMonotonicClock);
 
         // Warnings are shown without a login, and a cause can quote data.
-        var withCauses = !_view.Auth.Current.State.IsEnabled;
+        var withCauses = Gate.ShowsCauses;
         var still = ReadModels.Status().Where(model => model.Problem is not null)
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(Sagas.Stranded.Warnings(withCauses));

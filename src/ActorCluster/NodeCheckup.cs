@@ -5,7 +5,7 @@ using Akka.Event;
 namespace ActorCluster;
 
 /// <summary>
-/// Watches what can go wrong around a running node without an error: its folder, its disk and its certificates. Requests read the last
+/// Watches what can go wrong around a running node without an error: its folder, disk, clock and certificates. Requests read the last
 /// findings, so that a disk that hangs does not hold them up.
 /// </summary>
 internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
@@ -19,6 +19,8 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     /// <summary>Less free space than this is warned of.</summary>
     public long LowDiskMiB { get; init; } = 256;
+
+    public ClusterClock? Clock { get; init; }
 
     /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
     public async Task RunAsync(Task ended)
@@ -46,6 +48,11 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         {
             warnings.Add("journal.db is gone from the node's folder, and its data will be lost when it stops: "
                 + "make a backup now, then stop and repair one such member at a time");
+        }
+
+        if (Clock?.Warning is { } skew)
+        {
+            warnings.Add(skew);
         }
 
         var free = FreeBytes();

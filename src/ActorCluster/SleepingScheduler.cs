@@ -37,8 +37,10 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     /// <inheritdoc/>
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
+    public ClusterClock Clock { get; } = new(TimeProvider.System);
+
     /// <inheritdoc/>
-    protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
+    protected override DateTimeOffset TimeNow => Clock.Now;
 
     /// <summary>Ends the thread. Timers that still wait fire now, as with Akka.NET's scheduler, so that no await lasts for ever.</summary>
     public void Dispose()

@@ -78,6 +78,30 @@ public static class CommandBytes
         return new RequestName(BinaryPrimitives.ReadUInt64LittleEndian(command[origin..]), (long)value);
     }
 
+    /// <summary>The time at the beginning of a command, and the bytes that it takes; 0 if there is none.</summary>
+    internal static long TimeOf(ReadOnlySpan<byte> command, out int length)
+    {
+        length = command is [AtTag, .. var rest] && rest.IndexOfAnyInRange<byte>(0, 0x7F) is >= 0 and < 10 and var last ? last + 2 : 0;
+        var value = 0UL;
+        for (var i = length - 1; i > 0; i--)
+        {
+            value = (value << 7) | (command[i] & 0x7FUL);
+        }
+
+        return (long)value;
+    }
+
+    internal static ReadOnlyMemory<byte> WithTime(ReadOnlySpan<byte> command, long unixMs)
+    {
+        TimeOf(command, out var length);
+        var bytes = new byte[1 + SizeOf((ulong)unixMs) + command.Length - length];
+        var rest = bytes.AsSpan();
+        Write(ref rest, AtTag);
+        Write(ref rest, (ulong)unixMs);
+        command[length..].CopyTo(rest);
+        return bytes;
+    }
+
     private static ReadOnlyMemory<byte> Of(int kind, ReadOnlySpan<byte> request)
     {
         var at = (ulong)NowUnixMs();

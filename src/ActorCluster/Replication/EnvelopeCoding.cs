@@ -12,6 +12,7 @@ internal static class EnvelopeCoding
         Commands = 1,
         Refused = 2,
         IsOverLimit = 4,
+        Time = 8,
     }
 
     public static void Write(ref CompactWriter writer, PeerEnvelope envelope)
@@ -35,6 +36,11 @@ internal static class EnvelopeCoding
         {
             Write(ref writer, refused);
         }
+
+        if (envelope.UnixMs is { } unixMs)
+        {
+            writer.Number(unixMs);
+        }
     }
 
     public static PeerEnvelope Read(ref CompactReader reader)
@@ -53,13 +59,17 @@ internal static class EnvelopeCoding
             identity,
             messages,
             holds.HasFlag(Holds.Commands) ? ReadCommands(ref reader) : null,
-            holds.HasFlag(Holds.Refused) ? ReadRefused(ref reader, holds.HasFlag(Holds.IsOverLimit)) : null);
+            holds.HasFlag(Holds.Refused) ? ReadRefused(ref reader, holds.HasFlag(Holds.IsOverLimit)) : null)
+        {
+            UnixMs = holds.HasFlag(Holds.Time) ? reader.Number() : null,
+        };
     }
 
     private static Holds HoldsOf(PeerEnvelope envelope) =>
         (envelope.Commands is null ? 0 : Holds.Commands)
         | (envelope.Refused is null ? 0 : Holds.Refused)
-        | (envelope.Refused is { IsOverLimit: true } ? Holds.IsOverLimit : 0);
+        | (envelope.Refused is { IsOverLimit: true } ? Holds.IsOverLimit : 0)
+        | (envelope.UnixMs is null ? 0 : Holds.Time);
 
     private static void Write(ref CompactWriter writer, ForwardedCommands forwarded)
     {

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Machine;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 
@@ -113,6 +114,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     private void Append()
     {
         var commands = new List<ReadOnlyMemory<byte>>(_waiting.Count);
+        var now = Rules.Clock.AgreedUnixMs;
         long bytes = 0;
         foreach (var (_, command) in _waiting)
         {
@@ -122,7 +124,8 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
                 break;
             }
 
-            commands.Add(command.Bytes);
+            var isAhead = CommandBytes.TimeOf(command.Bytes.Span, out _) - now > ClusterClock.ToleranceMs;
+            commands.Add(isAhead ? CommandBytes.WithTime(command.Bytes.Span, now!.Value) : command.Bytes);
         }
 
         var taken = commands.Count == 0 ? 0 : Rules.Propose(commands);

@@ -17,6 +17,9 @@ internal sealed partial class MemberActor
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
+    /// <summary>The pauses start short again after the journal has worked for this long.</summary>
+    private static readonly TimeSpan HealthyAfter = TimeSpan.FromSeconds(10);
+
     private MemberMessage.Recovered? _recovered;
     private SnapshotMessage.Loaded? _loaded;
     private bool _hasLookedForBackup;
@@ -111,7 +114,7 @@ internal sealed partial class MemberActor
     {
         // A nearly full disk takes the small write after the reading, and then fails again.
         var now = _clock.HighResMonotonicClock;
-        (_pause, _journalFailedAt) = (now - _journalFailedAt < 5 * LongestPause ? _pause : FirstPause, now);
+        (_pause, _journalFailedAt) = (now - _journalFailedAt < HealthyAfter ? _pause : FirstPause, now);
         _log.Warning("{0}: {1}. It is read again in {2} ms; until it can be written this member takes no part", failed.What, failed.Cause.Message, _pause.TotalMilliseconds);
         Timers.StartSingleTimer("journal", MemberMessage.ReadJournal.Instance, _pause);
         _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;

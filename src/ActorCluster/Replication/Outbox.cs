@@ -33,6 +33,9 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     /// <summary>As whom this member speaks.</summary>
     public MemberIdentity Identity { get; set; }
 
+    /// <summary>The time of day that the other members are told.</summary>
+    public Func<long?> TimeToTell { get; set; } = () => null;
+
     /// <summary>
     /// The connection to a member is lost. Until it is heard again it is sent entries only now and then, so that a member that is down
     /// costs nothing.
@@ -137,7 +140,8 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         _parcels.Remove(to);
 
         // A member that is asked for its vote may not know this one: it answers the sender.
-        peers.RoleOf(to)?.Tell(new PeerEnvelope(self, to, Identity, parcel.Messages, parcel.Commands, parcel.Refused), Role);
+        var envelope = new PeerEnvelope(self, to, Identity, parcel.Messages, parcel.Commands, parcel.Refused) { UnixMs = TimeToTell() };
+        peers.RoleOf(to)?.Tell(envelope, Role);
     }
 
     private Parcel To(NodeId peer)

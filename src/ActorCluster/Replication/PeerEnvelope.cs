@@ -17,7 +17,11 @@ internal sealed record PeerEnvelope(
     MemberIdentity Identity,
     IReadOnlyList<RaftMessage> Messages,
     ForwardedCommands? Commands = null,
-    RefusedCommands? Refused = null) : IRaftWire;
+    RefusedCommands? Refused = null) : IRaftWire
+{
+    /// <summary>The sender's time of day, for <see cref="ClusterClock"/>; earlier releases tell none.</summary>
+    public long? UnixMs { get; init; }
+}
 
 /// <summary>Commands of a node's clients for the leader of a term: in no other term may they be appended.</summary>
 internal sealed record ForwardedCommands(Term Term, IReadOnlyList<ForwardedCommand> Commands);

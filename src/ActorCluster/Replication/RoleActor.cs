@@ -24,6 +24,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     {
         (Parts, Rules, _played) = (parts, rules, rules.Role);
         rules.Outbox.Role = Self;
+        rules.Outbox.TimeToTell = () => _played is Leader ? rules.Clock.Now.ToUnixTimeMilliseconds() : rules.Clock.MachineUnixMs;
         if (_played is not null)
         {
             rules.Outbox.Identity = _played.Identity;
@@ -119,6 +120,15 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             Rules.Take(new Input.Received(envelope.From, envelope.Messages[i], envelope.Identity));
         }
 
+        if (envelope.UnixMs is { } unixMs && envelope.Identity.ClusterId == Parts.View.ClusterId)
+        {
+            Rules.Clock.Hear(envelope.From, unixMs);
+            if (envelope.From == Rules.Role?.KnownLeader)
+            {
+                Rules.Clock.Follow(envelope.From);
+            }
+        }
+
         if (envelope.Commands is { } commands)
         {
             Take(envelope.From, commands);
@@ -147,6 +157,10 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         {
             _shown = shown;
             Rules.Take(shown);
+            if (_played is Leader)
+            {
+                Rules.Clock.Lead(_played.Log.Configuration.Voters.Where(voter => voter != Parts.Settings.Name));
+            }
         }
     }
 
@@ -189,7 +203,10 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     private void TakeRequests()
     {
         Rules.Reads.TakeNew();
-        if (_played!.KnownLeader is null)
+
+        // The process may have stood still since this turn began. A lease must be judged by a time after the reads came.
+        CountTicks();
+        if (IsOver || _played!.KnownLeader is null)
         {
             return;
         }

@@ -31,6 +31,8 @@ internal sealed class RuleRunner(RoleParts parts)
 
     public Outbox Outbox { get; } = new(parts.Settings.Name, parts.Peers, parts.Scheduler);
 
+    public ClusterClock Clock { get; } = ClusterClock.Of(parts.Scheduler);
+
     public OtherCluster OtherCluster { get; } = new(parts);
 
     public ReadRouter Reads { get; } = new(

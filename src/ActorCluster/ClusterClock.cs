@@ -1,0 +1,77 @@
+using ActorCluster.Core;
+using Akka.Actor;
+
+namespace ActorCluster;
+
+/// <summary>
+/// The time of day at a node: the machine's, unless that is far from the other members'. The log's time never goes back, so one command
+/// from a machine that is a month ahead would expire events early and then stop all timers for a month.
+/// Members tell their time with each message. The leader takes the median of the voters, and the others take the leader's.
+/// </summary>
+/// <param name="machine">This machine's clocks.</param>
+internal sealed class ClusterClock(TimeProvider machine)
+{
+    /// <summary>A clock that is nearer than this to the cluster's time is believed.</summary>
+    public const long ToleranceMs = 10_000;
+
+    /// <summary>Messages that waited during a pause tell an old time. So a member's time goes back only if it has said so for this long.</summary>
+    private const long SetBackAfterMs = 2_000;
+
+    private const long Unknown = long.MinValue;
+
+    // An offset is a time of day less this machine's monotonic clock.
+    private readonly Dictionary<NodeId, (long Offset, long? LowerSince)> _peers = [];
+    private long _offset = Unknown;
+
+    /// <summary>Any thread may ask.</summary>
+    public DateTimeOffset Now => AheadMs is var ahead and not 0 ? machine.GetUtcNow().AddMilliseconds(-ahead) : machine.GetUtcNow();
+
+    /// <summary>The cluster's time; null while no other member has told its own.</summary>
+    public long? AgreedUnixMs => Volatile.Read(ref _offset) is var offset and not Unknown ? offset + MonotonicMs : null;
+
+    public long MachineUnixMs => machine.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public string? Warning => AheadMs is var ahead and not 0
+        ? $"the clock of this machine is more than {ToleranceMs / 1000} s {(ahead > 0 ? "ahead of" : "behind")} those of the other members, "
+            + "so the node goes by theirs: set it right"
+        : null;
+
+    /// <summary>Zero within the tolerance.</summary>
+    private long AheadMs => MachineUnixMs - AgreedUnixMs is { } ahead && Math.Abs(ahead) > ToleranceMs ? ahead : 0;
+
+    private long MonotonicMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>Only with the node's own scheduler do the features go by it; tests and seeds bring their own time.</summary>
+    public static ClusterClock Of(IScheduler scheduler) => (scheduler as SleepingScheduler)?.Clock ?? new(new SchedulerTime(scheduler));
+
+    /// <summary>A member has told its time. Called by the role's actor, as are the next two.</summary>
+    public void Hear(NodeId peer, long unixMs)
+    {
+        var now = MonotonicMs;
+        var offset = unixMs - now;
+        var isLower = _peers.TryGetValue(peer, out var known) && offset < known.Offset - SetBackAfterMs;
+        var since = known.LowerSince ?? now;
+        _peers[peer] = isLower && now - since < SetBackAfterMs ? (known.Offset, since) : (offset, null);
+    }
+
+    public void Follow(NodeId leader)
+    {
+        if (_peers.TryGetValue(leader, out var known))
+        {
+            Volatile.Write(ref _offset, known.Offset);
+        }
+    }
+
+    /// <summary>Of an even number of clocks, the time so far decides between the two in the middle; failing that, the earlier one.</summary>
+    public void Lead(IEnumerable<NodeId> otherVoters)
+    {
+        List<long> offsets = [MachineUnixMs - MonotonicMs, .. otherVoters.Where(_peers.ContainsKey).Select(peer => _peers[peer].Offset)];
+        if (offsets.Count % 2 == 0 && _offset != Unknown)
+        {
+            offsets.Add(_offset);
+        }
+
+        offsets.Sort();
+        Volatile.Write(ref _offset, offsets.Count == 1 ? Unknown : offsets[(offsets.Count - 1) / 2]);
+    }
+}

@@ -1,0 +1,30 @@
+using System.Text;
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Machine;
+using Xunit;
+
+namespace ActorCluster.Tests.Events;
+
+public sealed class WrongClockSpec
+{
+    [Fact]
+    public async Task A_command_from_next_month_expires_no_event()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        var topics = cluster.Nodes[0].Topics;
+        await topics.ConfigureAsync("audit", new TopicOptions { MaxAgeMs = 7 * 86_400_000L });
+        await PublishAsync();
+        foreach (var node in cluster.Nodes)
+        {
+            var put = new Machine.Wire.Operation { Put = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("k") } };
+            (await node.ExecuteAsync(CommandBytes.Of(DateTimeOffset.UtcNow.AddDays(30), put), CancellationToken.None)).EnsureSuccess();
+        }
+
+        await PublishAsync();
+        var read = await cluster.Nodes[0].ReadAsync(new TopicStatusQuery("audit"), Consistency.Linearizable, CancellationToken.None);
+        Assert.Equal(1, Assert.Single(((TopicStatuses)read.Result!).Topics).FirstOffset);
+
+        async Task PublishAsync() => (await topics.PublishAsync("audit", [new NewEvent("", "", Encoding.UTF8.GetBytes("1"))])).EnsureSuccess();
+    }
+}
