@@ -26,6 +26,9 @@ internal sealed record PemFiles(string? Certificate, string? Key, string? Author
             : new PemContent(texts, Certificate is null ? null : Own(texts[0], texts[1]), Authorities is null ? null : Trusted(texts[2]));
     }
 
+    public static bool IsAuthority(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority);
+
     private SslStreamCertificateContext Own(string certificates, string key)
     {
         var chain = CertificatesIn(Certificate!, certificates);
@@ -40,6 +43,10 @@ internal sealed record PemFiles(string? Certificate, string? Key, string? Author
 
             return SslStreamCertificateContext.Create(own, chain, offline: true);
         }
+        catch (Exception e) when (e is CryptographicException or ArgumentException && chain.Count > 1 && IsAuthority(chain[0]))
+        {
+            throw new FormatException($"{Certificate} begins with an authority: the certificate of the key must come first", e);
+        }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
             var problem = key.Contains("ENCRYPTED", StringComparison.Ordinal) ? "holds an encrypted key; 'openssl pkey' decrypts it"
@@ -52,9 +59,9 @@ internal sealed record PemFiles(string? Certificate, string? Key, string? Author
     private X509Certificate2Collection Trusted(string text)
     {
         var trusted = CertificatesIn(Authorities!, text);
-        return trusted.Any(certificate => certificate.Subject == certificate.Issuer)
+        return trusted.Any(certificate => certificate.Subject == certificate.Issuer) || trusted.All(IsAuthority)
             ? trusted
-            : throw new FormatException($"{Authorities} holds no root certificate: add that of {trusted[^1].Issuer}");
+            : throw new FormatException($"{Authorities} holds no root certificate, and one that is no authority's");
     }
 
     private static X509Certificate2Collection CertificatesIn(string file, string text)

@@ -64,9 +64,19 @@ internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
             policy.CustomTrustStore.AddRange(authorities);
+            policy.ExtraStore.AddRange(authorities);
         }
 
         return policy;
+    }
+
+    /// <summary>Whether a chain passes a trusted intermediate authority and lacks only a root. .NET itself trusts only roots.</summary>
+    public static bool PassesAuthority(X509Chain chain, PemContent content, X509ChainStatusFlags ignored = default)
+    {
+        ignored |= X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
+        return chain.ChainStatus.All(found => (found.Status & ~ignored) == 0)
+            && chain.ChainElements.Skip(1).Any(link => PemFiles.IsAuthority(link.Certificate)
+                && content.Authorities?.Any(trusted => trusted.RawDataMemory.Span.SequenceEqual(link.Certificate.RawData)) == true);
     }
 
     /// <summary>Refuses by an exception, because the result false would lose the reason.</summary>
@@ -80,6 +90,11 @@ internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
         if (TrustsOwn && content.Own is { } own && own.TargetCertificate.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span))
         {
             return true;
+        }
+
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && chain is not null && PassesAuthority(chain, content))
+        {
+            errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
         }
 
         var problem = errors switch

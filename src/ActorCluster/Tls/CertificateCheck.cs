@@ -49,7 +49,7 @@ internal sealed class CertificateCheck(string section, PemFiles files, TimeSpan 
         using var chain = new X509Chain { ChainPolicy = TlsHandshakes.PolicyOf(content) };
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         chain.ChainPolicy.ExtraStore.AddRange(content.Own.IntermediateCertificates.ToArray());
-        var isTrusted = chain.Build(own);
+        var isTrusted = chain.Build(own) || TlsHandshakes.PassesAuthority(chain, content, X509ChainStatusFlags.NotTimeValid);
         var links = chain.ChainElements.Select(element => element.Certificate).ToList();
         if (peer is var (rules, host))
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Client.Tls;
 using ActorCluster.Remoting;
 using ActorCluster.Settings;
@@ -29,6 +30,30 @@ public sealed class PeerTlsTests : IDisposable
         Assert.False(await IsAcceptedAsync(_authority.Issue("n2", TestAuthority.ClientAuth)));
         Assert.False(await IsAcceptedAsync(_authority.Issue("n2", days: -1)));
         Assert.False(await IsAcceptedAsync(other.Issue("n2") with { Authorities = _authority.CaFile }));
+    }
+
+    [Fact]
+    public async Task An_intermediate_authority_can_be_trusted_without_the_others_of_its_root()
+    {
+        using var sibling = new TestAuthority(sibling: _authority);
+        using var namesake = new TestAuthority(namesake: _authority);
+        var own = _authority.Issue("n1") with { Authorities = _authority.IntermediateFile };
+
+        Assert.True(await IsAcceptedByOwnAsync(_authority.Issue("n2")));
+        Assert.False(await IsAcceptedByOwnAsync(_authority.Issue("n2", days: -1)));
+        Assert.False(await IsAcceptedByOwnAsync(_authority.Issue("n2", TestAuthority.ServerAuth)));
+        Assert.False(await IsAcceptedByOwnAsync(sibling.Issue("n2")));
+        var forged = namesake.Issue("n2");
+        Assert.False(await IsAcceptedByOwnAsync(forged));
+        File.WriteAllText(forged.Certificate!, X509CertificateLoader.LoadCertificateFromFile(forged.Certificate!).ExportCertificatePem());
+        Assert.False(await IsAcceptedByOwnAsync(forged));
+
+        Assert.False(await IsAcceptedAsync(_authority.Issue("n2"), _authority.Issue("n1", address: "10.0.0.1"), own.Authorities));
+        own = _authority.Issue("n1") with { Authorities = _authority.IntermediateFile };
+        var check = new CertificateCheck("peers", own, TimeSpan.Zero, (new PeerTls(own, []), "127.0.0.1"));
+        Assert.Empty(check.Run(DateTimeOffset.UtcNow).Warnings);
+
+        Task<bool> IsAcceptedByOwnAsync(PemFiles files) => IsAcceptedAsync(files, own, own.Authorities);
     }
 
     [Fact]
@@ -82,15 +107,16 @@ public sealed class PeerTlsTests : IDisposable
     private static PeerEncryption EncryptionOf(PemFiles files) =>
         new(new PeerTls(files, ["n1", "n2"]), ServedNode.Patience, NoLogger.Instance);
 
-    private async Task<bool> IsAcceptedAsync(PemFiles files)
+    private async Task<bool> IsAcceptedAsync(PemFiles files, PemFiles? server = null, string? trusted = null)
     {
+        files = files with { Authorities = trusted ?? files.Authorities };
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var client = new TcpClient("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port);
-        var accepting = EncryptionOf(_authority.Issue("n1")).AcceptAsync(await listener.AcceptSocketAsync(), "127.0.0.1", default);
+        var accepting = EncryptionOf(server ?? _authority.Issue("n1")).AcceptAsync(await listener.AcceptSocketAsync(), "127.0.0.1", default);
         await using var connected = await EncryptionOf(files).ConnectAsync(client.Client, "127.0.0.1", default);
         await using var accepted = await accepting;
-        return accepted is not null;
+        return accepted is not null && connected is not null;
     }
 
     private ActorSystem Start(string name)

@@ -12,13 +12,18 @@ internal sealed class TestAuthority : IDisposable
     public const string ClientAuth = "1.3.6.1.5.5.7.3.2";
 
     private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
+    private readonly X509Certificate2 _root;
     private readonly X509Certificate2 _intermediate;
 
-    public TestAuthority(string? onlyFor = null)
+    /// <param name="onlyFor">The intermediate authority's usage.</param>
+    /// <param name="sibling">Lends its root.</param>
+    /// <param name="namesake">Lends the names of its authorities, but no key.</param>
+    public TestAuthority(string? onlyFor = null, TestAuthority? sibling = null, TestAuthority? namesake = null)
     {
-        using var root = AuthorityRequest("root", NewKey()).CreateSelfSigned(_now.AddDays(-9), _now.AddDays(9));
+        var names = namesake ?? this;
+        var root = _root = sibling?._root ?? names.AuthorityRequest("root", NewKey()).CreateSelfSigned(_now.AddDays(-9), _now.AddDays(9));
         var key = NewKey();
-        var request = AuthorityRequest("intermediate", key);
+        var request = names.AuthorityRequest("intermediate", key);
         if (onlyFor is not null)
         {
             request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(onlyFor)], critical: false));
@@ -26,11 +31,14 @@ internal sealed class TestAuthority : IDisposable
 
         _intermediate = request.Create(root, _now.AddDays(-8), _now.AddDays(8), [1]).CopyWithPrivateKey(key);
         File.WriteAllText(CaFile, root.ExportCertificatePem());
+        File.WriteAllText(IntermediateFile, _intermediate.ExportCertificatePem());
     }
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("actorcluster-pem-").FullName;
 
     public string CaFile => Path.Combine(Folder, "ca.pem");
+
+    public string IntermediateFile => Path.Combine(Folder, "intermediate.pem");
 
     /// <summary>For a client without a certificate.</summary>
     public PemFiles Trust => new(null, null, CaFile);

@@ -35,6 +35,14 @@ public sealed class TlsSettingsTests : IDisposable
         Assert.DoesNotContain("SECRET", message);
     }
 
+    [Fact]
+    public void A_file_that_begins_with_the_issuer_is_not_blamed_on_the_key()
+    {
+        var files = _authority.Issue("n1");
+        File.WriteAllLines(files.Certificate!, [File.ReadAllText(_authority.IntermediateFile), File.ReadAllText(files.Certificate!)]);
+        Assert.Contains("n1.pem begins with an authority", Assert.Throws<FormatException>(() => files.Read()).Message);
+    }
+
     [Theory]
     [InlineData("utf-8")]
     [InlineData("utf-16")]
