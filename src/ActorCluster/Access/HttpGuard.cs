@@ -89,6 +89,11 @@ internal sealed class HttpGuard(ClusterNode node)
             return HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, refusal.Detail!);
         }
 
+        if (refusal.Code == GrpcStatusCode.NotFound)
+        {
+            return HttpReplies.FailAsync(context, StatusCodes.Status404NotFound, ErrorCodes.NotFound, refusal.Detail!);
+        }
+
         // A script has a login form of its own, which the browser's dialog for Basic would cover.
         context.Response.Headers.WWWAuthenticate = context.Request.Headers.XRequestedWith.Count > 0
             ? "Bearer realm=\"actorcluster\""

@@ -33,10 +33,15 @@ internal static class RouteChecks
         });
     }
 
-    /// <summary>By the definition of the saga <c>{id}</c>. One that does not exist yet may get any definition.</summary>
+    /// <summary>By the definition of the saga <c>{id}</c>. A missing one may get any definition before the route runs.</summary>
     public static AccessRule OfSaga(KeyAccess access) => AccessRule.Request(async ValueTask (caller, context) =>
     {
         var found = await caller.AskAsync(new SagaQuery(Route(context, "id"))) as SagaQueryResult;
+        if (found is null && !caller.Grants.Allow(access, SagasOf(null)))
+        {
+            throw AccessRefusedException.NotFound($"there is no saga '{Route(context, "id")}'");
+        }
+
         caller.Require(access, SagasOf(found?.Saga.Definition));
     });
 
@@ -55,9 +60,7 @@ internal static class RouteChecks
     public static async ValueTask CheckSagaStartAsync(Caller caller, HttpContext context)
     {
         var body = await PeekAsync(context, JsonBodies.ReadAsync);
-        if (JsonBodies.Optional(body, "definition") is { ValueKind: JsonValueKind.String }
-            && body.EnumerateObject().All(field =>
-                JsonBodies.NameOf(field) is "id" or "definition" or "input" or "version" or "delay" or "startAt"))
+        if (JsonBodies.Optional(body, "definition") is { ValueKind: JsonValueKind.String } && JsonBodies.Optional(body, "like") is null)
         {
             caller.Require(context.Request.Query.ContainsKey("wait") ? ReadWrite : Write, SagasOf(JsonBodies.Text(body, "definition")));
         }

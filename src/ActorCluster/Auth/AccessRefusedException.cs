@@ -19,4 +19,7 @@ internal sealed class AccessRefusedException : GrpcException
 
     public static AccessRefusedException Denied(string reason) =>
         new(GrpcStatusCode.PermissionDenied, "etcdserver: permission denied", $"permission denied: {reason}");
+
+    /// <summary>The thing is missing whose permission would decide.</summary>
+    public static AccessRefusedException NotFound(string reason) => new(GrpcStatusCode.NotFound, reason, reason);
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorCluster.Auth;
 using ActorCluster.Auth.Wire;
+using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
@@ -20,6 +21,16 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
 
     public override async Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context)
     {
+        var (state, _) = await ReadAsync(context);
+        var roots = state.Users.Values.Where(user => user.Roles.Contains(AuthState.Root)).ToList();
+        if (roots.Count > 0 && roots.All(root => root.PasswordHash.IsEmpty)
+            && node.Settings.Tls.Clients is null or { Certificates: ClientCertificates.None })
+        {
+            throw new GrpcException(
+                GrpcStatusCode.FailedPrecondition,
+                "no user with the role root could log in: none has a password, and this node asks for no client certificates");
+        }
+
         var key = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(AuthRules.TokenKeyBytes));
         var change = new ChangeAuth { Kind = Kind.Enable, TokenKey = key };
         await ChangeAsync(change, context);
@@ -78,6 +89,12 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
     {
+        if ((await ReadAsync(context)).State.Users.TryGetValue(request.Name, out var user) && user.PasswordHash.IsEmpty)
+        {
+            throw new GrpcException(
+                GrpcStatusCode.FailedPrecondition, "the user was added without a password: delete the user, and add it again with one");
+        }
+
         var hash = await HashAsync(request.Password, request.HashedPassword, context);
         var change = new ChangeAuth { Kind = Kind.ChangePassword, User = request.Name, PasswordHash = hash };
         return new() { Header = await ChangeAsync(change, context) };

@@ -15,7 +15,8 @@ internal static class EventRequests
 
     public static string Group(this HttpContext context) => (string)context.Request.RouteValues["group"]!;
 
-    public static TimeSpan WaitOf(long waitMs) => TimeSpan.FromMilliseconds(Math.Clamp(waitMs, 0, LongestWaitMs));
+    public static TimeSpan WaitOf(this HttpContext context, long waitMs) =>
+        AskedWait.Note(context, TimeSpan.FromMilliseconds(Math.Clamp(waitMs, 0, LongestWaitMs)));
 
     /// <summary>A topic that a body names must be one that a route can read and delete later.</summary>
     public static string Addressable(string topic) => topic is "." or ".."

@@ -49,7 +49,7 @@ internal sealed class GroupsApi(ClusterNode node)
             CreateAt = !body.Create ? null : body.From is { } from ? EventRequests.StartOf("from", from) : StartAt.First,
         };
         var received = await node.Topics.Calls.ReceiveAsync(
-            receive, EventRequests.WaitOf(body.WaitMs), context.RequestAborted, guardsUpTo: body.OnePerKey is null);
+            receive, context.WaitOf(body.WaitMs), context.RequestAborted, guardsUpTo: body.OnePerKey is null);
         var events = received.Events.Select(each => new EventReply(each.Event, each.Delivery));
         await HttpReplies.WriteAsync(context, new ReceivedReply(received.Generation, received.RedeliverAfterMs, events));
     }
@@ -92,7 +92,7 @@ internal sealed class GroupsApi(ClusterNode node)
     public async Task FetchAsync(HttpContext context)
     {
         var body = await JsonBodies.ReadAsync(context);
-        var wait = EventRequests.WaitOf(JsonBodies.Number(body, "waitMs", 0));
+        var wait = context.WaitOf(JsonBodies.Number(body, "waitMs", 0));
         var redeliverAfter = JsonBodies.Optional(body, "redeliverAfterMs") is null
             ? (TimeSpan?)null
             : TimeSpan.FromMilliseconds(JsonBodies.Number(body, "redeliverAfterMs", 1, EventRules.MaxRedeliverAfterMs));

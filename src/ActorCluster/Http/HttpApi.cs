@@ -128,10 +128,11 @@ internal static class HttpApi
     /// <summary>gRPC's services have their own way to tell of failures.</summary>
     private static bool IsGrpc(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not null;
 
-    /// <summary>Probes and scrapes are no clients' work, and a stream takes as long as its reader likes.</summary>
+    /// <summary>Probes and scrapes are no clients' work, and a stream or a wait takes as long as its caller likes.</summary>
     private static bool IsCounted(HttpContext context) =>
         context.Request.Path.Value?.Contains("/v1/", StringComparison.Ordinal) == true
-        && context.Response.ContentType?.StartsWith("text/event-stream", StringComparison.Ordinal) != true;
+        && context.Response.ContentType?.StartsWith("text/event-stream", StringComparison.Ordinal) != true
+        && (context.Features.Get<AskedWait>() is null || OutcomeOf(context) == RequestOutcome.Failed);
 
     private static RequestOutcome OutcomeOf(HttpContext context) => context.Response.StatusCode switch
     {

@@ -258,7 +258,7 @@ internal sealed class SagasApi(ClusterNode node)
     private async Task<ReadAnswer?> WaitAsync(HttpContext context, string id, TimeSpan wait, bool isHere = false)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        over.CancelAfter(wait);
+        over.CancelAfter(AskedWait.Note(context, wait));
         using var stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
             .Register(() => over.CancelAfter(s_waitAtStop));
         try

@@ -82,7 +82,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
     private MemberReport Report(ClusterNode node, IEnumerable<BreakerStatus> breakers)
     {
         var status = node.Status();
-        var withCauses = !node.View.Auth.Current.State.IsEnabled;
+        var withCauses = node.Gate.ShowsCauses;
         var ofBreakers = node.Breakers.Warnings(withCauses);
         var failed = Requests(node, RequestOutcome.Failed).Sum();
         var all = Requests(node, Enum.GetValues<RequestOutcome>());

@@ -80,6 +80,52 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     }
 
     [Fact]
+    public async Task A_user_of_one_definition_learns_that_a_saga_is_missing_and_may_send_empty_and_unknown_fields()
+    {
+        var token = _node.TokenOf(await _node.AddUserAsync(null, TestUsers.Permission("readwrite +sagas/order")));
+        using var missing = await guarded.SendAsync("GET", guarded.Http + "/v1/sagas/none", "", ("token", token));
+        Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
+        const string Start = """{"id":"with-nulls","definition":"order","like":null,"note":"x"}""";
+        using var started = await guarded.SendAsync("POST", guarded.Http + "/v1/sagas", Start, ("token", token));
+        Assert.NotEqual(HttpStatusCode.Forbidden, started.StatusCode);
+    }
+
+    [Fact]
+    public async Task Logins_stay_off_while_no_root_could_log_in()
+    {
+        await using var served = await ServedNode.AloneAsync("actorcluster.auth.bcrypt-cost = 4");
+        await served.Node.ChangeAsync(new() { Kind = Kind.AddUser, User = "root" });
+        await served.Node.ChangeAsync(new() { Kind = Kind.GrantRole, User = "root", Role = "root" });
+        using var channel = GrpcChannel.ForAddress($"http://{served.Client}");
+        var auth = new Rpc.Auth.AuthClient(channel);
+
+        var change = await Assert.ThrowsAsync<RpcException>(
+            async () => await auth.UserChangePasswordAsync(new() { Name = "root", Password = "new" }));
+        Assert.Contains("was added without a password", change.Status.Detail);
+        var enable = await Assert.ThrowsAsync<RpcException>(async () => await auth.AuthEnableAsync(new()));
+        Assert.Contains("could log in", enable.Status.Detail);
+        Assert.False(served.Node.View.Auth.Current.State.IsEnabled);
+    }
+
+    [Fact]
+    public async Task The_time_that_a_caller_has_asked_to_wait_is_no_latency()
+    {
+        await using var served = await ServedNode.AloneAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxConnectionsPerServer = 1 });
+        foreach (var route in new[] { "groups/a/receive", "groups/b/fetch" })
+        {
+            using var body = new StringContent("""{"member":"m","waitMs":1}""");
+            (await http.PostAsync($"http://{served.Http}/v1/topics/t/{route}", body)).EnsureSuccessStatusCode();
+        }
+
+        await http.GetAsync($"http://{served.Http}/v1/sagas/none?wait=1ms");
+        var metrics = (await http.GetStringAsync($"http://{served.Http}/metrics")).Split('\n');
+        var counts = metrics.Where(line => line.Contains("request_duration_seconds_count") && line.Contains("\"http\"")).ToList();
+        Assert.NotEmpty(counts);
+        Assert.All(counts, line => Assert.EndsWith(" 0", line));
+    }
+
+    [Fact]
     public async Task Passwords_may_come_hashed_and_are_never_cut_short_or_guessed_empty()
     {
         var longest = new string('x', 72);

@@ -26,6 +26,14 @@ public sealed class RestartedNodeTests
         await RestartAloneAsync();
         Assert.False(first.Node.View.Auth.Current.State.IsEnabled);
         Assert.Equal(ErrorCodes.Unavailable, await LocalReadAsync(first, user: null));
+        for (var i = 0; i < first.Node.Settings.Breakers.Default.MaxFailures; i++)
+        {
+            await Assert.ThrowsAsync<IOException>(
+                () => first.Node.Breakers.CallAsync<int>("b", _ => throw new IOException("private"), default));
+        }
+
+        await Eventually.HoldsAsync("it opens", () => first.Node.Status().Warnings.Any(warning => warning.Contains("b is open")));
+        Assert.DoesNotContain(first.Node.Status().Warnings, warning => warning.Contains("private"));
 
         async Task StartBothAsync()
         {
