@@ -72,7 +72,7 @@ internal sealed class NodeFeatures
         Breakers.Start(system, settings.Breakers);
         Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(topicNews), EventsActor.Name));
         Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(topics, http, Breakers), TopicDutiesActor.Name));
-        var running = system.ActorOf(SagasActor.Props(replica, registry, settings.Sagas, sagaNews, sagas), SagasActor.Name);
+        var running = system.ActorOf(SagasActor.Props(replica, registry, settings.Sagas, sagaNews, sagas, Breakers), SagasActor.Name);
         Subscribe<LeadershipChanged>(running);
         Subscribe<SagaTouched>(running);
         if (settings.Keys.KeepRevisions > 0)

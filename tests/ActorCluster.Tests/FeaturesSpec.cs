@@ -58,6 +58,26 @@ public class FeaturesSpec
             Assert.Equal("o-1 compensated", await ProjectedAsync(node));
     }
 
+    [Fact]
+    public async Task A_breaker_that_sagas_have_opened_closes_when_another_node_leads()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        var leader = await cluster.LeaderAsync();
+        var url = $"http://127.0.0.1:{LocalCluster.FreePorts(1)[0]}/pay";
+        var definition = $$$"""{"name":"order","steps":[{"name":"pay","action":{"url":"{{{url}}}","breaker":"pay"}}]}""";
+        for (var i = 0; i < leader.Settings.Breakers.Default.MaxFailures; i++)
+        {
+            (await leader.Sagas.StartAsync($"o-{i}", Encoding.UTF8.GetBytes(definition), "{}")).EnsureSuccess();
+        }
+
+        await Eventually.HoldsAsync("it opens", () => leader.Breakers.Warnings().Any());
+        await Eventually.HoldsAsync("it closes", async () =>
+        {
+            await ((await cluster.LeaderAsync()) == leader ? leader.TransferLeadershipAsync(null) : Task.CompletedTask);
+            return !leader.Breakers.Warnings().Any();
+        });
+    }
+
     private static async Task<SagaState> EndedAsync(ClusterNode node, string id)
     {
         using var patience = new CancellationTokenSource(LocalCluster.Patience);

@@ -108,6 +108,9 @@ internal sealed class Breaker
         _reason = "isolated by hand";
     });
 
+    /// <summary>Whether sagas or web hooks have called through it.</summary>
+    public bool IsOfLeader { get; set; }
+
     /// <summary>Closes it, whatever has opened it.</summary>
     public BreakerStatus Reset() => Change(() =>
     {

@@ -47,8 +47,24 @@ public sealed class CircuitBreakers : ICircuitBreakers
 
     /// <inheritdoc/>
     Task<T> ICallGuard.CallUnlimitedAsync<T>(
-        string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
-        Of(dependency).CallAsync(call, isLimited: false, cancellationToken);
+        string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    {
+        var breaker = Of(dependency);
+        breaker.IsOfLeader = true;
+        return breaker.CallAsync(call, isLimited: false, cancellationToken);
+    }
+
+    /// <summary>This node leads no more, so no saga or web hook will make the trial call that would close these.</summary>
+    internal void ResetThoseOfLeader()
+    {
+        foreach (var breaker in _breakers.Values)
+        {
+            if (breaker.IsOfLeader && breaker.Status().State is BreakerState.Open or BreakerState.HalfOpen)
+            {
+                breaker.Reset();
+            }
+        }
+    }
 
     /// <inheritdoc/>
     void ICallGuard.Forget(string dependency)

@@ -14,7 +14,8 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     private SagaLeader _leader;
     private IActorRef? _running;
 
-    public SagasActor(IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client)
+    public SagasActor(
+        IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client, CircuitBreakers? breakers)
     {
         (_replica, _leader) = (replica, new SagaLeader(registry, settings, new SchedulerTime(Context.System.Scheduler), Term: 0));
         _leader = _leader with { Calls = client?.Calls, Stranded = client?.Stranded };
@@ -33,6 +34,10 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
             if ((changed.IsSelf ? changed.Term.Value : 0) is var term && term != _leader.Term)
             {
                 Lead(term);
+                if (term == 0)
+                {
+                    breakers?.ResetThoseOfLeader();
+                }
             }
         });
         Receive<BreakerStateChanged>(changed =>
@@ -55,9 +60,15 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     /// <param name="settings">Attempts and times.</param>
     /// <param name="signals">What <see cref="SagaClient"/> waits on.</param>
     /// <param name="client">Shows running calls and stranded sagas to the node; null without a node.</param>
+    /// <param name="breakers">The node's.</param>
     public static Props Props(
-        IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client = null) =>
-        Akka.Actor.Props.Create(() => new SagasActor(replica, registry, settings, signals, client));
+        IReplica replica,
+        SagaRegistry registry,
+        SagaSettings settings,
+        Signals signals,
+        SagaClient? client = null,
+        CircuitBreakers? breakers = null) =>
+        Akka.Actor.Props.Create(() => new SagasActor(replica, registry, settings, signals, client, breakers));
 
     protected override void PreStart()
     {
