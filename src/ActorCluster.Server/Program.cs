@@ -1,13 +1,18 @@
 using System.CommandLine;
+using System.Text;
 using ActorCluster.Server;
 using ActorCluster.Server.Cli;
 
 return await CommandRun.GuardAsync(async () =>
 {
-    ArgumentTexts.Check(args);
+    if (Console.IsOutputRedirected && Console.OutputEncoding is not UTF8Encoding)
+    {
+        // The locale's encoding would lose letters of data that go to a file or a program.
+        Console.SetOut(new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false)) { AutoFlush = true });
+    }
 
-    // By default "@ann" would stand for the content of a file named ann.
-    var parsed = CommandTree.Create().Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+    ArgumentTexts.Check(args);
+    var parsed = CommandTree.Parse(args);
     foreach (var warning in MistypedOptions.Warnings(parsed))
     {
         Console.Error.WriteLine(warning);

@@ -42,8 +42,9 @@ internal static class KvCommand
     private static Command Get()
     {
         var local = new Option<bool>("--local") { Description = "Answer from what the node has, without asking the leader" };
+        var raw = new Option<bool>("--raw") { Description = "Print the value of one key without a line end" };
         var read = new ReadOptions();
-        var command = new Command("get", "Reads a key; exit code 1 where there is none") { Key, Prefix, local, Output };
+        var command = new Command("get", "Reads a key; exit code 1 where there is none") { Key, Prefix, local, raw, Output };
         read.AddTo(command);
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
@@ -54,6 +55,11 @@ internal static class KvCommand
             {
                 var rows = response.Kvs.Select(JsonOf);
                 Console.WriteLine(JsonSerializer.Serialize(new { revision = response.Header.Revision, kvs = rows, proof = ReadOptions.Proof(metadata) }, WithoutNulls));
+            }
+            else if (!parsed.GetValue(Prefix) && response.Kvs is [{ Value: var value }] && (parsed.GetValue(raw) || !Utf8.IsValid(value.Span)))
+            {
+                using var output = Console.OpenStandardOutput();
+                output.Write(value.Span);
             }
             else
             {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using ActorCluster.Client;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -12,8 +11,6 @@ namespace ActorCluster.Server.Cli;
 internal static class LockCommand
 {
     public const string ProgramArgument = "command";
-
-    private const int SigTerm = 15;
 
     /// <summary>After a signal the program has so long to end by itself.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
@@ -81,19 +78,13 @@ internal static class LockCommand
             Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
         });
         var ended = process.WaitForExitAsync();
-        if (await Task.WhenAny(ended, lost, signalled) == signalled && !OperatingSystem.IsWindows())
-        {
-            _ = Signal(process.Id, SigTerm); // It fails only if the program has ended meanwhile.
-        }
-
-        var first = await Task.WhenAny(ended, lost, Task.Delay(EndsWithin));
+        var tree = await Task.WhenAny(ended, lost, signalled) == signalled ? ProcessTree.Of(process) : null;
+        var first = await Task.WhenAny(tree?.StopAsync(ended) ?? ended, lost, Task.Delay(EndsWithin));
         process.Kill(entireProcessTree: true);
         await ended;
+        await (tree?.KillAsync() ?? Task.CompletedTask);
         return first == lost ? null : process.ExitCode;
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int Signal(int process, int signal);
 
     private static Process Start(ProcessStartInfo start)
     {

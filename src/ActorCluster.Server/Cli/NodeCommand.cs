@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorCluster.Core;
 using ActorCluster.Hocon;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Settings;
 using Akka.Configuration;
 
 namespace ActorCluster.Server.Cli;
@@ -27,8 +28,7 @@ internal static class NodeCommand
 
     private static Config Settings(string file, string? data, string? join, IReadOnlyList<string> settings)
     {
-        var config = ConfigFile.Load(file);
-        if (data is not null) config = Assign("actorcluster.data-directory", ConfigFile.Quote(data)).WithFallback(config);
+        var config = WithData(ConfigFile.Load(file), data);
         if (join is not null) config = Assign("actorcluster.join", $"[{string.Join(", ", join.Split(',', StringSplitOptions.TrimEntries).Select(ConfigFile.Quote))}]").WithFallback(config);
         foreach (var setting in settings)
         {
@@ -37,13 +37,23 @@ internal static class NodeCommand
             config = Assign(setting[..equals], setting[(equals + 1)..]).WithFallback(config);
         }
 
+        var sections = NodeSettingsReader.Reference().GetConfig("actorcluster").AsEnumerable().Select(section => section.Key);
+        foreach (var section in sections.Where(section => config.HasPath(section) && !config.HasPath($"actorcluster.{section}")))
+        {
+            Console.Error.WriteLine($"warning: the setting '{section}' has no effect; is 'actorcluster.{section}' meant?");
+        }
+
         return config;
     }
+
+    internal static Config WithData(Config config, string? directory) =>
+        directory is null ? config : Assign("actorcluster.data-directory", ConfigFile.Quote(directory)).WithFallback(config);
 
     /// <summary>A setting of one key.</summary>
     internal static Config Assign(string key, string value)
     {
-        if (value.Length > 0)
+        // In a path, "//" and "#" begin no comment.
+        if (value.Length > 0 && (value.TrimStart() is ['"' or '[' or '{', ..] || !(value.Contains("//") || value.Contains('#'))))
         {
             try
             {

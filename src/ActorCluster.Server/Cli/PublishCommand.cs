@@ -14,7 +14,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
 {
     private static readonly Argument<string?> Data = new("data")
     {
-        Description = "The event's data, JSON or text; without it each line of standard input that is not blank is an event",
+        Description = "The event's data, JSON or text; without it or with -, each line of standard input that is not blank is an event",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -79,7 +79,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
 
     private async IAsyncEnumerable<string> TextsAsync()
     {
-        if (parsed.GetValue(Data) is { } data)
+        if (parsed.GetValue(Data) is { } data and not "-")
         {
             yield return data;
             yield break;
@@ -120,8 +120,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             Print(await PostAsync(path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}"));
             _expected += events.Count;
         }
-        catch (Exception e) when (events.Count > 1
-            && e is GrpcException { Code: GrpcStatusCode.InvalidArgument } or ActorClusterException { Code: ErrorCodes.Invalid })
+        catch (Exception e) when (events.Count > 1 && IsAboutSome(e))
         {
             // None of them is published. Those before the one that is refused have to be.
             foreach (var each in events)
@@ -130,6 +129,14 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             }
         }
     }
+
+    /// <summary>A repeated command may have a batch of known and new IDs, which together do not fit the expected offset.</summary>
+    private bool IsAboutSome(Exception refusal) => refusal switch
+    {
+        GrpcException { Code: GrpcStatusCode.InvalidArgument } or ActorClusterException { Code: ErrorCodes.Invalid } => true,
+        ActorClusterException { Code: ErrorCodes.Conflict } => _expected is not null && parsed.GetValue(Id) is { Length: > 0 },
+        _ => false,
+    };
 
     /// <summary>Events with IDs are stored once however often they are sent, so those can go to another node after any failure.</summary>
     private async Task<JsonElement> PostAsync(string path, string json)

@@ -64,23 +64,16 @@ internal static class ReadModelCommand
         var name = parsed.GetValue(Name)!;
         var all = await models.RebuildAsync(name, parsed.GetValue(Force), cancellation);
         var (missed, shown) = (all.Unreachable, "");
-        try
+        while (!parsed.GetValue(NoWait) && all.ReadModels.Any(model => model.State == "rebuilding"))
         {
-            while (!parsed.GetValue(NoWait) && all.ReadModels.Any(model => model.State == "rebuilding"))
+            var progress = string.Join(", ", all.ReadModels.Select(model => $"{model.Node} {StateOf(model)}"));
+            if (progress != shown)
             {
-                var progress = string.Join(", ", all.ReadModels.Select(model => $"{model.Node} {StateOf(model)}"));
-                if (progress != shown)
-                {
-                    Console.Error.WriteLine(shown = progress);
-                }
-
-                await Task.Delay(ProgressInterval, cancellation);
-                all = await models.GetAsync(name, cancellation);
+                Console.Error.WriteLine(shown = progress);
             }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            Console.Error.WriteLine("the rebuild goes on; 'actorcluster readmodel list' shows how far it is");
+
+            await Task.Delay(ProgressInterval, cancellation);
+            all = await models.GetAsync(name, cancellation);
         }
 
         return all with { Unreachable = [.. missed.Union(all.Unreachable)] };

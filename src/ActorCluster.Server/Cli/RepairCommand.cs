@@ -22,7 +22,7 @@ internal static class RepairCommand
         command.SetAction((parsed, cancellation) => CommandRun.GuardAsync(() =>
         {
             var loaded = ConfigFile.Load(parsed.GetValue(config)!);
-            if (parsed.GetValue(data) is { } directory) loaded = NodeCommand.Assign("actorcluster.data-directory", directory).WithFallback(loaded);
+            loaded = NodeCommand.WithData(loaded, parsed.GetValue(data));
             var settings = NodeSettings.Read(loaded, new NodeId(parsed.GetValue(name)!));
             var credentials = login.Read(parsed, settings.Tls.Clients?.Handshakes());
             return RunAsync(settings, credentials, parsed.GetValue(endpoints), parsed.GetValue(config)!, cancellation);

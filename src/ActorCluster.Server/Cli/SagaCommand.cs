@@ -112,7 +112,7 @@ internal static class SagaCommand
         level.AddTo(command);
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
-            var path = "/v1/sagas/" + Uri.EscapeDataString(parsed.GetValue(id)!);
+            var path = PathOf(parsed.GetValue(id)!);
             var saga = await client.CallAsync(HttpMethod.Get, path, null, cancellation, level.Metadata(parsed));
             if (parsed.GetValue(wait))
             {
@@ -215,4 +215,8 @@ internal static class SagaCommand
             throw new FormatException($"{what} is not JSON: {JsonText.ProblemIn(Encoding.UTF8.GetBytes(given)) ?? JsonText.ProblemOf(e)}");
         }
     }
+
+    public static string PathOf(string id) => id is "" or "." or ".."
+        ? throw new FormatException($"a saga needs an ID, and '{id}' is none")
+        : $"/v1/sagas/{Uri.EscapeDataString(id)}";
 }

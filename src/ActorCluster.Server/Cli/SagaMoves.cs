@@ -68,7 +68,7 @@ internal static class SagaMoves
         var command = new Command("delete", "Deletes a completed or compensated saga with its children") { s_id, SagaCommand.Output };
         command.OnCluster(SagaCommand.Endpoints, async (client, parsed, cancellation) =>
         {
-            var path = $"/v1/sagas/{Uri.EscapeDataString(parsed.GetValue(s_id)!)}";
+            var path = SagaCommand.PathOf(parsed.GetValue(s_id)!);
             var saga = await client.CallAsync(HttpMethod.Delete, path, null, cancellation);
             var isJson = parsed.GetValue(SagaCommand.Output) == "json";
             Console.WriteLine(isJson ? saga.GetRawText() : $"{SagaPrinter.Text(saga, "id")}  deleted");
@@ -96,7 +96,7 @@ internal static class SagaMoves
         command.OnCluster(SagaCommand.Endpoints, async (client, parsed, cancellation) =>
         {
             var move = moveOf(parsed);
-            var path = $"/v1/sagas/{Uri.EscapeDataString(parsed.GetValue(s_id)!)}/{move.Route}{move.Query}";
+            var path = $"{SagaCommand.PathOf(parsed.GetValue(s_id)!)}/{move.Route}{move.Query}";
             var saga = await client.CallAsync(HttpMethod.Post, path, move.Body, cancellation);
             Console.WriteLine(
                 parsed.GetValue(SagaCommand.Output) == "json"

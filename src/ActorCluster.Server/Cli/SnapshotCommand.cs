@@ -65,7 +65,7 @@ internal static class SnapshotCommand
     {
         return target.ToString() == "-" || target.DirectoryName is "/dev" or "/dev/fd" || Directory.Exists(target.FullName) || IsPipe()
             ? throw new FormatException($"'{target}': a backup needs an ordinary file, not a folder, a pipe or a device")
-            : target.FullName;
+            : (target.LinkTarget is null ? target : target.ResolveLinkTarget(returnFinalTarget: true)!).FullName;
 
         bool IsPipe()
         {

@@ -85,7 +85,7 @@ internal static partial class TxnText
     private static partial Regex Word();
 
     [GeneratedRegex("""
-        ^\s*(?<target>value|version|create|mod|lease)\((?<key>"(\\.|[^"\\])*"|[^)]+)\)\s*(?<relation>==?|!=|<|>)(?!=)(?<given>.+)$
+        ^\s*(?<target>value|version|create|mod|lease)\((?<key>"(\\.|[^"\\])*"|[^)]+)\)\s*(?<relation>==?|!=|<|>)(?![=<>])(?<given>.+)$
         """)]
     private static partial Regex ConditionForm();
 }

@@ -21,7 +21,7 @@ internal static class DemoFiles
         var settings = Path.Combine(folder, "demo.conf");
         File.WriteAllText(settings, $$"""
             actorcluster {
-              sagas.definitions = ["{{saga}}"]
+              sagas.definitions = [{{Nodes.ConfigFile.Quote(saga)}}]
               breakers.default { max-failures = 5, failure-window = 10s, call-timeout = 2s, reset-after = 500ms }
               read-models.orders {
                 topic = "orders"

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ActorCluster.Core;
 using ActorCluster.Hocon;
 using ActorCluster.Settings;
@@ -11,7 +12,7 @@ namespace ActorCluster.Server.Nodes;
 /// <param name="Nodes">The nodes, without processes yet.</param>
 /// <param name="DataDirectory">Absolute.</param>
 /// <param name="Settings">HOCON that names the members, on top of the user's file.</param>
-public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string DataDirectory, string Settings)
+public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string DataDirectory, string Settings)
 {
     private const int DefaultCount = 3;
     private const int FirstClientPort = 2379;
@@ -28,6 +29,8 @@ public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string Data
 
     /// <summary>How each node encrypts for its clients, by its name; empty without TLS.</summary>
     internal IReadOnlyDictionary<string, ClientTls> Tls { get; init; } = new Dictionary<string, ClientTls>();
+
+    private string? UserFile { get; init; }
 
     /// <summary>The file with the settings that the node processes read.</summary>
     public string SettingsFile => Path.Combine(DataDirectory, "cluster.conf");
@@ -96,7 +99,7 @@ public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string Data
             let reason = HostPort.TryParse(place.Address, out var address) ? ListenAddress.WhyNot(address) : "is no address"
             where reason is not null
             select $"{place.Address} {reason}: {node.Name} needs it as its {place.Use} address";
-        return [.. Unwritable() is { } directory ? [directory] : Array.Empty<string>(), .. taken];
+        return [.. (Unwritable() ?? ForeignSettingsFile()) is { } directory ? [directory] : Array.Empty<string>(), .. taken];
     }
 
     // Wrong settings are found here, before any process is started.
@@ -107,6 +110,7 @@ public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string Data
         var directory = dataDirectory ?? Path.GetDirectoryName(settings.DataDirectory)!;
         return new ClusterLayout(nodes, Path.GetFullPath(directory), Render(nodes, userFile))
         {
+            UserFile = userFile is null ? null : Path.GetFullPath(userFile),
             Tls = settings.Tls.Clients is null
                 ? []
                 : nodes.ToDictionary(node => node.Name, node => NodeSettings.Read(config, new NodeId(node.Name)).Tls.Clients!),
@@ -128,6 +132,15 @@ public sealed record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string Data
             return $"the data directory {DataDirectory} cannot be written: {e.Message}";
         }
     }
+
+    private string? ForeignSettingsFile() =>
+        File.Exists(SettingsFile) && (UserFile == SettingsFile || !File.ReadLines(SettingsFile).All(RenderedLine().IsMatch))
+            ? $"{SettingsFile} would be overwritten with the settings of the nodes: move it elsewhere, and name it with --config"
+            : null;
+
+    /// <summary>A line that <see cref="Render"/> writes, or wrote in an earlier release.</summary>
+    [GeneratedRegex("""^(include .*|actorcluster\.members \{|  \S+ \{ client = "\S*", http = "\S*", remoting = "\S*" \}|\}|\0*)$""")]
+    private static partial Regex RenderedLine();
 
     private static RunningNode[] Default(int count) =>
     [

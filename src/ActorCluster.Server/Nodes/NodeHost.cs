@@ -80,12 +80,27 @@ internal static class NodeHost
         var log = new LoggerConfiguration().MinimumLevel.Is(LevelOf(settings.Log.Level)).Enrich.With(new OneLineTexts()).WriteTo.Console(outputTemplate: Line);
         if (settings.Log.File is { } file)
         {
+            WarnUnlessWritable(Path.Combine(settings.DataDirectory, file));
             log.WriteTo.File(
                 Path.Combine(settings.DataDirectory, file), outputTemplate: "{Timestamp:yyyy-MM-dd} " + Line,
                 fileSizeLimitBytes: LogFileBytes, rollOnFileSizeLimit: true, retainedFileCountLimit: LogFiles);
         }
 
         return log.CreateLogger();
+    }
+
+    /// <summary>Serilog keeps silent about a file that it cannot open.</summary>
+    private static void WarnUnlessWritable(string file)
+    {
+        try
+        {
+            OwnerOnly.CreateFolder(Path.GetDirectoryName(file)!);
+            File.Open(file, FileMode.Append, FileAccess.Write, FileShare.ReadWrite).Dispose();
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine($"warning: actorcluster.log.file cannot be written: {cause.Message}");
+        }
     }
 
     private static LogEventLevel LevelOf(string level) => level.ToUpperInvariant() switch

@@ -32,8 +32,19 @@ internal sealed class HoconFiles
         }
 
         var path = FullPath(include);
-        string[] names = Path.HasExtension(path) ? [path] : [path, path + ".json", path + ".conf"];
+        string[] names = Path.HasExtension(path) ? [path]
+            : [.. Directory.Exists(path) ? [] : new[] { path }, path + ".json", path + ".conf"];
         var found = names.Select(name => TryRead(name, include)).OfType<HoconSource>().ToList();
+        if (found.Count == 0 && Directory.Exists(path))
+        {
+            throw include.Place.Error($"the folder {path} cannot be included: name each file");
+        }
+
+        if (found.Count == 0 && include.Name.Contains('*'))
+        {
+            throw include.Place.Error($"'{include.Name}' cannot be a pattern: name each file");
+        }
+
         return found.Count == 0 && include.IsRequired
             ? throw include.Place.Error($"the file {path} is required, but there is none")
             : found;

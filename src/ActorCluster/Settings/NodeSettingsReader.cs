@@ -23,6 +23,11 @@ internal static partial class NodeSettingsReader
 
     public static NodeSettings Read(Config config, NodeId name)
     {
+        if (config.GetValue(Root) is { IsEmpty: false } root && !root.IsObject())
+        {
+            throw new SettingsException([new SettingsError(Root, null, "must be a section in braces")]);
+        }
+
         var errors = new List<SettingsError>();
         var all = config.WithFallback(Reference());
         var reader = new SettingsReader(all.GetConfig(Root), Root, errors);

@@ -82,6 +82,25 @@ public sealed class ClusterLayoutTests : IDisposable
         Assert.Empty(ClusterLayout.Of(1, _folder, file).Conflicts);
     }
 
+    [Fact]
+    public void A_file_of_the_user_is_not_overwritten_by_the_generated_settings()
+    {
+        var layout = ClusterLayout.OnFreePorts(1, _folder, Write("actorcluster.log.level = DEBUG"));
+        File.WriteAllText(layout.SettingsFile, layout.Settings);
+        Assert.Empty(layout.Obstacles());
+        Assert.Contains("would be overwritten", Assert.Single(ClusterLayout.OnFreePorts(1, _folder, layout.SettingsFile).Obstacles()));
+
+        File.WriteAllText(layout.SettingsFile, "actorcluster.log.level = DEBUG");
+        Assert.Contains("would be overwritten", Assert.Single(layout.Obstacles()));
+    }
+
+    [Theory]
+    [InlineData("/srv//ac", "/srv//ac")]
+    [InlineData("/vol#2/ac", "/vol#2/ac")]
+    [InlineData("\"/srv//ac\"", "/srv//ac")]
+    public void A_value_on_the_command_line_has_no_comment(string typed, string value) =>
+        Assert.Equal(value, NodeCommand.Assign("k", typed).GetString("k"));
+
     private ClusterLayout Of(string member) =>
         ClusterLayout.Of(null, Path.Combine(_folder, "data"), Write($"actorcluster.members.n1 {{ {member} }}"));
 

@@ -144,6 +144,15 @@ public sealed class HoconFileTests : IDisposable
         Assert.Contains("more than 1000 files", Error("include \"f0.conf\""));
     }
 
+    [Fact]
+    public void An_include_passes_over_a_folder_of_its_name_and_refuses_a_pattern()
+    {
+        Write("base/other.conf", "a = 2");
+        Write("base.conf", "a = 1");
+        Assert.Equal(Show("a = 1"), Show("include \"base\""));
+        Assert.Contains("name each file", Error("include \"base/*.conf\""));
+    }
+
     private string Show(string text) => OfficialConfig.Show(HoconFile.Load(Write("main.conf", text)));
 
     private string Error(string text) => ErrorOf(Write("main.conf", text));

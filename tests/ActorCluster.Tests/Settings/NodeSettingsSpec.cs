@@ -267,6 +267,9 @@ public sealed class NodeSettingsSpec
         return folder.FullName;
     }
 
+    [Fact]
+    public void A_root_that_is_no_section_is_refused() => Assert.Contains("actorcluster", Errors("actorcluster = 5").Message);
+
     private static NodeSettings Read(string hocon) => NodeSettings.Read(ConfigurationFactory.ParseString(hocon), new NodeId("n1"));
 
     private static SettingsException Errors(string hocon) => Assert.Throws<SettingsException>(() => Read(hocon));

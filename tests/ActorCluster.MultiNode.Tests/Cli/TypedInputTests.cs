@@ -1,0 +1,96 @@
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Operating;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Cli;
+
+/// <summary>Arguments and files reach the cluster as they were typed, and come back as they are.</summary>
+public sealed class TypedInputTests
+{
+    [Fact]
+    public async Task Data_are_not_taken_for_a_request_for_help()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        Assert.Equal("OK\n", (await node.RunAsync("kv", "put", "/h", "-hello there")).Output);
+        Assert.Equal("-hello there\n", (await node.RunAsync("kv", "get", "/h")).Output);
+        Assert.Contains("Usage:", (await Tool.RunAsync(OwnProcess.Command("kv", "put", "/h"))).Output);
+        var job = await node.RunAsync("lock", "a", "df", "-h");
+        Assert.Equal((2, ""), (job.ExitCode, job.Output));
+        Assert.Contains("put -- before", job.Error);
+    }
+
+    [Fact]
+    public async Task Output_is_UTF8_in_any_locale_and_a_value_can_be_had_without_a_line_end()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        await node.RunAsync("register", "set", "town", "Łódź €");
+        var get = OwnProcess.Command("register", "get", "town", "-e", node.Client);
+        get.Environment["LC_ALL"] = "en_US.ISO-8859-1";
+        Assert.Equal("Łódź €\n", (await Tool.RunAsync(get)).Output);
+
+        var put = new Kv.Wire.PutRequest { Key = ByteString.CopyFromUtf8("binary"), Value = ByteString.CopyFrom(0xFF, (byte)'x') };
+        (await node.Node.ExecuteAsync(Machine.CommandBytes.Put(put.ToByteArray()), default)).EnsureSuccess();
+        Assert.EndsWith("x", (await node.RunAsync("kv", "get", "binary")).Output, StringComparison.Ordinal);
+        await node.RunAsync("kv", "put", "text", "x");
+        Assert.Equal("x", (await node.RunAsync("kv", "get", "text", "--raw")).Output);
+    }
+
+    [Fact]
+    public async Task A_publish_from_standard_input_with_IDs_and_an_expected_offset_goes_on_where_it_broke_off()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        Assert.Equal("1\n2\n", await PublishAsync("1\n2\n"));
+        Assert.Equal("1\n2\n3\n4\n", await PublishAsync("1\n2\n3\n4\n"));
+
+        async Task<string> PublishAsync(string lines) => (await Tool.RunAsync(
+            OwnProcess.Command("publish", "t", "-", "--id", "x", "--expected-last-offset", "0", "-e", node.Client), lines)).Output;
+    }
+
+    [Fact]
+    public async Task A_backup_goes_where_its_link_leads()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        var target = Path.Combine(node.Node.Settings.DataDirectory, "real");
+        var link = File.CreateSymbolicLink(target + "-link", "real");
+        Assert.Equal(0, (await node.RunAsync("snapshot", "save", link.FullName)).ExitCode);
+        Assert.NotEmpty(await File.ReadAllBytesAsync(target));
+    }
+
+    [Theory]
+    [InlineData("needs an ID", "saga", "show", "")]
+    [InlineData("needs an ID", "saga", "delete", "")]
+    [InlineData("needs an ID", "saga", "cancel", "")]
+    [InlineData("value(a)<>c", "kv", "txn", "--if", "value(a)<>c")]
+    public async Task Wrong_input_is_refused_before_any_node_is_asked(string cause, params string[] arguments)
+    {
+        var run = await Tool.RunAsync(OwnProcess.Command([.. arguments, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"]));
+        Assert.True(run.ExitCode == 2 && run.Error.Contains(cause), run.ToString());
+    }
+
+    /// <summary>Only on Linux can this fail, and only there are the children looked for.</summary>
+    [Fact]
+    public async Task A_lock_is_released_only_after_the_children_of_its_stopped_program_have_ended()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        const string Job = "tail -f /dev/null >/dev/null 2>&1 & echo $!; kill -TERM $PPID; wait";
+        var run = await Tool.RunAsync(OwnProcess.Command("lock", "a", "-e", node.Client, "--", "sh", "-c", Job));
+        var status = $"/proc/{int.Parse(run.Output, System.Globalization.CultureInfo.InvariantCulture)}/stat";
+        Assert.Matches(@"^$|\) Z ", (await Tool.RunAsync("cat", "", status)).Output);
+    }
+
+    [Fact]
+    public async Task A_node_warns_of_a_setting_without_its_prefix_and_of_a_log_file_that_it_cannot_write()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+        var file = Path.Combine(folder, "node.conf");
+        await File.WriteAllTextAsync(file, ServedNode.Member("n1") + $"\nactorcluster.log.file = \"{file}/log\"");
+        var run = await Tool.RunAsync(OwnProcess.Command(
+            "node", "--config", file, "--name", "n1", "--data", folder, "-D", "keys.quota-bytes=1", "--stop-with-input"));
+        Directory.Delete(folder, recursive: true);
+        Assert.Contains("'keys' has no effect", run.Error);
+        Assert.Contains("log.file", run.Error);
+    }
+}
