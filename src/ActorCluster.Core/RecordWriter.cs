@@ -62,7 +62,7 @@ internal sealed class RecordWriter
     private Span<byte> Room(int size)
     {
         if (bytes.Length - Length < size)
-            Array.Resize(ref bytes, Math.Max(bytes.Length * 2, Length + size));
+            Array.Resize(ref bytes, Math.Max((int)Math.Min(2L * bytes.Length, Array.MaxLength), Length + size));
         Length += size;
         return bytes.AsSpan(Length - size, size);
     }

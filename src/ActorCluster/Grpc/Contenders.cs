@@ -23,7 +23,8 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
         var queue = QueueOf(name);
         var own = await queue.JoinAsync(lease, value);
 
-        // A call that was given up before it joined has lain at a paused node. A repetition of it may be waiting with the same key.
+        // A paused node may run a call long after its client has given up and called another node. Both calls then have the same key.
+        // The late call is canceled already and finds the key there (version above 1): it must not delete it.
         var mayLeave = own.Version == 1 || !context.CancellationToken.IsCancellationRequested;
         ReadAnswer? confirmed = null;
         try

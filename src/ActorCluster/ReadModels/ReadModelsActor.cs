@@ -1,4 +1,3 @@
-using System.Data.Common;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Akka.Actor;
@@ -33,10 +32,6 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         if (models.Count > 0)
         {
             Context.System.EventStream.Subscribe(Self, typeof(TopicAdvanced));
-        }
-        else if (!parts.Store.IsShared && File.Exists(databaseFile))
-        {
-            Clear();
         }
 
         if (models.Any(state => state.Model.Source.Kind == SourceKind.Sagas))
@@ -134,19 +129,6 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             {
                 state.Live.Wake();
             }
-        }
-    }
-
-    /// <summary>No read model is declared any more, and no lane opens the database to drop what there was.</summary>
-    private void Clear()
-    {
-        try
-        {
-            parts.Store.Use(database => database.AllTables());
-        }
-        catch (Exception cause) when (cause is DbException or ProjectionException)
-        {
-            Context.GetLogger().Warning("The tables of earlier read models cannot be dropped from {0}: {1}", databaseFile, cause.Message);
         }
     }
 

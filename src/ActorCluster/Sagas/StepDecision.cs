@@ -24,7 +24,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     public StepOutcome FailDone(string why) =>
         attempt.OutcomeOf(new SagaStepFailedException(why) { MayHaveHappened = true }, leader.Time.GetUtcNow());
 
-    /// <summary>Has a write made again later that found no room, if the saga has no way back.</summary>
+    /// <summary>The store is full. The step fails if the saga can still be undone; otherwise its write is retried.</summary>
     public StepOutcome FailWithoutRoom(string why) => open.Compensating || FlowRules.IsPastPivot(saga)
         ? attempt.OutcomeOf(new IOException(why), leader.Time.GetUtcNow())
         : new StepOutcome.Failed(why);
