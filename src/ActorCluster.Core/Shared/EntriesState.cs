@@ -41,9 +41,11 @@ public sealed class EntriesState : SharedState
     /// <param name="atUnixMs">Now. It is later than all values that are known here even if a clock is wrong.</param>
     public EntriesState Set(Writer by, string key, string value, long atUnixMs)
     {
-        var change = _seen.GetValueOrDefault(by.Replica).Next(by.Start);
+        // Each start counts as another replica. Otherwise its first change would claim to have seen those that a crash has lost here.
+        var replica = new ReplicaId(by.Replica.Value + ((ulong)(by.Start - 1) * 0x9E3779B97F4A7C15));
+        var change = _seen.GetValueOrDefault(replica).Next(by.Start);
         var at = _entries.TryGetValue(key, out var before) ? Math.Max(atUnixMs, Latest(before).AtUnixMs + 1) : atUnixMs;
-        return new EntriesState(_entries.SetItem(key, [new Entry(by.Replica, change, at, value)]), _seen.SetItem(by.Replica, change));
+        return new EntriesState(_entries.SetItem(key, [new Entry(replica, change, at, value)]), _seen.SetItem(replica, change));
     }
 
     /// <summary>Removes an entry; what other nodes set meanwhile stays.</summary>

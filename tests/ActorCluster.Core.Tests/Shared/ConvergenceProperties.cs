@@ -69,6 +69,16 @@ public sealed class ConvergenceProperties
         Assert.Superset(kept, nodes[0].State.Values.Select(entry => entry.Key).ToHashSet());
     }
 
+    [Fact]
+    public void An_entry_survives_a_crash_that_loses_its_overwriting_at_the_writer_only()
+    {
+        var (first, second) = (new Writer(new ReplicaId(1), 1), new Writer(new ReplicaId(1), 2));
+        var onDisk = EntriesState.Empty.Set(first, "ann", "1", 1);
+        var atOthers = onDisk.Set(first, "ann", "2", 2);
+        var merged = (EntriesState)onDisk.Set(second, "bob", "1", 3).Merge(atOthers);
+        Assert.Equal([new("ann", "2"), new("bob", "1")], merged.Values);
+    }
+
     /// <param name="seed">Decides what happens.</param>
     /// <param name="first">The state of all nodes at the beginning.</param>
     /// <param name="canCrash">Whether nodes lose what is not on their disks.</param>
