@@ -162,8 +162,11 @@ public sealed record SagasQuery(SagaStatus? Status, int Limit) : Query
     /// <summary>Only those of the definition with this name; null: all.</summary>
     public string? Definition { get; init; }
 
-    /// <summary>With the newest first: only those that come after the saga with this id. Null: from the beginning.</summary>
+    /// <summary>With the newest first: only those after the saga with this id, or after a <see cref="SagasQueryResult.Next"/>.</summary>
     public string? After { get; init; }
+
+    /// <summary>The answer ends with the saga at which inputs and outputs reach this size.</summary>
+    public long MaxBytes { get; init; } = long.MaxValue;
 
     /// <summary>Only those of this version of their definition.</summary>
     public int? Version { get; init; }
@@ -191,4 +194,8 @@ public sealed record SagasQuery(SagaStatus? Status, int Limit) : Query
 }
 
 /// <param name="Sagas">In the order that was asked for.</param>
-public sealed record SagasQueryResult(IReadOnlyList<SagaState> Sagas) : QueryResult;
+public sealed record SagasQueryResult(IReadOnlyList<SagaState> Sagas) : QueryResult
+{
+    /// <summary>Where the next page begins, even if the last saga of this one is deleted meanwhile; null if there are no more.</summary>
+    public string? Next { get; init; }
+}

@@ -46,8 +46,8 @@ public sealed class SagaStore
     public (SagasQueryResult? Result, Rejection? Rejection) Ask(SagasQuery query) => query switch
     {
         { Limit: < 1 } => (null, new(RejectionReason.Invalid, $"limit is {query.Limit}: ask for at least one saga")),
-        { IsNewestFirst: true, After: { } after } when !_table.Contains(after) => (null, SagaRules.NotFound(after)),
-        _ => (new SagasQueryResult(_table.List(query)), null),
+        { IsNewestFirst: true, After: { } after } when !_table.IsPlace(after) => (null, SagaRules.NotFound(after)),
+        _ => (_table.List(query), null),
     };
 
     /// <summary>What is wrong with an operation in an entry of this term, or null.</summary>

@@ -76,11 +76,30 @@ internal sealed partial class SagaTable
         }
     }
 
-    public IReadOnlyList<SagaState> List(SagasQuery query)
+    public bool IsPlace(string after) => PlaceOf(after) is not null;
+
+    public SagasQueryResult List(SagasQuery query)
     {
         var rows = Candidates(query).Where(row => Matches(row, query));
-        rows = query.IsNewestFirst ? rows : rows.OrderBy(row => row.Id, StringComparer.Ordinal);
-        return [.. rows.Take(query.Limit).Select(row => Load(row.Content))];
+        if (query.DeletableBeforeUnixMs is not null)
+        {
+            var parentsOfOpen = new Lazy<HashSet<string?>>(() => [.. _open.Select(row => row.Parent)]);
+            rows = rows.Where(row => !parentsOfOpen.Value.Contains(row.Id));
+        }
+
+        var (sagas, bytes) = (new List<SagaState>(), 0L);
+        foreach (var row in query.IsNewestFirst ? rows : rows.OrderBy(row => row.Id, StringComparer.Ordinal))
+        {
+            if (sagas is [.., var last] && (sagas.Count == query.Limit || bytes >= query.MaxBytes))
+            {
+                return new(sagas) { Next = $"{last.Id}@{last.StartedUnixMs}" };
+            }
+
+            sagas.Add(Load(row.Content));
+            bytes += sagas[^1].Input.Length + sagas[^1].Outputs.Sum(output => (long)output.Length);
+        }
+
+        return new(sagas);
     }
 
     /// <summary>All sagas as they are now, the oldest first. Archived ones are read when the enumeration reaches them.</summary>
@@ -105,14 +124,18 @@ internal sealed partial class SagaTable
     {
         var rows = query.IsUnderWay || (query.Status is { } status && IsOpen(status)) ? _open : _newestFirst;
         var from = new Row("", Math.Min(query.UntilUnixMs ?? long.MaxValue, query.DeletableBeforeUnixMs ?? long.MaxValue));
-        if (query is { IsNewestFirst: true, After: { } after } && NewestFirst.Compare(_rows[after], from) > 0)
+        if (query is { IsNewestFirst: true, After: { } after } && PlaceOf(after) is { } place && NewestFirst.Compare(place, from) > 0)
         {
-            from = _rows[after];
+            from = place;
         }
 
         var to = new Row("", query.SinceUnixMs ?? long.MinValue);
-        return NewestFirst.Compare(from, to) > 0 ? [] : rows.GetViewBetween(from, to).Where(row => row != from);
+        return NewestFirst.Compare(from, to) > 0 ? [] : rows.GetViewBetween(from, to).SkipWhile(row => NewestFirst.Compare(row, from) == 0);
     }
+
+    /// <summary>From an id, or from "id@start".</summary>
+    private Row? PlaceOf(string after) => _rows.GetValueOrDefault(after)
+        ?? (after.LastIndexOf('@') is > 0 and var at && long.TryParse(after.AsSpan(at + 1), out var start) ? new(after[..at], start) : null);
 
     private bool Matches(Row row, SagasQuery query) =>
         (query.Status is null || row.Status == query.Status)

@@ -21,6 +21,8 @@ internal sealed class SagasApi(ClusterNode node)
 
     private const int DefaultLimit = 100;
 
+    private const int PageBytes = 16 << 20;
+
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_waitAtStop = TimeSpan.FromMilliseconds(500);
 
@@ -123,15 +125,14 @@ internal sealed class SagasApi(ClusterNode node)
             : int.TryParse(limitText, out var number) && number is >= 1 and <= LargestLimit ? number
             : throw new BadRequestException($"limit is '{limitText}'; it must be a whole number from 1 to {LargestLimit}");
         var after = context.Request.Query["after"].ToString();
-
-        // One more than is shown says whether there is another page.
-        var query = new SagasQuery(status, limit + 1)
+        var query = new SagasQuery(status, limit)
         {
+            MaxBytes = PageBytes,
             IsNewestFirst = true,
             After = after.Length == 0 ? null : after,
         };
         var answer = await node.ReadAsync(context, SagaRequests.Filtered(query, context, Now));
-        if (answer.Result is not SagasQueryResult { Sagas: { } sagas })
+        if (answer.Result is not SagasQueryResult page)
         {
             await HttpReplies.FailAsync(context, answer.Rejection!);
             return;
@@ -141,8 +142,8 @@ internal sealed class SagasApi(ClusterNode node)
             context, "status", "definition", "version", "waiting", "prefix", "parent", "since", "until", "limit", "after");
         await HttpReads.WriteAsync(context, answer, new JsonObject
         {
-            ["sagas"] = new JsonArray([.. sagas.Take(limit).Select(SagaJson.Of)]),
-            ["next"] = sagas.Count > limit ? sagas[limit - 1].Id : null,
+            ["sagas"] = new JsonArray([.. page.Sagas.Select(SagaJson.Of)]),
+            ["next"] = page.Next,
         }.WithWarnings(ignored));
     }
 

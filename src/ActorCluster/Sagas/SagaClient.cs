@@ -109,8 +109,24 @@ public sealed class SagaClient : ISagas
         interventions.MendAsync(id, mend, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default) =>
-        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), SagaCommands.Delete(id)), cancellationToken);
+    public async Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default)
+    {
+        ReadAnswer read;
+        try
+        {
+            read = await replica.ReadAsync(new SagaQuery(id) { WithChildren = true }, Consistency.Linearizable, cancellationToken);
+        }
+        catch (ReadUnavailableException unavailable)
+        {
+            return Failures.Of(Failure.Types.Code.Unavailable, unavailable.Message);
+        }
+
+        // Such a child would be left behind, and a new saga of this id could not start its own.
+        var child = read.Result is SagaQueryResult { Saga.IsFinal: true } found ? found.Children.FirstOrDefault(one => !one.IsFinal) : null;
+        return child is not null
+            ? Failures.Of(Failure.Types.Code.Conflict, $"saga '{child.Id}', a step of '{id}', has not ended: bring it to its end first")
+            : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), SagaCommands.Delete(id)), cancellationToken);
+    }
 
     /// <inheritdoc/>
     public Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>

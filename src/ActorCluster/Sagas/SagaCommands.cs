@@ -41,19 +41,19 @@ internal static class SagaCommands
     /// <param name="advance">The move.</param>
     /// <param name="after">The saga after it.</param>
     /// <param name="topic">Where to tell; null for nowhere.</param>
-    /// <param name="withOutputs">False where the outputs together are too large for a command: the event comes without them.</param>
+    /// <param name="detail">How much the event says.</param>
     /// <param name="effects">What else happens with the move.</param>
     public static ReadOnlyMemory<byte> Advance(
-        DateTimeOffset at, AdvanceSaga advance, SagaState after, string? topic, bool withOutputs = true,
+        DateTimeOffset at, AdvanceSaga advance, SagaState after, string? topic, EventDetail detail = EventDetail.All,
         IReadOnlyList<Operation>? effects = null)
     {
         Operation[] operations = [new Operation { AdvanceSaga = SagasTranslation.ToWire(advance) }, .. effects ?? []];
         return topic is null || !after.IsEnded || advance.Outcome is StepOutcome.Mended
             ? CommandBytes.Of(at, operations)
-            : CommandBytes.Of(at, [.. operations, Event(topic, $"saga.{SagaJson.StatusWord(after.Status)}", after, withOutputs)]);
+            : CommandBytes.Of(at, [.. operations, Event(topic, $"saga.{SagaJson.StatusWord(after.Status)}", after, detail)]);
     }
 
-    private static Operation Event(string topic, string type, SagaState saga, bool withOutputs = true) => new()
+    private static Operation Event(string topic, string type, SagaState saga, EventDetail detail = EventDetail.All) => new()
     {
         Publish = new Events.Wire.Publish
         {
@@ -66,9 +66,19 @@ internal static class SagaCommands
                 {
                     Type = type,
                     Key = saga.Id,
-                    Data = UnsafeByteOperations.UnsafeWrap(Encoding.UTF8.GetBytes(SagaJson.Summary(saga, withOutputs).ToJsonString())),
+                    Data = UnsafeByteOperations.UnsafeWrap(Encoding.UTF8.GetBytes(SagaJson.Summary(saga, detail).ToJsonString())),
                 },
             },
         },
     };
+}
+
+/// <summary>How much the event of a saga's end says. Each is tried if the one before does not fit an entry of the log.</summary>
+internal enum EventDetail
+{
+    All,
+    WithoutOutputs,
+
+    /// <summary>Without the outputs too.</summary>
+    WithoutInput,
 }

@@ -244,10 +244,15 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         var now = time.GetUtcNow();
         var after = SagaRules.Advance(saga, move, now.ToUnixTimeMilliseconds());
         var topic = after.IsEnded ? registry.For(saga).Definition?.Topic : null;
-        var answer = await replica.ExecuteAsync(SagaCommands.Advance(now, move, after, topic), cancellationToken);
-        return topic is not null && answer.Failure?.Code is Failure.Types.Code.Invalid or Failure.Types.Code.TooLarge
-            ? await replica.ExecuteAsync(SagaCommands.Advance(now, move, after, topic, withOutputs: false), cancellationToken)
-            : answer;
+        for (var detail = EventDetail.All; ; detail++)
+        {
+            var answer = await replica.ExecuteAsync(SagaCommands.Advance(now, move, after, topic, detail), cancellationToken);
+            var mayBeSize = answer.Failure?.Code is Failure.Types.Code.Invalid or Failure.Types.Code.TooLarge;
+            if (!mayBeSize || topic is null || detail == EventDetail.WithoutInput)
+            {
+                return answer;
+            }
+        }
     }
 
     /// <summary>The answer at once, or the move to make.</summary>

@@ -40,17 +40,18 @@ public static class SagaJson
     /// <summary>
     /// What is worth knowing of a saga that has begun or ended; <c>error</c> is why it was undone, where it was, and <c>stuck</c> why it is.
     /// </summary>
-    public static JsonObject Summary(SagaState saga) => Summary(saga, withOutputs: true);
+    public static JsonObject Summary(SagaState saga) => Summary(saga, EventDetail.All);
 
-    internal static JsonObject Summary(SagaState saga, bool withOutputs)
+    internal static JsonObject Summary(SagaState saga, EventDetail detail)
     {
+        var withOutputs = detail == EventDetail.All;
         var outputs = withOutputs ? Outputs(saga) : [];
         var summary = new JsonObject
         {
             ["id"] = saga.Id,
             ["definition"] = saga.Definition,
             ["status"] = StatusWord(saga.Status),
-            ["input"] = Parse(saga.Input),
+            ["input"] = detail == EventDetail.WithoutInput ? null : Parse(saga.Input),
             ["outputs"] = new JsonObject(outputs.Select(output => KeyValuePair.Create(output.Step, Parse(output.Json)))),
             ["error"] = ErrorOf(saga),
         };
@@ -62,6 +63,8 @@ public static class SagaJson
             summary["stuck"] = WhyStuck(saga);
         if (!withOutputs)
             summary["outputsLeftOut"] = true;
+        if (detail == EventDetail.WithoutInput)
+            summary["inputLeftOut"] = true;
         return summary;
     }
 

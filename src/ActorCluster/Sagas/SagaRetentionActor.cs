@@ -9,6 +9,9 @@ namespace ActorCluster.Sagas;
 /// <summary>On the leader: deletes the sagas that ended more than <c>actorcluster.sagas.keep-ended</c> ago.</summary>
 internal sealed class SagaRetentionActor : ReceiveActor, IWithTimers
 {
+    /// <summary>Every node reads the sagas that one entry deletes.</summary>
+    private const int BatchBytes = 4 << 20;
+
     private readonly IReplica _replica;
     private readonly SagaLeader _leader;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -18,7 +21,6 @@ internal sealed class SagaRetentionActor : ReceiveActor, IWithTimers
     {
         (_replica, _leader) = (replica, leader);
         Receive<Sweep>(_ => SweepAsync(_batch).PipeTo(Self, useConfigureAwait: true));
-        Receive<Answer>(_ => Self.Tell(new Sweep()), answer => answer.Results.Count == _batch);
         Receive<Answer>(answer =>
         {
             _batch = answer.Failure?.Code == Machine.Wire.Failure.Types.Code.TooLarge ? (_batch + 1) / 2 : _batch;
@@ -43,15 +45,17 @@ internal sealed class SagaRetentionActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(nameof(Sweep), new Sweep(), TimeSpan.FromMilliseconds(Math.Clamp(KeepMs / 10, 100, 60_000)));
     }
 
-    private async Task<Answer> SweepAsync(int batch)
+    /// <returns>The next sweep if it is due at once; otherwise the answer.</returns>
+    private async Task<object> SweepAsync(int batch)
     {
         var before = _leader.NowUnixMs - KeepMs;
-        var query = new SagasQuery(null, batch) { IsNewestFirst = true, DeletableBeforeUnixMs = before };
+        var query = new SagasQuery(null, batch) { IsNewestFirst = true, DeletableBeforeUnixMs = before, MaxBytes = BatchBytes };
         var found = (SagasQueryResult)(await _replica.ReadAsync(query, Consistency.Local, default)).Result!;
         Operation[] deletions = [.. found.Sagas.Select(saga => SagaCommands.Delete(saga.Id, before))];
-        return deletions.Length == 0
+        var answer = deletions.Length == 0
             ? new Answer()
             : await _replica.ExecuteAsync(CommandBytes.Of(_leader.Time.GetUtcNow(), deletions), default);
+        return answer.Failure is null && found.Next is not null ? new Sweep() : answer;
     }
 
     private sealed record Sweep;

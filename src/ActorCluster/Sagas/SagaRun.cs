@@ -50,7 +50,7 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
     private readonly List<(OpenStep Step, string Breaker, long UntilUnixMs)> _refusals = [];
     private IReadOnlyList<SagaState> _children = [];
     private SagaDefinition _definition = null!;
-    private bool _tellsOutputs = true;
+    private EventDetail _detail;
 
     /// <summary>What an action gave after a saga without a plan had been canceled: its compensation may need it.</summary>
     private (int Step, ReadOnlyMemory<byte> Output)? _lateOutput;
@@ -159,7 +159,7 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         var now = leader.Time.GetUtcNow();
         var move = commit.Move with { Seen = commit.Saga.History.Count, Term = leader.Term };
         var after = SagaRules.Advance(commit.Saga, move, now.ToUnixTimeMilliseconds());
-        return (SagaCommands.Advance(now, move, after, commit.Topic, _tellsOutputs, commit.Effects), after);
+        return (SagaCommands.Advance(now, move, after, commit.Topic, _detail, commit.Effects), after);
     }
 
     /// <summary>Takes the answer to a commit.</summary>
@@ -192,9 +192,9 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
     private bool Replace(SagaTask.Commit commit, SagaState after, Failure failure)
     {
         var mayBeSize = failure.Code == Failure.Types.Code.TooLarge || commit.Effects.Count == 0;
-        if (mayBeSize && _tellsOutputs && after.IsEnded && commit.Topic is not null)
+        if (mayBeSize && after.IsEnded && commit.Topic is not null && MayShortenEvent(commit, after))
         {
-            _tellsOutputs = false;
+            _detail++;
             return true;
         }
 
@@ -222,6 +222,15 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
 
         OpenStep Open() => FlowRules.OpenSteps(Saga).First(open => open.Step == commit.Move.Step);
     }
+
+    /// <summary>The input stays in the event if the step's own output or writes are the larger part of the command.</summary>
+    private bool MayShortenEvent(SagaTask.Commit commit, SagaState after) => _detail switch
+    {
+        EventDetail.All => true,
+        EventDetail.WithoutOutputs => SagaJson.Summary(after, _detail)["input"]?.ToJsonString().Length
+            > ((commit.Move.Outcome as StepOutcome.Succeeded)?.Output.Length ?? 0) + commit.Effects.Sum(effect => effect.CalculateSize()),
+        _ => false,
+    };
 
     private void DropOvertaken(ICollection<OpenStep> open)
     {

@@ -82,7 +82,7 @@ public class SagaSpec : TestKit
     }
 
     [Theory]
-    [InlineData(1, "17", "")]
+    [InlineData(1, "1234567890", "")]
     [InlineData(2, "", "the output is not kept: as ordered")]
     public async Task Outputs_that_are_too_large_for_a_command_do_not_keep_a_saga_from_its_end(int refusals, string kept, string note)
     {
@@ -91,7 +91,7 @@ public class SagaSpec : TestKit
         {
             for (var refusal = 0; refusal < refusals; refusal++)
                 replica.FailNext(Failure.Types.Code.TooLarge, isApplied: false);
-            return Task.FromResult("17");
+            return Task.FromResult("1234567890");
         }));
         Assert.Equal(SagaStatus.Completed, saga.Status);
         Assert.Equal((kept, note), (System.Text.Encoding.UTF8.GetString(saga.Outputs[0].Span), saga.History[0].Error));
