@@ -54,7 +54,8 @@ internal static class ApiCalls
     /// <exception cref="GrpcException">The answer is another failure.</exception>
     public static async Task<JsonElement> ReadForMemberAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
-        if (response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout or HttpStatusCode.TooManyRequests)
+        if (response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout or HttpStatusCode.TooManyRequests
+            or HttpStatusCode.BadGateway)
         {
             throw new HttpRequestException(
                 ErrorOf(await response.Content.ReadAsStringAsync(cancellation)) ?? $"HTTP {(int)response.StatusCode}");

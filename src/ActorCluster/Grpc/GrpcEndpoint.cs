@@ -49,6 +49,8 @@ internal sealed class GrpcEndpoint(
             GrpcMethod? method = null;
             if (!reads.TryGetValue(path, out var read) && !methods.TryGetValue(path, out method))
                 throw new GrpcException(GrpcStatusCode.Unimplemented, $"{path} is not served");
+            if (!context.Response.SupportsTrailers())
+                throw new GrpcException(GrpcStatusCode.Unimplemented, "gRPC needs HTTP/2 all the way: in nginx, use grpc_pass");
             span = RequestSpans.BeginGrpc(context, path);
             var reader = context.Request.BodyReader;
             var (request, end) = await GrpcFrame.ReadAsync(reader, context.Request.Headers, maxRequestBytes, context.RequestAborted);

@@ -21,6 +21,11 @@ internal static class JsonGateway
             var route = GatewayRoutes.All.GetValueOrDefault(path)
                 ?? throw new GrpcException(GrpcStatusCode.NotFound, $"there is no route {context.Request.Path}");
             var call = new GatewayCall(context, route, next);
+            if (route.GivesMany)
+            {
+                context.Response.Headers["X-Accel-Buffering"] = "no";
+            }
+
             await (HttpMethods.IsPost(context.Request.Method)
                 ? call.RunAsync(context.Request.Body, WriteAsync, context.RequestAborted)
                 : GatewaySocket.AnswerAsync(context, call));

@@ -14,6 +14,8 @@ public sealed class EventCommandsTests
     [InlineData("", 200, "", "id: 1\ndata: {\"offset\":1}\n\n")]
     [InlineData(" --group g --shared", 503, "{}", Handed)]
     [InlineData(" --group g --exclusive", 503, "{}", Handed)]
+    [InlineData(" --group g --shared", 502, "<html>", Handed)]
+    [InlineData(" --group g --exclusive", 502, "<html>", Handed)]
     [InlineData(" --group g --exclusive", 200, """{"events": [], "busyWith": null, "noLeader": true}""", Handed)]
     public async Task A_subscriber_leaves_a_node_that_cannot_serve_it(string options, int status, string useless, string useful)
     {
