@@ -62,7 +62,8 @@ internal sealed class ClusterService(ClusterNode node)
 
     private async ValueTask<IMessage> RemoveAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
-        var members = await ChangeAsync(new Remove(NameOf(MemberRemoveRequest.Parser.ParseFrom(bytes).ID)), cancellation);
+        var name = await NameOfAsync(MemberRemoveRequest.Parser.ParseFrom(bytes).ID, cancellation);
+        var members = await ChangeAsync(new Remove(name), cancellation);
         return new MemberRemoveResponse { Header = node.Header(), Members = { Wire(members) } };
     }
 
@@ -70,13 +71,15 @@ internal sealed class ClusterService(ClusterNode node)
     {
         var request = MemberUpdateRequest.Parser.ParseFrom(bytes);
         var remoting = request.PeerURLs.Count > 0 || request is { Client: "", Http: "" } ? Address(request.PeerURLs) : "";
-        var members = await ChangeAsync(new ChangeAddress(NameOf(request.ID), remoting, request.Client, request.Http), cancellation);
+        var name = await NameOfAsync(request.ID, cancellation);
+        var members = await ChangeAsync(new ChangeAddress(name, remoting, request.Client, request.Http), cancellation);
         return new MemberUpdateResponse { Header = node.Header(), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage> PromoteAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
-        var members = await ChangeAsync(new Promote(NameOf(MemberPromoteRequest.Parser.ParseFrom(bytes).ID)), cancellation);
+        var name = await NameOfAsync(MemberPromoteRequest.Parser.ParseFrom(bytes).ID, cancellation);
+        var members = await ChangeAsync(new Promote(name), cancellation);
         return new MemberPromoteResponse { Header = node.Header(), Members = { Wire(members) } };
     }
 
@@ -112,8 +115,17 @@ internal sealed class ClusterService(ClusterNode node)
         return new GrpcException(code, message) { Detail = answer.Text };
     }
 
-    private NodeId NameOf(ulong id) => node.Members.Find(id)?.Name
-        ?? throw new GrpcException(GrpcStatusCode.NotFound, "etcdserver: member not found") { Detail = $"no member has the id {id:x}" };
+    private async Task<NodeId> NameOfAsync(ulong id, CancellationToken cancellation)
+    {
+        if (node.Members.Find(id) is null)
+        {
+            // It may just have been added at another node.
+            await node.CatchUpAsync(Consistency.Linearizable, cancellation);
+        }
+
+        return node.Members.Find(id)?.Name
+            ?? throw new GrpcException(GrpcStatusCode.NotFound, "etcdserver: member not found") { Detail = $"no member has the id {id:x}" };
+    }
 
     /// <summary>The one address of a member's peer URLs.</summary>
     private static string Address(IReadOnlyList<string> urls)
