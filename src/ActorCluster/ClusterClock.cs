@@ -31,11 +31,6 @@ internal sealed class ClusterClock(TimeProvider machine)
 
     public long MachineUnixMs => machine.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public string? Warning => AheadMs is var ahead and not 0
-        ? $"the clock of this machine is more than {ToleranceMs / 1000} s {(ahead > 0 ? "ahead of" : "behind")} those of the other members, "
-            + "so the node goes by theirs: set it right"
-        : null;
-
     /// <summary>Zero within the tolerance.</summary>
     private long AheadMs => MachineUnixMs - AgreedUnixMs is { } ahead && Math.Abs(ahead) > ToleranceMs ? ahead : 0;
 
@@ -62,16 +57,32 @@ internal sealed class ClusterClock(TimeProvider machine)
         }
     }
 
-    /// <summary>Of an even number of clocks, the time so far decides between the two in the middle; failing that, the earlier one.</summary>
-    public void Lead(IEnumerable<NodeId> otherVoters)
+    /// <param name="otherVoters">Their clocks count, as far as they have told them.</param>
+    /// <param name="logUnixMs">The log's time.</param>
+    public void Lead(IEnumerable<NodeId> otherVoters, long logUnixMs)
     {
         List<long> offsets = [MachineUnixMs - MonotonicMs, .. otherVoters.Where(_peers.ContainsKey).Select(peer => _peers[peer].Offset)];
-        if (offsets.Count % 2 == 0 && _offset != Unknown)
+        offsets.Sort();
+
+        // An even number has two in the middle. The earlier one does less harm, unless the log or the time so far speaks against it.
+        var (early, late) = (offsets[(offsets.Count - 1) / 2], offsets[offsets.Count / 2]);
+        var isEarlyWrong = early + MonotonicMs < logUnixMs - ToleranceMs || (_offset != Unknown && _offset > (early + late) / 2);
+        Volatile.Write(ref _offset, offsets.Count == 1 ? Unknown : isEarlyWrong ? late : early);
+    }
+
+    /// <summary>What an operator should know of this clock and of the log's time.</summary>
+    public IEnumerable<string> Warnings(long logUnixMs)
+    {
+        if (AheadMs is var ahead and not 0)
         {
-            offsets.Add(_offset);
+            yield return $"the clock of this machine is more than {ToleranceMs / 1000} s {(ahead > 0 ? "ahead of" : "behind")} "
+                + "the cluster's time, which the node goes by instead: check the clocks of all members";
         }
 
-        offsets.Sort();
-        Volatile.Write(ref _offset, offsets.Count == 1 ? Unknown : offsets[(offsets.Count - 1) / 2]);
+        if (logUnixMs - Now.ToUnixTimeMilliseconds() > 2 * ToleranceMs)
+        {
+            yield return "the log's time is ahead of the members' clocks, so retention and redelivery wait until "
+                + $"{DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(logUnixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())):u}";
+        }
     }
 }

@@ -52,7 +52,8 @@ public sealed partial class ClusterNode : IReplica
         System = system;
         _namedClusterId = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _view = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
-        Checkup = new NodeCheckup(settings, system.Log) { Clock = ClusterClock.Of(system.Scheduler) };
+        var clock = ClusterClock.Of(system.Scheduler);
+        Checkup = new NodeCheckup(settings, system.Log) { ClockWarnings = () => clock.Warnings(_view.Machine.UnixMs) };
         Gate = new AccessGate(this);
         _fault = new NodeFault(system);
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));

@@ -20,7 +20,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
     /// <summary>Less free space than this is warned of.</summary>
     public long LowDiskMiB { get; init; } = 256;
 
-    public ClusterClock? Clock { get; init; }
+    public Func<IEnumerable<string>> ClockWarnings { get; init; } = () => [];
 
     /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
     public async Task RunAsync(Task ended)
@@ -50,11 +50,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
                 + "make a backup now, then stop and repair one such member at a time");
         }
 
-        if (Clock?.Warning is { } skew)
-        {
-            warnings.Add(skew);
-        }
-
+        warnings.AddRange(ClockWarnings());
         var free = FreeBytes();
         if (free < LowDiskMiB << 20)
         {

@@ -196,5 +196,9 @@ internal sealed class NodeView(NodeId name)
 
     private sealed record Warning(string Text, TimeSpan Until);
 
-    internal sealed record MachinePart(EntryId Applied, long Revision, int StuckSagas);
+    internal sealed record MachinePart(EntryId Applied, long Revision, int StuckSagas)
+    {
+        /// <summary>The latest time of any command so far.</summary>
+        public long UnixMs { get; init; }
+    }
 }

@@ -27,7 +27,7 @@ public sealed class ClusterClockTests
         _clock.Follow(s_n2);
         (_machine.PassedMs, _machine.OffMs) = (500, offMs);
         Assert.Equal(errorMs, ErrorMs);
-        Assert.Equal(warning is not null, _clock.Warning?.Contains(warning!, StringComparison.Ordinal) ?? false);
+        Assert.Equal(warning is null ? [] : [true], _clock.Warnings(0).Select(text => text.Contains(warning!, StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class ClusterClockTests
         _machine.OffMs = own;
         _clock.Hear(s_n2, _machine.TrueUnixMs + second);
         _clock.Hear(s_n3, _machine.TrueUnixMs + third);
-        _clock.Lead([s_n2, s_n3]);
+        _clock.Lead([s_n2, s_n3], 0);
         Assert.Equal(errorMs, ErrorMs);
     }
 
@@ -50,16 +50,34 @@ public sealed class ClusterClockTests
         _clock.Hear(s_n3, _machine.TrueUnixMs);
         _clock.Follow(s_n3);
         _clock.Hear(s_n2, _machine.TrueUnixMs - Month);
-        _clock.Lead([s_n2]);
+        _clock.Lead([s_n2], 0);
         Assert.Equal(0, ErrorMs);
     }
+
+    [Theory]
+    [InlineData(0, -Month)]
+    [InlineData(-Month, 0)]
+    [InlineData(0, Month)]
+    [InlineData(Month, 0)]
+    public void After_a_restart_the_log_decides_between_two_voters(long own, long other)
+    {
+        _machine.OffMs = own;
+        _clock.Hear(s_n2, _machine.TrueUnixMs + other);
+        _clock.Lead([s_n2], logUnixMs: 0);
+        _clock.Lead([s_n2], _machine.TrueUnixMs - 60_000);
+        Assert.Equal(0, ErrorMs);
+    }
+
+    [Fact]
+    public void A_log_that_is_ahead_is_warned_of() =>
+        Assert.Contains("wait until 2027-02-14", Assert.Single(_clock.Warnings(_machine.TrueUnixMs + Month)));
 
     [Fact]
     public void A_member_that_is_left_alone_goes_by_its_own_clock()
     {
         _clock.Hear(s_n2, _machine.TrueUnixMs + Month);
         _clock.Follow(s_n2);
-        _clock.Lead([]);
+        _clock.Lead([], 0);
         Assert.Equal((0, null), (ErrorMs, _clock.AgreedUnixMs));
     }
 

@@ -24,7 +24,7 @@ internal sealed class AccessGate
     {
         (_node, _view) = (node, node.View.Auth);
         Passwords = new Passwords(node.Settings.Auth.BcryptCost);
-        Tokens = new Tokens(node.Settings.Auth.TokenTtl, TimeProvider.System);
+        Tokens = new Tokens(node.Settings.Auth.TokenTtl, new SchedulerTime(node.System.Scheduler));
         Logins = new Logins(Passwords, Tokens);
     }
 

@@ -16,6 +16,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     private readonly Term _term = rules.Role!.Term;
     private readonly BatchPace _pace = new(parts.Scheduler, parts.Settings.Raft.Tick);
     private long _waitingBytes;
+    private int _readers;
 
     /// <summary>While another member is about to take over, commands wait: they go there, or into this log after all.</summary>
     protected override bool MayHandOnCommands =>
@@ -31,6 +32,12 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
                 break;
             case Core.Raft.Envelope envelope:
                 Rules.Send(envelope);
+                break;
+            case SnapshotReader.Unusable unusable when unusable.Id.Last.Index == Parts.View.Member.Snapshot:
+                Parts.View.Warn(
+                    "the newest snapshot cannot be sent to a member that needs it, so another one is written: the log says why",
+                    Parts.Scheduler.HighResMonotonicClock);
+                Parts.StateMachine.Tell(unusable);
                 break;
             case Input.PeerLost lost:
                 Rules.Outbox.Lost(lost.Peer);
@@ -160,7 +167,13 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     {
         if (!_snapshotReaders.TryGetValue(peer, out var reader))
         {
-            _snapshotReaders[peer] = reader = Context.ActorOf(SnapshotReader.Props(Parts.Folder), $"snapshots-to-{peer}");
+            foreach (var removed in _snapshotReaders.Keys.Where(known => Parts.View.Member.Configuration.Find(known) is null).ToList())
+            {
+                _snapshotReaders.Remove(removed, out var idle);
+                Context.Stop(idle);
+            }
+
+            _snapshotReaders[peer] = reader = Context.ActorOf(SnapshotReader.Props(Parts.Folder), $"snapshots-{++_readers}-to-{peer}");
         }
 
         return reader;

@@ -83,8 +83,8 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             case RoleMessage.StandStill:
                 Rules.StandStill();
                 break;
-            case Core.Raft.Envelope:
-                // A piece of a snapshot that this member would have sent while it led.
+            case Core.Raft.Envelope or SnapshotReader.Unusable:
+                // Of a snapshot that this member does not send any more.
                 break;
             default:
                 Unhandled(message);
@@ -159,7 +159,8 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             Rules.Take(shown);
             if (_played is Leader)
             {
-                Rules.Clock.Lead(_played.Log.Configuration.Voters.Where(voter => voter != Parts.Settings.Name));
+                var others = _played.Log.Configuration.Voters.Where(voter => voter != Parts.Settings.Name);
+                Rules.Clock.Lead(others, Parts.View.Machine.UnixMs);
             }
         }
     }

@@ -7,7 +7,7 @@ namespace ActorCluster.Snapshots;
 
 /// <summary>
 /// Reads pieces of a snapshot for one member that is sent it, on a dispatcher whose threads may block. The file stays open from piece to piece, so that it can be sent to its end
-/// although newer ones have taken its place. A piece that cannot be read is left out, as if it were lost on the way.
+/// although newer ones have taken its place. A piece that cannot be read is left out, as if it were lost on the way, and the sender is told.
 /// </summary>
 internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
 {
@@ -32,6 +32,10 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
                 {
                     Sender.Tell(envelope with { Message = filled });
                 }
+                else
+                {
+                    Sender.Tell(new Unusable(chunk.Snapshot.Id));
+                }
 
                 break;
             case ReceiveTimeout:
@@ -53,21 +57,19 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
             if (_open is not { } open || !open.Info.IsSameFile(chunk.Snapshot))
             {
                 Close();
-                var source = new SnapshotSource(folder, chunk.Snapshot.Id, file => LogDamage(Path.Combine(folder.Path, file.Name)));
-                open = (chunk.Snapshot, source);
+                open = (chunk.Snapshot, new SnapshotSource(folder, chunk.Snapshot.Id, LogDamage));
                 _open = open;
             }
 
             if (open.File.Length != chunk.Snapshot.Size)
             {
-                // Another file of the same name has taken its place. Its checksum could not be right.
-                Close();
-                return null;
+                // It is cut off, or another file of the same name has taken its place.
+                throw new IOException($"it has {open.File.Length} bytes instead of {chunk.Snapshot.Size}");
             }
 
             if (chunk.Offset == 0 && _hasSentEnd && !open.File.HasRightChecksum())
             {
-                LogDamage(_files.PathOf(chunk.Snapshot.Id));
+                _log.Warning("{0} is damaged, and a member needs it", _files.PathOf(chunk.Snapshot.Id));
                 return null;
             }
 
@@ -82,13 +84,16 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
         }
     }
 
-    private void LogDamage(string path) => _log.Error(
+    private void LogDamage(EventFile file) => _log.Error(
         "{0} is damaged, so a member that lacks it cannot catch up: let another member lead, then use 'actorcluster member repair' here",
-        path);
+        Path.Combine(folder.Path, file.Name));
 
     private void Close()
     {
         _open?.File.Dispose();
         (_open, _hasSentEnd) = (null, false);
     }
+
+    /// <summary>The answer instead of a piece that cannot be read.</summary>
+    public sealed record Unusable(SnapshotId Id) : INoSerializationVerificationNeeded;
 }

@@ -35,6 +35,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private long _sizeOfLast;
     private long _written;
     private ReplicatedState? _filing;
+    private LogIndex? _unusable;
+    private LogIndex? _replacement;
     private (long Last, long BeforeLast) _eventBytes;
     private (long Used, long OfFiles) _lastArchive;
 
@@ -53,6 +55,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
 
         var isDue = (_entries >= settings.Entries || _bytes >= settings.Bytes)
             && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes);
+        isDue |= state.Applied.Index > _unusable;
         if (IsBusy || _filing is not null || !(isDue || FreesMuch(state.EventArchive.UsedBytes)))
         {
             return;
@@ -66,6 +69,16 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         else
         {
             Begin(state);
+        }
+    }
+
+    /// <summary>The newest snapshot cannot be read: another one is due. If that cannot be read either, a third would not help.</summary>
+    public void Replace(SnapshotId unusable, ReplicatedState state)
+    {
+        if (!(unusable.Last.Index <= _replacement))
+        {
+            _unusable = unusable.Last.Index;
+            Applied([], state);
         }
     }
 
@@ -148,6 +161,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     {
         EventFile[] eventFiles = [.. state.EventArchive.Files.Cast<EventFile>()];
         _cursor = state.BeginSnapshotBeside(eventFiles);
+        (_replacement, _unusable) = (_unusable is null ? _replacement : _cursor.Applied.Index, null);
 
         // Removed events that are still in the files call for another snapshot, but only while something shrinks: the disk may be full.
         var (used, ofFiles) = (state.EventArchive.UsedBytes, eventFiles.Sum(file => file.Length));

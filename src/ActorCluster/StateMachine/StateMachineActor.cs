@@ -42,7 +42,7 @@ internal sealed class StateMachineActor(
                 view.Auth.Recovered(unapplied);
                 GoOn();
                 break;
-            case MachineMessage when !_hasState:
+            case MachineMessage or SnapshotReader.Unusable when !_hasState:
                 _waiting.Enqueue(message);
                 break;
             case MachineMessage.Apply apply:
@@ -57,6 +57,9 @@ internal sealed class StateMachineActor(
                 break;
             case LeaseExpiry.Look:
                 _leases.EndThoseDue(_term);
+                break;
+            case SnapshotReader.Unusable unusable:
+                _pump.Replace(unusable.Id, _state);
                 break;
             case SnapshotPump.Slice:
                 _pump.WriteSlice();
@@ -144,7 +147,7 @@ internal sealed class StateMachineActor(
 
     private void SayWhatIsApplied()
     {
-        view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas);
+        view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas) { UnixMs = _state.NowUnixMs };
         view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms);
         view.KeyFeed.Publish(_state.Keys.Changes);
         _news.Publish(_state);

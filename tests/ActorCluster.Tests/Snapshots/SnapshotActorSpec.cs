@@ -51,9 +51,8 @@ public sealed class SnapshotActorSpec : TestKit
         reader.Tell(piece, TestActor);
         ExpectMsg<Core.Raft.Envelope>();
 
-        EventFilter.Error(contains: $"{file} is damaged").ExpectOne(() => reader.Tell(piece, TestActor));
-        reader.Tell(new Identify(1), TestActor);
-        ExpectMsg<ActorIdentity>();
+        EventFilter.Warning(contains: $"{file} is damaged").ExpectOne(() => reader.Tell(piece, TestActor));
+        ExpectMsg(new SnapshotReader.Unusable(info.Id));
     }
 
     [Fact]

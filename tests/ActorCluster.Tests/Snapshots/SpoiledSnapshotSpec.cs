@@ -1,0 +1,48 @@
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorCluster.Tests.Snapshots;
+
+public sealed class SpoiledSnapshotSpec
+{
+    [Theory]
+    [InlineData("shortened")]
+    [InlineData("overwritten")]
+    [InlineData("deleted")]
+    public async Task A_leader_writes_another_snapshot_for_a_member_that_needs_a_spoiled_one(string damage)
+    {
+        await using var cluster = await LocalCluster.StartAsync("snapshot.entries = 50, raft.compaction.tail-entries = 5");
+        var leader = await cluster.LeaderAsync();
+        var behind = cluster.Nodes.First(node => node != leader);
+        await cluster.KillAsync(behind);
+        await Eventually.HoldsAsync("the log is cut", async () =>
+        {
+            await PutAsync(leader);
+            return leader.View.Member.Base.Value > 20;
+        });
+        await PutAsync(leader);
+        var file = Assert.Single(Directory.GetFiles(leader.Settings.DataDirectory, "*.snapshot", SearchOption.AllDirectories));
+        var bytes = await File.ReadAllBytesAsync(file);
+        bytes[^10] ^= 1;
+        File.Delete(file);
+        if (damage != "deleted")
+        {
+            await File.WriteAllBytesAsync(file, damage == "shortened" ? bytes[..^10] : bytes);
+        }
+
+        await cluster.StartNodesAsync([behind.Name]);
+
+        Assert.Contains(leader.Status().Warnings, warning => warning.Contains("snapshot", StringComparison.Ordinal));
+    }
+
+    private static async Task PutAsync(ClusterNode node)
+    {
+        for (var i = 0; i < 5; i++)
+        {
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8("k") };
+            (await node.ExecuteAsync(CommandBytes.Put(put.ToByteArray()), CancellationToken.None)).EnsureSuccess();
+        }
+    }
+}
