@@ -75,8 +75,12 @@ internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
     {
         ignored |= X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
         return chain.ChainStatus.All(found => (found.Status & ~ignored) == 0)
-            && chain.ChainElements.Skip(1).Any(link => PemFiles.IsAuthority(link.Certificate)
-                && content.Authorities?.Any(trusted => trusted.RawDataMemory.Span.SequenceEqual(link.Certificate.RawData)) == true);
+            && chain.ChainElements.Skip(1).Select(link => link.Certificate).Any(issuer => PemFiles.IsAuthority(issuer) && IsValid(issuer)
+                && content.Authorities?.Any(trusted => trusted.RawDataMemory.Span.SequenceEqual(issuer.RawData)) == true);
+
+        // OpenSSL does not look at the dates of the last certificate of a chain without a root.
+        bool IsValid(X509Certificate2 issuer) =>
+            ignored.HasFlag(X509ChainStatusFlags.NotTimeValid) || (issuer.NotBefore <= DateTime.Now && DateTime.Now <= issuer.NotAfter);
     }
 
     /// <summary>Refuses by an exception, because the result false would lose the reason.</summary>

@@ -57,6 +57,14 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
+    public async Task An_intermediate_authority_that_has_expired_vouches_for_nobody()
+    {
+        using var expired = new TestAuthority(days: -1);
+        var own = _authority.Issue("n1") with { Authorities = expired.IntermediateFile };
+        Assert.False(await IsAcceptedAsync(expired.Issue("n2"), own, _authority.CaFile));
+    }
+
+    [Fact]
     public async Task Messages_of_all_sizes_arrive_while_another_connection_stays_silent()
     {
         using var first = Start("n1");

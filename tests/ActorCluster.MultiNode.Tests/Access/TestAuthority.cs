@@ -18,7 +18,8 @@ internal sealed class TestAuthority : IDisposable
     /// <param name="onlyFor">The intermediate authority's usage.</param>
     /// <param name="sibling">Lends its root.</param>
     /// <param name="namesake">Lends the names of its authorities, but no key.</param>
-    public TestAuthority(string? onlyFor = null, TestAuthority? sibling = null, TestAuthority? namesake = null)
+    /// <param name="days">When the intermediate authority expires.</param>
+    public TestAuthority(string? onlyFor = null, TestAuthority? sibling = null, TestAuthority? namesake = null, int days = 8)
     {
         var names = namesake ?? this;
         var root = _root = sibling?._root ?? names.AuthorityRequest("root", NewKey()).CreateSelfSigned(_now.AddDays(-9), _now.AddDays(9));
@@ -29,7 +30,7 @@ internal sealed class TestAuthority : IDisposable
             request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(onlyFor)], critical: false));
         }
 
-        _intermediate = request.Create(root, _now.AddDays(-8), _now.AddDays(8), [1]).CopyWithPrivateKey(key);
+        _intermediate = request.Create(root, _now.AddDays(-8), _now.AddDays(days), [1]).CopyWithPrivateKey(key);
         File.WriteAllText(CaFile, root.ExportCertificatePem());
         File.WriteAllText(IntermediateFile, _intermediate.ExportCertificatePem());
     }
@@ -55,7 +56,9 @@ internal sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(names.Build());
         OidCollection usages = onlyFor is null ? [new Oid(ServerAuth), new Oid(ClientAuth)] : [new Oid(onlyFor)];
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
-        using var issued = request.Create(_intermediate, _now.AddDays(-7), _now.AddDays(days), RandomNumberGenerator.GetBytes(8));
+        var signer = X509SignatureGenerator.CreateForECDsa(_intermediate.GetECDsaPrivateKey()!);
+        using var issued = request.Create(
+            _intermediate.SubjectName, signer, _now.AddDays(-7), _now.AddDays(days), RandomNumberGenerator.GetBytes(8));
         var files = new PemFiles(Path.Combine(Folder, name + ".pem"), Path.Combine(Folder, name + ".key"), CaFile);
         File.WriteAllLines(files.Certificate!, [issued.ExportCertificatePem(), _intermediate.ExportCertificatePem()]);
         File.WriteAllText(files.Key!, key.ExportPkcs8PrivateKeyPem());
