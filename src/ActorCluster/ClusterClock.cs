@@ -24,12 +24,14 @@ internal sealed class ClusterClock(TimeProvider machine)
     private long _offset = Unknown;
 
     /// <summary>Any thread may ask.</summary>
-    public DateTimeOffset Now => AheadMs is var ahead and not 0 ? machine.GetUtcNow().AddMilliseconds(-ahead) : machine.GetUtcNow();
+    public DateTimeOffset Now => AheadMs is var ahead and not 0 ? MachineNow.AddMilliseconds(-ahead) : MachineNow;
 
     /// <summary>The cluster's time; null while no other member has told its own.</summary>
     public long? AgreedUnixMs => Volatile.Read(ref _offset) is var offset and not Unknown ? offset + MonotonicMs : null;
 
-    public long MachineUnixMs => machine.GetUtcNow().ToUnixTimeMilliseconds();
+    public DateTimeOffset MachineNow => machine.GetUtcNow();
+
+    public long MachineUnixMs => MachineNow.ToUnixTimeMilliseconds();
 
     /// <summary>Zero within the tolerance.</summary>
     private long AheadMs => MachineUnixMs - AgreedUnixMs is { } ahead && Math.Abs(ahead) > ToleranceMs ? ahead : 0;
@@ -39,23 +41,23 @@ internal sealed class ClusterClock(TimeProvider machine)
     /// <summary>Only with the node's own scheduler do the features go by it; tests and seeds bring their own time.</summary>
     public static ClusterClock Of(IScheduler scheduler) => (scheduler as SleepingScheduler)?.Clock ?? new(new SchedulerTime(scheduler));
 
-    /// <summary>A member has told its time. Called by the role's actor, as are the next two.</summary>
-    public void Hear(NodeId peer, long unixMs)
+    /// <summary>A member has told its time, or none. Called by the role's actor, as are the next two.</summary>
+    public void Hear(NodeId peer, long? unixMs)
     {
+        if (unixMs is null)
+        {
+            _peers.Remove(peer);
+            return;
+        }
+
         var now = MonotonicMs;
-        var offset = unixMs - now;
+        var offset = unixMs.Value - now;
         var isLower = _peers.TryGetValue(peer, out var known) && offset < known.Offset - SetBackAfterMs;
         var since = known.LowerSince ?? now;
         _peers[peer] = isLower && now - since < SetBackAfterMs ? (known.Offset, since) : (offset, null);
     }
 
-    public void Follow(NodeId leader)
-    {
-        if (_peers.TryGetValue(leader, out var known))
-        {
-            Volatile.Write(ref _offset, known.Offset);
-        }
-    }
+    public void Follow(NodeId leader) => Volatile.Write(ref _offset, _peers.TryGetValue(leader, out var known) ? known.Offset : Unknown);
 
     /// <param name="otherVoters">Their clocks count, as far as they have told them.</param>
     /// <param name="logUnixMs">The log's time.</param>

@@ -13,6 +13,20 @@ public sealed class SleepingSchedulerSpec() : TestKit(ConfigurationFactory.Parse
     private static readonly TimeSpan Later = TimeSpan.FromMilliseconds(60);
     private static readonly TimeSpan Never = TimeSpan.FromDays(40);
 
+    /// <summary>A machine that has slept shows it only in its own clocks.</summary>
+    [Fact]
+    public void Leases_of_reads_watch_the_clock_of_the_machine_and_not_the_time_of_the_cluster()
+    {
+        var tracker = new ActorCluster.Replication.StalenessTracker(Sys.Scheduler, TimeSpan.FromSeconds(1), new(10, 50));
+        var (clock, leader) = (ClusterClock.Of(Sys.Scheduler), new Core.NodeId("n2"));
+        tracker.Look();
+        clock.Hear(leader, clock.MachineUnixMs + 7_200_000);
+        clock.Follow(leader);
+
+        Assert.True(Sys.Scheduler.Now > DateTimeOffset.UtcNow.AddHours(1));
+        Assert.True(tracker.Look().IsSteady);
+    }
+
     [Fact]
     public void Timers_fire_in_the_order_of_their_times_and_never_early()
     {

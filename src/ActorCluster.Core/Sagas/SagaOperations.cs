@@ -196,6 +196,6 @@ public sealed record SagasQuery(SagaStatus? Status, int Limit) : Query
 /// <param name="Sagas">In the order that was asked for.</param>
 public sealed record SagasQueryResult(IReadOnlyList<SagaState> Sagas) : QueryResult
 {
-    /// <summary>Where the next page begins, even if the last saga of this one is deleted meanwhile; null if there are no more.</summary>
+    /// <summary>With the newest first: where the next page begins, even if sagas are deleted meanwhile. Null at the end.</summary>
     public string? Next { get; init; }
 }

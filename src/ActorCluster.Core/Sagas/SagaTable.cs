@@ -92,7 +92,7 @@ internal sealed partial class SagaTable
         {
             if (sagas is [.., var last] && (sagas.Count == query.Limit || bytes >= query.MaxBytes))
             {
-                return new(sagas) { Next = $"{last.Id}@{last.StartedUnixMs}" };
+                return new(sagas) { Next = query.IsNewestFirst ? $"{last.Id}@{last.StartedUnixMs}" : null };
             }
 
             sagas.Add(Load(row.Content));

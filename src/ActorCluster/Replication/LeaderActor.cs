@@ -35,7 +35,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
                 break;
             case SnapshotReader.Unusable unusable when unusable.Id.Last.Index == Parts.View.Member.Snapshot:
                 Parts.View.Warn(
-                    "the newest snapshot cannot be sent to a member that needs it, so another one is written: the log says why",
+                    "the newest snapshot cannot be sent to a member that needs it: the log says why",
                     Parts.Scheduler.HighResMonotonicClock);
                 Parts.StateMachine.Tell(unusable);
                 break;
@@ -121,7 +121,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     private void Append()
     {
         var commands = new List<ReadOnlyMemory<byte>>(_waiting.Count);
-        var now = Rules.Clock.AgreedUnixMs;
+        var now = Rules.Clock.AgreedUnixMs ?? (Rules.Role!.Log.Configuration.Voters.Count == 1 ? Rules.Clock.MachineUnixMs : null);
         long bytes = 0;
         foreach (var (_, command) in _waiting)
         {

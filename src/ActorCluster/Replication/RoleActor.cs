@@ -24,7 +24,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     {
         (Parts, Rules, _played) = (parts, rules, rules.Role);
         rules.Outbox.Role = Self;
-        rules.Outbox.TimeToTell = () => _played is Leader ? rules.Clock.Now.ToUnixTimeMilliseconds() : rules.Clock.MachineUnixMs;
+        rules.Outbox.TimeToTell = () => (_played is Leader ? rules.Clock.AgreedUnixMs : null) ?? rules.Clock.MachineUnixMs;
         if (_played is not null)
         {
             rules.Outbox.Identity = _played.Identity;
@@ -120,9 +120,9 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             Rules.Take(new Input.Received(envelope.From, envelope.Messages[i], envelope.Identity));
         }
 
-        if (envelope.UnixMs is { } unixMs && envelope.Identity.ClusterId == Parts.View.ClusterId)
+        if (envelope.Identity.ClusterId == Parts.View.ClusterId)
         {
-            Rules.Clock.Hear(envelope.From, unixMs);
+            Rules.Clock.Hear(envelope.From, envelope.UnixMs);
             if (envelope.From == Rules.Role?.KnownLeader)
             {
                 Rules.Clock.Follow(envelope.From);

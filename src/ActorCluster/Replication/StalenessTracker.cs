@@ -83,7 +83,9 @@ internal sealed class StalenessTracker(ITimeProvider clock, TimeSpan tick, TimeO
         for (var looks = 1; ; looks++)
         {
             var before = clock.HighResMonotonicClock;
-            var wall = TimeSpan.FromTicks(clock.Now.UtcTicks);
+
+            // Not the cluster's time: that follows the monotonic clock, and would hide that the machine has slept.
+            var wall = TimeSpan.FromTicks(((clock as SleepingScheduler)?.Clock.MachineNow ?? clock.Now).UtcTicks);
             var after = clock.HighResMonotonicClock;
             if (after - before < tick / 8 || looks == MaxLooks)
             {

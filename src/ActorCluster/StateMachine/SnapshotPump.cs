@@ -75,7 +75,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     /// <summary>The newest snapshot cannot be read: another one is due. If that cannot be read either, a third would not help.</summary>
     public void Replace(SnapshotId unusable, ReplicatedState state)
     {
-        if (!(unusable.Last.Index <= _replacement))
+        if (unusable.Last.Index != _replacement && !IsBusy)
         {
             _unusable = unusable.Last.Index;
             Applied([], state);

@@ -8,10 +8,13 @@ namespace ActorCluster.Tests.Events;
 
 public sealed class WrongClockSpec
 {
-    [Fact]
-    public async Task A_command_from_next_month_expires_no_event()
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1)]
+    public async Task A_command_from_next_month_expires_no_event(int nodes)
     {
-        await using var cluster = await LocalCluster.StartAsync("");
+        NodeId[] names = [.. Enumerable.Range(1, nodes).Select(i => new NodeId($"n{i}"))];
+        await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, names, "");
         var topics = cluster.Nodes[0].Topics;
         await topics.ConfigureAsync("audit", new TopicOptions { MaxAgeMs = 7 * 86_400_000L });
         await PublishAsync();

@@ -32,9 +32,10 @@ public sealed class SpoiledSnapshotSpec
             await File.WriteAllBytesAsync(file, damage == "shortened" ? bytes[..^10] : bytes);
         }
 
-        await cluster.StartNodesAsync([behind.Name]);
+        var started = cluster.StartNodesAsync([behind.Name]);
 
-        Assert.Contains(leader.Status().Warnings, warning => warning.Contains("snapshot", StringComparison.Ordinal));
+        await Eventually.HoldsAsync("the leader warns", () => leader.Status().Warnings.Any(warning => warning.Contains("snapshot")));
+        await started;
     }
 
     private static async Task PutAsync(ClusterNode node)
