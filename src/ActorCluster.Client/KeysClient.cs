@@ -32,7 +32,7 @@ public sealed partial class KeysClient
     /// <param name="prefix">How the keys begin; empty: all keys.</param>
     /// <param name="level">How fresh the first page must be; null: linearizable.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    /// <exception cref="ActorClusterException">No node can answer, or a compaction has passed the first page's revision.</exception>
     public IAsyncEnumerable<KeyValue> ListAsync(Bytes prefix, ReadLevel? level = null, CancellationToken cancellationToken = default) =>
         ListAsync(PagesOf(prefix), level, cancellationToken);
 

@@ -62,7 +62,7 @@ internal sealed class NodeCapacity(
 
         if (full is not null && command.Operations.Any(KeySpace.IsNeededBy))
         {
-            return Task.FromResult(Failures.Of(Code.NoSpace, full));
+            return ConfirmKeysAsync(bytes, full, cancellation);
         }
 
         // A saga that has begun must be able to end, with its children and its events.
@@ -161,6 +161,21 @@ internal sealed class NodeCapacity(
                 return await answer;
             }
         }
+    }
+
+    /// <summary>Room may just have been made at another node.</summary>
+    private async Task<Answer> ConfirmKeysAsync(ReadOnlyMemory<byte> bytes, string problem, CancellationToken cancellation)
+    {
+        try
+        {
+            await read(null, cancellation);
+        }
+        catch (ReadUnavailableException)
+        {
+            return Failures.Of(Code.NoSpace, problem);
+        }
+
+        return KeysProblem is { } still ? Failures.Of(Code.NoSpace, still) : await ExecuteAsync(bytes, cancellation);
     }
 
     private Task WhenClaimsEnd()

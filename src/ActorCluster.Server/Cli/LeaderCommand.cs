@@ -17,7 +17,7 @@ internal static class LeaderCommand
         return command.Printing(async (client, parsed, cancellation) =>
         {
             var name = parsed.GetValue(to)!;
-            var members = (await client.MembersAsync(cancellation)).Members;
+            var members = (await client.ConfirmedMembersAsync(cancellation)).Members;
             var target = members.FirstOrDefault(member => member.Name == name)
                 ?? throw new GrpcException(GrpcStatusCode.NotFound, $"no member is called {name}; there are {string.Join(", ", members.Select(member => member.Name))}");
             var status = await client.StatusAsync(cancellation);

@@ -141,7 +141,7 @@ public sealed partial class Topics : ITopics
         var fetch = new FetchGroup(topic, group, member, Math.Min(maxEvents, settings.MaxFetchEvents), redeliverAfterMs);
         if (EventRules.Check(fetch) is { } rejection)
             return Failures.Invalid(rejection.Message);
-        var existed = false;
+        var (existed, mayLag) = (false, wait <= TimeSpan.Zero);
         while (true)
         {
             using var news = signals.Next(topic);
@@ -170,6 +170,14 @@ public sealed partial class Topics : ITopics
             var busy = BusyFor(member, groupState.Delivery);
             if (busy is null && groupState.Last > groupState.Position)
                 return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ToWire(fetch)), cancellationToken);
+            if (mayLag && read.Leader is not null)
+            {
+                // Before it answers "nothing" at once: the caller may just have published, or configured the topic, at another node.
+                await replica.TryCatchUpAsync(time, cancellationToken);
+                mayLag = false;
+                continue;
+            }
+
             if (left <= TimeSpan.Zero)
                 return Nothing(read, new Fetched([], groupState.Position, busy));
             var woken = news.WaitAsync(busy is null || left < BusyPause ? left : BusyPause, time, cancellationToken);

@@ -17,6 +17,7 @@ internal sealed class PageApi(ClusterNode node)
     {
         var body = await JsonBodies.ReadObjectAsync(context, "user", "password");
         var (user, password) = (JsonBodies.Text(body, "user"), JsonBodies.Text(body, "password"));
+        await node.TryCatchUpAsync(TimeProvider.System, context.RequestAborted);
         var state = node.View.Auth.Current.State;
         if (!state.IsEnabled)
         {

@@ -1,4 +1,3 @@
-using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Machine;
@@ -28,6 +27,6 @@ public sealed class WrongClockSpec
         var read = await cluster.Nodes[0].ReadAsync(new TopicStatusQuery("audit"), Consistency.Linearizable, CancellationToken.None);
         Assert.Equal(1, Assert.Single(((TopicStatuses)read.Result!).Topics).FirstOffset);
 
-        async Task PublishAsync() => (await topics.PublishAsync("audit", [new NewEvent("", "", Encoding.UTF8.GetBytes("1"))])).EnsureSuccess();
+        async Task PublishAsync() => (await topics.PublishAsync("audit", [new NewEvent("", "", "1"u8.ToArray())])).EnsureSuccess();
     }
 }

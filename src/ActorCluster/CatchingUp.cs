@@ -1,0 +1,16 @@
+namespace ActorCluster;
+
+internal static class CatchingUp
+{
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(1);
+
+    /// <summary>Brings a node up to date if that takes less than a second. Otherwise its own state has to do.</summary>
+    public static async Task TryCatchUpAsync(this IReplica replica, TimeProvider time, CancellationToken cancellation)
+    {
+        // Any cheap query will do.
+        Task read = replica.ReadAsync(new Core.Sagas.SagaQuery(""), Consistency.Linearizable, cancellation)
+            .WaitAsync(s_limit, time, cancellation);
+        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        cancellation.ThrowIfCancellationRequested();
+    }
+}
