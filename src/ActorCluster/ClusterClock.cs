@@ -14,7 +14,7 @@ internal sealed class ClusterClock(TimeProvider machine)
     /// <summary>A clock that is nearer than this to the cluster's time is believed.</summary>
     public const long ToleranceMs = 10_000;
 
-    /// <summary>Messages that waited during a pause tell an old time. So a member's time goes back only if it has said so for this long.</summary>
+    /// <summary>A member's time goes back only if it keeps to that for this long: messages can wait during a pause.</summary>
     private const long SetBackAfterMs = 2_000;
 
     private const long Unknown = long.MinValue;
@@ -38,7 +38,7 @@ internal sealed class ClusterClock(TimeProvider machine)
 
     private long MonotonicMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
 
-    /// <summary>Only with the node's own scheduler do the features go by it; tests and seeds bring their own time.</summary>
+    /// <summary>The node's own scheduler tells this time to all features. Schedulers of tests keep their own.</summary>
     public static ClusterClock Of(IScheduler scheduler) => (scheduler as SleepingScheduler)?.Clock ?? new(new SchedulerTime(scheduler));
 
     /// <summary>A member has told its time, or none. Called by the role's actor, as are the next two.</summary>

@@ -89,6 +89,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Whether this node holds registers, or deletions of them. Written by the acceptor's actor.</summary>
     public bool HasRegisters { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Whether the disk has refused the last snapshot. Written by the state machine's actor.</summary>
+    public bool HasSnapshotFailed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Why this node still has no cluster; otherwise null. Written by the bootstrap's actor.</summary>
     public string? BootstrapObstacle { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -179,6 +182,11 @@ internal sealed class NodeView(NodeId name)
         if (BootstrapObstacle is { } obstacle)
         {
             yield return obstacle;
+        }
+
+        if (HasSnapshotFailed)
+        {
+            yield return "the last snapshot could not be written, so the log grows in memory and on disk: the node's log says why";
         }
 
         if (stuckSagas > 0)

@@ -45,6 +45,37 @@ public sealed class NodeCapacityTests
     }
 
     [Fact]
+    public async Task A_node_catches_up_before_it_refuses_a_put_for_the_quota()
+    {
+        var settings = Replication.Given.Settings(Replication.Given.N1);
+        var view = new NodeView(settings.Name) { KeySpace = new(2, []) };
+        var capacity = new NodeCapacity(
+            settings with { Keys = settings.Keys with { QuotaBytes = 1 } }, view, CatchUpAsync, (_, _) => Task.FromResult(new Answer()));
+
+        Assert.Null((await capacity.ExecuteAsync(Replication.Given.Command("k", "v"), default)).Failure);
+
+        Task<ReadAnswer> CatchUpAsync(Core.Query? query, CancellationToken cancellation)
+        {
+            view.KeySpace = new(0, []);
+            return Task.FromResult<ReadAnswer>(null!);
+        }
+    }
+
+    [Fact]
+    public async Task Many_idle_topics_expire_under_a_small_limit_of_commands()
+    {
+        await using var cluster = await StartOneAsync("requests.max-bytes = 2KiB");
+        var topics = cluster.Nodes[0].Topics;
+        await Task.WhenAll(Enumerable.Range(0, 60).Select(async i =>
+        {
+            await topics.ConfigureAsync($"{i}{new string('t', 190)}", new() { MaxAgeMs = 1000 });
+            (await topics.PublishAsync($"{i}{new string('t', 190)}", One)).EnsureSuccess();
+        }));
+
+        await Eventually.HoldsAsync("all have expired", async () => (await topics.ListAsync()).All(topic => topic.FirstOffset == 2));
+    }
+
+    [Fact]
     public async Task The_groups_of_all_topics_count_together_also_after_a_restart()
     {
         await using var cluster = await StartOneAsync("events.max-groups = 2");

@@ -135,7 +135,7 @@ internal sealed partial class SagaTable
 
     /// <summary>From an id, or from "id@start".</summary>
     private Row? PlaceOf(string after) => _rows.GetValueOrDefault(after)
-        ?? (after.LastIndexOf('@') is > 0 and var at && long.TryParse(after.AsSpan(at + 1), out var start) ? new(after[..at], start) : null);
+        ?? (after.LastIndexOf('@') is > 0 and var at && long.TryParse(after[(at + 1)..], out var start) ? new(after[..at], start) : null);
 
     private bool Matches(Row row, SagasQuery query) =>
         (query.Status is null || row.Status == query.Status)

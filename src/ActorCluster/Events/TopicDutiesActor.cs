@@ -95,10 +95,23 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
         var due = duties.Maintenance.Where(each => each.AtUnixMs <= now).Select(each => new MaintainTopic(each.Topic));
         foreach (var topics in due.Chunk(TopicsOfOneCommand))
         {
-            await _calls.ExecuteAsync(topics, CancellationToken.None);
+            await MaintainAsync(topics);
         }
 
         return duties;
+    }
+
+    private async Task MaintainAsync(MaintainTopic[] topics)
+    {
+        try
+        {
+            await _calls.ExecuteAsync(topics, CancellationToken.None);
+        }
+        catch (CommandFailedException refused) when (refused.Code == Code.TooLarge && topics.Length > 1)
+        {
+            await MaintainAsync(topics[..(topics.Length / 2)]);
+            await MaintainAsync(topics[(topics.Length / 2)..]);
+        }
     }
 
     /// <summary>A sender follows its group's changes. The next one starts only after it has ended: both are the same member.</summary>

@@ -57,7 +57,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 break;
             case SnapshotMessage.GiveUp:
                 GiveUp();
-                Sender.Tell(new SnapshotMessage.Ended(false));
+                Sender.Tell(new SnapshotMessage.Ended(false) { IsUnwanted = true });
                 break;
             case SnapshotMessage.Store store:
                 Store(store.Chunk);

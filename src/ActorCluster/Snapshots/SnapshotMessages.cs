@@ -63,7 +63,11 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     }
 
     /// <summary>The snapshot is not written any more: it is on the disk, or it is given up.</summary>
-    public sealed record Ended(bool IsWritten) : SnapshotMessage;
+    public sealed record Ended(bool IsWritten) : SnapshotMessage
+    {
+        /// <summary>It was given up on request, and the disk has not failed.</summary>
+        public bool IsUnwanted { get; init; }
+    }
 
     /// <summary>To the member: its own snapshot is on the disk, file and folder flushed.</summary>
     public sealed record Written(SnapshotInfo Info) : SnapshotMessage;

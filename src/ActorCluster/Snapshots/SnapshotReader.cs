@@ -7,7 +7,7 @@ namespace ActorCluster.Snapshots;
 
 /// <summary>
 /// Reads pieces of a snapshot for one member that is sent it, on a dispatcher whose threads may block. The file stays open from piece to piece, so that it can be sent to its end
-/// although newer ones have taken its place. A piece that cannot be read is left out, as if it were lost on the way, and the sender is told.
+/// although newer ones have taken its place. A piece that cannot be read is answered with <see cref="Unusable"/>.
 /// </summary>
 internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
 {

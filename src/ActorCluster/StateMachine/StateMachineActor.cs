@@ -83,7 +83,8 @@ internal sealed class StateMachineActor(
             case SnapshotMessage.BlockWritten:
                 _pump.BlockWritten();
                 break;
-            case SnapshotMessage.Ended:
+            case SnapshotMessage.Ended ended:
+                view.HasSnapshotFailed = ended is { IsWritten: false, IsUnwanted: false };
                 _pump.Ended();
                 break;
             case SnapshotMessage.Loaded { Info: { } info, State: { } state }:

@@ -121,7 +121,8 @@ public sealed class PeerTlsTests : IDisposable
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var client = new TcpClient("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port);
-        var accepting = EncryptionOf(server ?? _authority.Issue("n1")).AcceptAsync(await listener.AcceptSocketAsync(), "127.0.0.1", default);
+        server ??= _authority.Issue("n1");
+        var accepting = EncryptionOf(server).AcceptAsync(await listener.AcceptSocketAsync(), "127.0.0.1", default);
         await using var connected = await EncryptionOf(files).ConnectAsync(client.Client, "127.0.0.1", default);
         await using var accepted = await accepting;
         return accepted is not null && connected is not null;

@@ -38,6 +38,30 @@ public sealed class SpoiledSnapshotSpec
         await started;
     }
 
+    [Fact]
+    public async Task A_node_warns_for_as_long_as_it_cannot_write_snapshots()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1")], "snapshot.entries = 10");
+        var (node, snapshots) = (cluster.Nodes[0], Path.Combine(folder, "n1", "snapshots"));
+        if (Directory.Exists(snapshots))
+        {
+            Directory.Delete(snapshots);
+        }
+
+        await File.WriteAllTextAsync(snapshots, "");
+        await Eventually.HoldsAsync("it warns", WarnsAsync);
+        File.Delete(snapshots);
+        Directory.CreateDirectory(snapshots);
+        await Eventually.HoldsAsync("it warns no more", async () => !await WarnsAsync());
+
+        async Task<bool> WarnsAsync()
+        {
+            await PutAsync(node);
+            return node.Status().Warnings.Any(warning => warning.Contains("snapshot could not be written"));
+        }
+    }
+
     private static async Task PutAsync(ClusterNode node)
     {
         for (var i = 0; i < 5; i++)
