@@ -69,7 +69,11 @@ public sealed partial class EventStore
     private QueryResult Answer(EventQuery query) => query switch
     {
         TopicStatusQuery { Topic: { } name } => new TopicStatuses([TopicOf(name).Status()]),
-        TopicStatusQuery => new TopicStatuses([.. Existing.Select(topic => topic.Status())]),
+        TopicStatusQuery all => new TopicStatuses([.. Existing
+            .SkipWhile(topic => string.CompareOrdinal(topic.Name, all.From) < 0)
+            .Where(topic => topic.Name.StartsWith(all.Prefix, StringComparison.Ordinal))
+            .Take(all.Limit)
+            .Select(topic => topic.Status())]),
         GroupStatusQuery(var name, var wanted) => new GroupStatuses(
             [.. TopicOf(name).Groups.Values.Where(group => wanted is null || group.Name == wanted).Select(group => group.Status())],
             LastOf(name)),

@@ -4,7 +4,17 @@ namespace ActorCluster.Core.Events;
 public abstract record EventQuery : Query;
 
 /// <summary>Asks for <see cref="TopicStatuses"/>: of one topic, which must exist, or of all.</summary>
-public sealed record TopicStatusQuery(string? Topic = null) : EventQuery;
+public sealed record TopicStatusQuery(string? Topic = null) : EventQuery
+{
+    /// <summary>Of all: only those whose names begin with this.</summary>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>Of all: only those from this name on.</summary>
+    public string From { get; init; } = "";
+
+    /// <summary>Of all: at most so many.</summary>
+    public int Limit { get; init; } = int.MaxValue;
+}
 
 /// <summary>Topics, ordered by name.</summary>
 public sealed record TopicStatuses(IReadOnlyList<TopicStatus> Topics) : QueryResult;

@@ -52,10 +52,8 @@ internal sealed class PageApi(ClusterNode node)
     public async Task TopicsAsync(HttpContext context)
     {
         var (prefix, from) = (context.Request.Query["prefix"].ToString(), context.Request.Query["from"].ToString());
-        var found = ((TopicStatuses)(await node.ReadAsync(context, new TopicStatusQuery())).Result!).Topics
-            .Where(topic => topic.Topic.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(topic.Topic, from) >= 0)
-            .Take(RowsPerPage + 1)
-            .ToList();
+        var query = new TopicStatusQuery { Prefix = prefix, From = from, Limit = RowsPerPage + 1 };
+        var found = ((TopicStatuses)(await node.ReadAsync(context, query)).Result!).Topics;
         var topics = await Task.WhenAll(found.Take(RowsPerPage).Select(async topic =>
         {
             var answer = await node.ReadAsync(new GroupStatusQuery(topic.Topic), Consistency.Local, context.RequestAborted);

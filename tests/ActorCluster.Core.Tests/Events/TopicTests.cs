@@ -20,6 +20,19 @@ public sealed class TopicTests
     }
 
     [Fact]
+    public void Topics_are_listed_by_prefix_from_a_name_up_to_a_limit()
+    {
+        var store = new EventStore();
+        foreach (var name in new[] { "a1", "b1", "b2", "b3", "b4", "c1" })
+        {
+            store.Apply(new ConfigureTopic(name, TopicOptions.Default), 1);
+        }
+
+        var (found, _) = store.Ask(new TopicStatusQuery { Prefix = "b", From = "b2", Limit = 2 });
+        Assert.Equal(["b2", "b3"], ((TopicStatuses)found!).Topics.Select(topic => topic.Topic));
+    }
+
+    [Fact]
     public void Duplicates_are_not_passed_on_to_other_features()
     {
         var store = new EventStore();
