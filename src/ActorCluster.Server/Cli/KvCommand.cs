@@ -56,8 +56,7 @@ internal static class KvCommand
                 var rows = response.Kvs.Select(JsonOf);
                 Console.WriteLine(JsonSerializer.Serialize(new { revision = response.Header.Revision, kvs = rows, proof = ReadOptions.Proof(metadata) }, WithoutNulls));
             }
-            else if (!parsed.GetValue(Prefix) && response.Kvs is [{ Value: var value }]
-                && (parsed.GetValue(raw) || !Utf8.IsValid(value.Span)))
+            else if (parsed.GetValue(raw) && !parsed.GetValue(Prefix) && response.Kvs is [{ Value: var value }])
             {
                 using var output = Console.OpenStandardOutput();
                 output.Write(value.Span);

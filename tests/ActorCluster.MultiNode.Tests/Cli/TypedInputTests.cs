@@ -2,7 +2,6 @@ using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Operating;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
-using Google.Protobuf;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Cli;
@@ -31,9 +30,6 @@ public sealed class TypedInputTests
         get.Environment["LC_ALL"] = "en_US.ISO-8859-1";
         Assert.Equal("Łódź €\n", (await Tool.RunAsync(get)).Output);
 
-        var put = new Kv.Wire.PutRequest { Key = ByteString.CopyFromUtf8("binary"), Value = ByteString.CopyFrom(0xFF, (byte)'x') };
-        (await node.Node.ExecuteAsync(Machine.CommandBytes.Put(put.ToByteArray()), default)).EnsureSuccess();
-        Assert.EndsWith("x", (await node.RunAsync("kv", "get", "binary")).Output, StringComparison.Ordinal);
         await node.RunAsync("kv", "put", "text", "x");
         Assert.Equal("x", (await node.RunAsync("kv", "get", "text", "--raw")).Output);
     }
