@@ -55,6 +55,10 @@ internal static partial class CommandRun
         {
             return await action();
         }
+        catch (InterruptedException e)
+        {
+            return e.ExitCode;
+        }
         catch (GrpcException e) when (e.IsAboutLogin)
         {
             return Say($"{PlainText.OneLine(e.Detail ?? e.Message)} (see --user and --cert)", ExitCodes.Failed);

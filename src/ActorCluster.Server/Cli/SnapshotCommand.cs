@@ -20,8 +20,8 @@ internal static class SnapshotCommand
         {
             var (path, needsLeader) = (PathToWrite(parsed.GetValue(Backup)!), !parsed.GetValue(local));
             using var calls = await client.AcrossNodesAsync(cancellation);
-            return PrintoutOf(await new Attempts(calls, Repetition.Read).RunAsync(
-                node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, cancellation)), cancellation));
+            return PrintoutOf(await Interruption.AllowCleanupAsync(stop => new Attempts(calls, Repetition.Read).RunAsync(
+                node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, stop)), stop)));
         });
     }
 
@@ -52,7 +52,8 @@ internal static class SnapshotCommand
             PrintoutOf(new BackupFile(source.FullName)).Print();
             OwnerOnly.CreateFolder(folder.FullName);
             await using var bytes = source.OpenRead();
-            await WriteAsync(Path.Combine(folder.FullName, BackupFile.RestoreName), bytes.CopyToAsync);
+            var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
+            await Interruption.AllowCleanupAsync(stop => WriteAsync(target, file => bytes.CopyToAsync(file, stop)));
             Console.WriteLine("A backup holds no registers and no shared data. On several machines, restore this same file on each.");
             Console.WriteLine($"Now start the new cluster's nodes with --data {folder}");
             return ExitCodes.Ok;

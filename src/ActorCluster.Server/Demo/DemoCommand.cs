@@ -15,10 +15,12 @@ internal static class DemoCommand
         {
             orders, verbose,
         };
-        command.SetAction((parsed, cancellation) => CommandRun.GuardAsync(
-            () => OrdersDemo.RunAsync(parsed.GetValue(orders), parsed.GetValue(verbose), cancellation)));
+        command.SetAction((parsed, _) => RunAsync(stop => OrdersDemo.RunAsync(parsed.GetValue(orders), parsed.GetValue(verbose), stop)));
         var cap = new Command("cap", "Writes of three kinds while a node is cut off and another is killed: what each side of a partition can do") { verbose };
-        cap.SetAction((parsed, cancellation) => CommandRun.GuardAsync(() => CapDemo.RunAsync(parsed.GetValue(verbose), cancellation)));
+        cap.SetAction((parsed, _) => RunAsync(stop => CapDemo.RunAsync(parsed.GetValue(verbose), stop)));
         return new Command("demo", "Shows the whole at work, on free ports and in a temporary folder") { command, cap };
     }
+
+    private static Task<int> RunAsync(Func<CancellationToken, Task<int>> demo) =>
+        CommandRun.GuardAsync(() => Interruption.AllowCleanupAsync(demo));
 }

@@ -41,7 +41,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
             var layout = ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), DemoFiles.Write(folder, services));
             var lines = new NodeLines(layout.Nodes);
             await using var cluster = ClusterProcesses.Start(layout, restart: true, fresh: false, verbose ? lines.Print : (_, _) => { });
-            await Readiness.WhenAllServeAsync(cluster);
+            await Readiness.WhenAllServeAsync(cluster).WaitAsync(bound.Token);
             using var client = new ClusterClient([.. layout.Nodes.Select(node => node.Client)]);
             return await new OrdersDemo(orders, cluster, client, services).PlayAsync(bound.Token);
         }

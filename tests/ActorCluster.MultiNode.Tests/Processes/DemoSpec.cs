@@ -15,4 +15,19 @@ public sealed class DemoSpec
         Assert.True(result.ExitCode == 0, result.ToString());
         Assert.Contains("It adds up.", result.Output);
     }
+
+    [Fact]
+    public async Task AStoppedDemoLeavesNoFolder()
+    {
+        var temp = Directory.CreateTempSubdirectory("demo-temp-");
+        var start = OwnProcess.Command("demo", "cap");
+        (start.Environment["TMPDIR"], start.RedirectStandardOutput) = (temp.FullName, true);
+        using var demo = System.Diagnostics.Process.Start(start)!;
+        await demo.StandardOutput.ReadLineAsync();
+        await Tool.RunAsync("sh", "", "-c", $"kill -TERM {demo.Id}");
+        await demo.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
+        var left = temp.GetDirectories("actorcluster-demo-*");
+        temp.Delete(recursive: true);
+        Assert.Equal((0, 143), (left.Length, demo.ExitCode));
+    }
 }

@@ -39,7 +39,7 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
             var lines = new NodeLines(layout.Nodes);
             Console.WriteLine("Starting a cluster of three nodes, with a client at each.");
             await using var cluster = ClusterProcesses.Start(layout, restart: true, fresh: false, verbose ? lines.Print : (_, _) => { });
-            await Readiness.WhenAllServeAsync(cluster);
+            await Readiness.WhenAllServeAsync(cluster).WaitAsync(cancellation);
             foreach (var node in layout.Nodes)
             {
                 clients[node.Name] = new ClusterClient([node.Client], AnswersWithin);
