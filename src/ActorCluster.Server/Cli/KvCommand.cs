@@ -48,6 +48,11 @@ internal static class KvCommand
         read.AddTo(command);
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
+            if (parsed.GetValue(raw) && (parsed.GetValue(Prefix) || parsed.GetValue(Output) == "json"))
+            {
+                throw new FormatException("--raw prints one value as it is: leave out --prefix and --output json");
+            }
+
             var (key, end) = Range(parsed);
             var metadata = read.Metadata(parsed);
             var response = await client.RangeAsync(new RangeRequest { Key = key, RangeEnd = end, Serializable = parsed.GetValue(local) }, cancellation, metadata);
@@ -56,7 +61,7 @@ internal static class KvCommand
                 var rows = response.Kvs.Select(JsonOf);
                 Console.WriteLine(JsonSerializer.Serialize(new { revision = response.Header.Revision, kvs = rows, proof = ReadOptions.Proof(metadata) }, WithoutNulls));
             }
-            else if (parsed.GetValue(raw) && !parsed.GetValue(Prefix) && response.Kvs is [{ Value: var value }])
+            else if (parsed.GetValue(raw) && response.Kvs is [{ Value: var value }])
             {
                 using var output = Console.OpenStandardOutput();
                 output.Write(value.Span);

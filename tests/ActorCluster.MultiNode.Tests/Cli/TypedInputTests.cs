@@ -32,6 +32,7 @@ public sealed class TypedInputTests
 
         await node.RunAsync("kv", "put", "text", "x");
         Assert.Equal("x", (await node.RunAsync("kv", "get", "text", "--raw")).Output);
+        Assert.Contains("--raw prints one value", (await node.RunAsync("kv", "get", "text", "--raw", "--prefix")).Error);
     }
 
     [Fact]
