@@ -134,13 +134,16 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
     }
 
     private string? ForeignSettingsFile() =>
-        File.Exists(SettingsFile) && (UserFile == SettingsFile || !File.ReadLines(SettingsFile).All(RenderedLine().IsMatch))
+        File.Exists(SettingsFile) && (UserFile == SettingsFile || !Rendered().IsMatch(File.ReadAllText(SettingsFile)))
             ? $"{SettingsFile} would be overwritten with the settings of the nodes: move it elsewhere, and name it with --config"
             : null;
 
-    /// <summary>A line that <see cref="Render"/> writes, or wrote in an earlier release.</summary>
-    [GeneratedRegex("""^(include .*|actorcluster\.members \{|  \S+ \{ client = "\S*", http = "\S*", remoting = "\S*" \}|\}|\0*)$""")]
-    private static partial Regex RenderedLine();
+    /// <summary>A text that <see cref="Render"/> writes or wrote in an earlier release, or the zeros that a power cut leaves.</summary>
+    [GeneratedRegex("""
+        \A(\0*|(include\ .*\n)?actorcluster\.members\ \{\r?\n
+        (\ \ \S+\ \{\ client\ =\ "\S*",\ http\ =\ "\S*",\ remoting\ =\ "\S*"\ \}\r?\n)*\}\s*)\z
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Rendered();
 
     private static RunningNode[] Default(int count) =>
     [

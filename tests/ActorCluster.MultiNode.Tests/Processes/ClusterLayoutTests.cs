@@ -90,8 +90,11 @@ public sealed class ClusterLayoutTests : IDisposable
         Assert.Empty(layout.Obstacles());
         Assert.Contains("would be overwritten", Assert.Single(ClusterLayout.OnFreePorts(1, _folder, layout.SettingsFile).Obstacles()));
 
-        File.WriteAllText(layout.SettingsFile, "actorcluster.log.level = DEBUG");
-        Assert.Contains("would be overwritten", Assert.Single(layout.Obstacles()));
+        foreach (var own in new[] { "actorcluster.log.level = DEBUG", "include \"mine.conf\"" })
+        {
+            File.WriteAllText(layout.SettingsFile, own);
+            Assert.Contains("would be overwritten", Assert.Single(layout.Obstacles()));
+        }
     }
 
     [Theory]
