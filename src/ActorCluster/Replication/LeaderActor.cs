@@ -131,7 +131,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
                 break;
             }
 
-            var isAhead = CommandBytes.TimeOf(command.Bytes.Span, out _) - now > ClusterClock.ToleranceMs;
+            var isAhead = CommandBytes.TimeOf(command.Bytes.Span, out _) - now > Core.Machine.AgreedTime.ToleranceMs;
             commands.Add(isAhead ? CommandBytes.WithTime(command.Bytes.Span, now!.Value) : command.Bytes);
         }
 
