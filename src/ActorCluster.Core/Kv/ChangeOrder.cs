@@ -45,7 +45,7 @@ internal sealed class ChangeOrder
         {
             var ofRevision = changes[ChangeView.PlaceOf(changes, revision)..ChangeView.PlaceOf(changes, revision.Next)];
 
-            // Nested transactions can put and delete one key. A compaction at that very revision keeps only the deletion.
+            // Nested transactions can put and delete one key. Earlier releases kept only the deletion when they compacted there.
             if (ofRevision.Length == places.Length)
             {
                 places.AsSpan().Sort(ofRevision);

@@ -1,6 +1,7 @@
 namespace ActorCluster.Core.Kv;
 
-/// <summary>All versions of one key that are kept, oldest first; deletions are versions too. At most one for each revision.</summary>
+/// <summary>All versions of one key that are kept, oldest first; deletions are versions too.</summary>
+/// <remarks>Only nested transactions can give a key two versions in one revision: a put and its deletion.</remarks>
 internal sealed class KeyHistory(ReadOnlyMemory<byte> key)
 {
     // Most keys have one version: the older ones get their array with the second.
@@ -65,6 +66,11 @@ internal sealed class KeyHistory(ReadOnlyMemory<byte> key)
         if (first < Count && this[first].IsDeletion && this[first].ModRevision < revision)
         {
             first++;
+        }
+
+        while (first > 0 && this[first - 1].ModRevision == revision)
+        {
+            first--;
         }
 
         var freedBytes = CountBytes(first);

@@ -77,6 +77,7 @@ public sealed class KvStore
     {
         if (changes.Seal())
             Revision = Revision.Next;
+        ForgetCompacted();
     }
 
     /// <summary>Answers a read at the newest or an older revision.</summary>
@@ -120,12 +121,19 @@ public sealed class KvStore
     /// </summary>
     public Rejection? Compact(Revision revision)
     {
+        var rejection = BeginCompaction(revision);
+        ForgetCompacted();
+        return rejection;
+    }
+
+    /// <summary>The versions stay until <see cref="Seal"/>: later operations of the same command may read them.</summary>
+    internal Rejection? BeginCompaction(Revision revision)
+    {
         if (CheckCompaction(revision) is { } rejection)
             return rejection;
         _compaction.Plan(Changes, revision, keys.Count);
         CompactedRevision = revision;
         changes.Compact(revision);
-        ForgetCompacted();
         return null;
     }
 

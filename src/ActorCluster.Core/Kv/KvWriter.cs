@@ -64,7 +64,7 @@ internal sealed class KvWriter(KvStore store)
     private CompactResult Do(Compact compact)
     {
         // It was checked; where another one of the same command was faster, there is nothing left to forget.
-        store.Compact(compact.Revision);
+        store.BeginCompaction(compact.Revision);
         return CompactResult.Instance;
     }
 

@@ -83,6 +83,7 @@ public class KvStoreTests
         kv.Seal();
         Assert.Null(kv.Prepare(new Compact(kv.Revision), out prepared));
         Assert.IsType<CompactResult>(kv.Apply(prepared));
+        kv.Seal();
         var pair = Assert.Single(kv.Read(new ReadRange(new KeyRange(received.AsMemory(0, 1), default))).Result!.KeyValues);
         foreach (var bytes in (ReadOnlyMemory<byte>[])[pair.Key, pair.Value])
         {

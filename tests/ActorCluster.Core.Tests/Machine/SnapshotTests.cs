@@ -26,6 +26,28 @@ public class SnapshotTests(ITestOutputHelper output)
         Assert.Throws<InvalidOperationException>(() => restored.ApplyNothing(new(new(2), new(3))));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_command_that_compacts_reads_old_versions_whether_or_not_a_snapshot_is_written(bool isWritten)
+    {
+        state.Apply(new(new(1), new(1)), new Command(1, [Put("k", "old")]));
+        state.Apply(new(new(1), new(2)), new Command(2, [Put("k", "new")]));
+        using var cursor = isWritten ? state.BeginSnapshot() : null;
+        var done = state.Apply(new(new(1), new(3)), new Command(3, [new Compact(new(3)), new Txn([], [Get("k", at: 2)], [])]));
+        Assert.Equal("then ([k=old/2,2,1] of 1)", Show((KvResult)done.Results[1]));
+    }
+
+    [Fact]
+    public void A_key_that_was_put_and_deleted_in_the_compacted_revision_keeps_both_changes()
+    {
+        Txn[] nested = [new([], [Put("z", ""), Put("k", ""), Put("a", "")], []), new([], [Delete("k")], [])];
+        state.Apply(new(new(1), new(1)), new Command(1, [new Txn([], nested, [])]));
+        state.Apply(new(new(1), new(2)), new Command(2, [new Compact(new(2))]));
+        var changes = Load(Blocks(state.BeginSnapshot())).Keys.Changes.From(new(2)).ToArray();
+        Assert.Equal(["z", "k", "a", "k"], changes.Select(change => Text(change.Current.Key)));
+    }
+
     [Fact]
     public void An_empty_state_is_written_and_read_like_any_other()
     {
