@@ -97,6 +97,9 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             case IUpdateResponse or IGetResponse:
                 Continue(message);
                 break;
+            case LookAgain again:
+                IsHere(again.Request);
+                break;
             case TimeIsOver over:
                 End(over.Request);
                 break;
@@ -198,8 +201,16 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             return;
         }
 
+        var lacksMembers = request.Level != SharedLevel.One && !_parts.KnowsMembers;
+        if (lacksMembers && !request.IsLate)
+        {
+            var again = new LookAgain(request);
+            Timers.StartSingleTimer(again, again, SpreadDelay);
+            return;
+        }
+
         request.Own = request.State;
-        request.Members = Math.Max(1, _parts.Members.Count);
+        request.Members = Math.Max(lacksMembers ? 2 : 1, _parts.Members.Count);
         request.Nodes.Add(_parts.Settings.Name);
         if (request.IsReached || request.IsLate)
         {
@@ -307,6 +318,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     }
 
     private sealed record TimeIsOver(SharedRequest Request) : INoSerializationVerificationNeeded;
+
+    private sealed record LookAgain(SharedRequest Request) : INoSerializationVerificationNeeded;
 
     private sealed record Offer(IActorRef Peer, IReadOnlyList<string> Keys) : INoSerializationVerificationNeeded;
 

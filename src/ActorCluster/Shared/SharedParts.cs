@@ -17,6 +17,9 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
         ? [.. members.Select(member => (member.Name, AddressOf(member)))]
         : [.. Settings.Members.Select(member => (member.Name, (HostPort?)member.Remoting))];
 
+    /// <summary>An added member's file may name only itself. Then the others are unknown until its log names them.</summary>
+    public bool KnowsMembers => Settings.Members.Count > 1 || Configuration().Members.Count > 0;
+
     /// <summary>Logs of earlier versions do not say it.</summary>
     private HostPort? AddressOf(MemberInfo member) => HostPort.TryParse(member.Remoting, out var remoting)
         ? remoting

@@ -37,6 +37,16 @@ public sealed class NewMemberTests
     }
 
     [Fact]
+    public async Task A_node_that_still_joins_is_no_majority_for_shared_data()
+    {
+        var nowhere = Server.Nodes.FreePorts.Take(1)[0];
+        await using var node = new ServedNode("n2", $"{ServedNode.Member("n2")}actorcluster.join = [\"127.0.0.1:{nowhere}\"]");
+        await node.StartAsync();
+        var write = await node.Node.Shared.Counter("c").IncrementAsync(1, new(Shared.SharedLevel.Majority, TimeSpan.FromSeconds(1)));
+        Assert.False(write.IsReached);
+    }
+
+    [Fact]
     public async Task A_cluster_takes_fifty_members_and_no_more()
     {
         await using var node = await ServedNode.AloneAsync();
