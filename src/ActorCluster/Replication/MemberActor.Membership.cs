@@ -79,6 +79,12 @@ internal sealed partial class MemberActor
             case MemberMessage.QuarantineAnswered answered:
                 EndQuarantined(answered);
                 break;
+            case MemberMessage.CheckAdmission check:
+                CheckAdmission(check.Known);
+                break;
+            case MemberMessage.AdmissionChecked answered:
+                Take(answered);
+                break;
             default:
                 Unhandled(message);
                 break;
@@ -134,6 +140,10 @@ internal sealed partial class MemberActor
         _parts.View.MemberId = _memberId;
         Follow(state.Known);
         Follow(state.Log.Configuration);
+        if (state.MemberId is { } id && state.Log.LastConfigurationWith(_self, id) is null)
+        {
+            CheckAdmissionLater(state.Known);
+        }
     }
 
     /// <summary>The last configuration in the log, or, before there is one, what was known when this member was added.</summary>
@@ -232,6 +242,11 @@ internal sealed partial class MemberActor
         _transfers.Sweep(_reported, now);
         _changes.Sweep(now, _reported.Configuration);
         HandOnChanges();
+        if (_announcing is { Task: { IsCompleted: true, Result.Outcome: ChangeOutcome.Unknown or ChangeOutcome.NotLeader } })
+        {
+            AnnounceAddresses();
+        }
+
         if (_transfers.IsEmpty && _changes.IsEmpty)
         {
             _isSweeping = false;

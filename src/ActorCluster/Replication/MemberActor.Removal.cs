@@ -13,6 +13,8 @@ internal sealed partial class MemberActor
     /// <summary>Less than a node's parent process waits for it to stop.</summary>
     private static readonly TimeSpan AsksWhetherRemovedFor = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan ChecksAdmissionAfter = TimeSpan.FromSeconds(5);
+
     private bool _isRemoved;
     private bool _isQuarantined;
 
@@ -40,6 +42,42 @@ internal sealed partial class MemberActor
             + $"its data in {_parts.Settings.DataDirectory} is of no use any more and can be deleted",
             null,
             NodeFailureKind.Removed);
+    }
+
+    private bool IsMissingIn(KnownCluster cluster) =>
+        (cluster.ClusterId == _identity.ClusterId || cluster.ClusterId == 0) && cluster.Members.Find(_self)?.Id != _memberId;
+
+    private void CheckAdmissionLater(Configuration known) =>
+        Timers.StartSingleTimer(nameof(MemberMessage.CheckAdmission), new MemberMessage.CheckAdmission(known), ChecksAdmissionAfter);
+
+    /// <summary>Until its log holds the entry that added it, a member cannot learn of its removal from the log. So it asks.</summary>
+    private void CheckAdmission(Configuration known)
+    {
+        if (_isRemoved || _reported.Configuration.Find(_self)?.Id == _memberId || _parts.Lookup is not { } lookup)
+        {
+            return;
+        }
+
+        lookup(_parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, known) }).PipeTo(
+            Self,
+            useConfigureAwait: true,
+            success: cluster => new MemberMessage.AdmissionChecked(known, cluster),
+            failure: cause => new MemberMessage.AdmissionChecked(known, null, cause));
+    }
+
+    private void Take(MemberMessage.AdmissionChecked answer)
+    {
+        if (answer.Cause is { } cause)
+        {
+            _log.Debug(cause, "The members cannot be asked whether {0} is still one of them", _self);
+        }
+
+        if (!_isRemoved && answer.Cluster is { } cluster && IsMissingIn(cluster))
+        {
+            Removed($"says the cluster of {cluster.Members}");
+        }
+
+        CheckAdmissionLater(answer.Known);
     }
 
     /// <summary>
@@ -76,8 +114,7 @@ internal sealed partial class MemberActor
             return;
         }
 
-        if (answered.Cluster is { } cluster && (cluster.ClusterId == _identity.ClusterId || cluster.ClusterId == 0)
-            && cluster.Members.Find(_self)?.Id != _memberId)
+        if (answered.Cluster is { } cluster && IsMissingIn(cluster))
         {
             Removed($"says the cluster of {cluster.Members}");
             return;

@@ -52,6 +52,12 @@ internal abstract record MemberMessage : INoSerializationVerificationNeeded
     /// <summary>The connection to a peer is lost, or it left.</summary>
     public sealed record PeerLost(NodeId Peer) : MemberMessage;
 
+    /// <summary>An added member should ask those that it knew at its joining whether it is still a member.</summary>
+    public sealed record CheckAdmission(Configuration Known) : MemberMessage;
+
+    /// <summary>Their answer, or why there is none.</summary>
+    public sealed record AdmissionChecked(Configuration Known, KnownCluster? Cluster, Exception? Cause = null) : MemberMessage;
+
     /// <summary>The system at this address has quarantined this process for good.</summary>
     public sealed record Quarantined(Address By) : MemberMessage;
 

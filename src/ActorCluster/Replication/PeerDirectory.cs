@@ -7,8 +7,8 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// The addresses of the other members: from the configuration in the log, else from the settings, and then wherever gossip has found them.
-/// It keeps removed members, which may still need an answer. Safe for use by many threads at once.
+/// The addresses of the other members: from the configuration in the log, else from the settings, and then wherever gossip has found them
+/// or their messages come from. It keeps removed members, which may still need an answer. Safe for use by many threads at once.
 /// </summary>
 internal sealed class PeerDirectory
 {
@@ -87,6 +87,21 @@ internal sealed class PeerDirectory
     {
         // The address counts, not this actor: a new process there has another one.
         if (!by.IsNobody() && !_peers.ContainsKey(peer))
+        {
+            Found(peer, by.Path.Address);
+        }
+    }
+
+    /// <summary>
+    /// A member of this cluster has spoken, and is answered at that address. The log can have an older one: the member may need a leader
+    /// to correct it, or this node may be replaying old entries.
+    /// </summary>
+    /// <param name="peer">Its name.</param>
+    /// <param name="id">Its ID: a removed member must not take the address from a new one of its name. Null for the leader.</param>
+    /// <param name="by">The sender.</param>
+    public void Heard(NodeId peer, ulong? id, IActorRef by)
+    {
+        if (!by.IsNobody() && by.Path.Address.HasGlobalScope && (id is null || _peers.GetValueOrDefault(peer)?.Id == id))
         {
             Found(peer, by.Path.Address);
         }

@@ -122,8 +122,12 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
 
         if (envelope.Identity.ClusterId == Parts.View.ClusterId)
         {
+            var isLeader = envelope.From == Rules.Role?.KnownLeader;
+            var hasLed = isLeader && envelope.Messages is [var first and (AppendRequest or SnapshotChunk), ..]
+                && first.Term == Rules.Role!.Term;
+            Parts.Peers.Heard(envelope.From, hasLed ? null : envelope.Identity.MemberId, Sender);
             Rules.Clock.Hear(envelope.From, envelope.UnixMs);
-            if (envelope.From == Rules.Role?.KnownLeader)
+            if (isLeader)
             {
                 Rules.Clock.Follow(envelope.From);
             }

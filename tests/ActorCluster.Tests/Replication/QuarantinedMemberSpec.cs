@@ -98,7 +98,28 @@ public sealed class QuarantinedMemberSpec : TestKit
         await EndsAsync(NodeFailureKind.ShutOut);
     }
 
+    [Fact]
+    public async Task One_whose_log_lacks_its_admission_asks_too_and_learns_of_its_removal()
+    {
+        var added = new Configuration([MemberInfo.Founder(N2), MemberInfo.Founder(N3)], null, [new MemberInfo(N1, 7)]);
+        Start(PersistedState.Of([new JournalEvent.Joined(7, added)]), canAsk: true);
+        _answer.SetResult(new KnownCluster(new Configuration([N2, N3]), 0));
+
+        await AwaitAssertAsync(() =>
+        {
+            ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromSeconds(5));
+            Assert.Equal(NodeFailureKind.Removed, _fault.Failure?.Kind);
+        });
+    }
+
     private void Quarantined(bool canAsk = true)
+    {
+        var member = Start(Bootstrapped(N1, N2, N3), canAsk);
+        member.Tell(new MemberMessage.Quarantined(By));
+        member.Tell(new MemberMessage.Quarantined(By));
+    }
+
+    private IActorRef Start(PersistedState state, bool canAsk)
     {
         var settings = Given.Settings(N1, N2, N3);
         var silent = Forwarding(CreateTestProbe().Ref);
@@ -109,9 +130,8 @@ public sealed class QuarantinedMemberSpec : TestKit
             Lookup = canAsk ? Ask : null,
         };
         var member = Sys.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
-        member.Tell(new MemberMessage.Recovered(Bootstrapped(N1, N2, N3)));
-        member.Tell(new MemberMessage.Quarantined(By));
-        member.Tell(new MemberMessage.Quarantined(By));
+        member.Tell(new MemberMessage.Recovered(state));
+        return member;
     }
 
     private Task<KnownCluster> Ask(NodeSettings settings)

@@ -1,0 +1,26 @@
+using ActorCluster.Core;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Processes;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Operating;
+
+public sealed class MovedMemberTests
+{
+    /// <summary>Gossip does not form without the first member, so it cannot tell the new address.</summary>
+    [Fact]
+    public async Task A_moved_member_is_heard_while_the_first_member_is_away()
+    {
+        var members = ServedNode.Member("n1") + ServedNode.Member("n2") + ServedNode.Member("n3");
+        await using ServedNode n1 = new("n1", members), n2 = new("n2", members), n3 = new("n3", members);
+        ServedNode[] all = [n1, n2, n3];
+        await Task.WhenAll(all.Select(node => node.StartAsync()));
+        await Task.WhenAll(all.Select(node => node.Node.WhenServing)).WaitAsync(ServedNode.Patience);
+        await Task.WhenAll(all.Select(node => node.StopAsync()));
+
+        await Task.WhenAll(n2.StartAsync(), n3.StartAsync(ServedNode.Member("n3")));
+
+        await Eventually.HoldsAsync("the log has the new address", () => Task.FromResult(
+            n2.Node.Members.Find(new NodeId("n3"))?.Remoting == n3.Node.Settings.Self.Remoting.ToString()));
+    }
+}
