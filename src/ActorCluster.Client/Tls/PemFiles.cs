@@ -61,7 +61,8 @@ internal sealed record PemFiles(string? Certificate, string? Key, string? Author
         var trusted = CertificatesIn(Authorities!, text);
         return trusted.Any(certificate => certificate.Subject == certificate.Issuer) || trusted.All(IsAuthority)
             ? trusted
-            : throw new FormatException($"{Authorities} holds no root certificate, and one that is no authority's");
+            : throw new FormatException(
+                $"{Authorities} holds no root certificate, but a server's or client's: give the certificate of the authority instead");
     }
 
     private static X509Certificate2Collection CertificatesIn(string file, string text)

@@ -120,7 +120,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             Print(await PostAsync(path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}"));
             _expected += events.Count;
         }
-        catch (Exception e) when (events.Count > 1 && IsAboutSome(e))
+        catch (Exception e) when (events.Count > 1 && MayPassOneByOne(e))
         {
             // None of them is published. Those before the one that is refused have to be.
             foreach (var each in events)
@@ -131,7 +131,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     }
 
     /// <summary>A repeated command may have a batch of known and new IDs, which together do not fit the expected offset.</summary>
-    private bool IsAboutSome(Exception refusal) => refusal switch
+    private bool MayPassOneByOne(Exception refusal) => refusal switch
     {
         GrpcException { Code: GrpcStatusCode.InvalidArgument } or ActorClusterException { Code: ErrorCodes.Invalid } => true,
         ActorClusterException { Code: ErrorCodes.Conflict } => _expected is not null && parsed.GetValue(Id) is { Length: > 0 },

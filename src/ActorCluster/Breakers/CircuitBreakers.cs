@@ -55,7 +55,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
     }
 
     /// <summary>This node leads no more, so no saga or web hook will make the trial call that would close these.</summary>
-    internal void ResetThoseOfLeader()
+    internal void ResetAfterLeading()
     {
         foreach (var breaker in _breakers.Values)
         {

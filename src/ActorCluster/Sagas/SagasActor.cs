@@ -36,7 +36,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 Lead(term);
                 if (term == 0)
                 {
-                    breakers?.ResetThoseOfLeader();
+                    breakers?.ResetAfterLeading();
                 }
             }
         });
