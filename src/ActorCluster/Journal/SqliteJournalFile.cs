@@ -175,6 +175,7 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
             throw new ConfigurationException("a SQLite journal needs connection-string = \"Data Source=/path/to/journal.db\"");
         }
 
+        WriteAheadLogCheck.Run(settings.DataSource);
         _connection = new SqliteConnection(settings.ConnectionString);
         try
         {
