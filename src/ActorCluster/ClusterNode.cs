@@ -216,7 +216,8 @@ public sealed partial class ClusterNode : IReplica
         var withCauses = Gate.ShowsCauses;
         var still = ReadModels.Status().Where(model => model.Problem is not null)
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
-            .Concat(Sagas.Stranded.Warnings(withCauses));
+            .Concat(Sagas.Stranded.Warnings(withCauses))
+            .Concat(_features.Warnings());
         var around = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
         return status with
         {

@@ -26,6 +26,7 @@ internal sealed class NodeFeatures
     private SagaClient? sagas;
     private ReadModelQueries? readModels;
     private SharedData? shared;
+    private SharedParts? _sharedParts;
 
     /// <summary>Reads all that can be wrong before anything is started.</summary>
     /// <exception cref="SettingsException">A saga's file is no definition.</exception>
@@ -100,12 +101,16 @@ internal sealed class NodeFeatures
         void Subscribe<T>(IActorRef actor) => system.EventStream.Subscribe(actor, typeof(T));
     }
 
+    public IEnumerable<string> Warnings() =>
+        _sharedParts is { HasFailed: true } ? ["shared data cannot be used at this node: its log says why"] : [];
+
     /// <summary>Starts what is no part of the replicated state, and needs remoting and gossip.</summary>
     /// <param name="system">The node's.</param>
     /// <param name="members">The members as its log has them now.</param>
     public void StartShared(ActorSystem system, Func<Configuration> members)
     {
-        var gate = system.ActorOf(SharedGate.Props(new SharedParts(settings, members)), SharedGate.Name);
+        _sharedParts = new SharedParts(settings, members);
+        var gate = system.ActorOf(SharedGate.Props(_sharedParts), SharedGate.Name);
         shared = new SharedData(settings, system, gate);
     }
 

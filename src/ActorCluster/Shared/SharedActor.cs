@@ -52,7 +52,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         }
         catch (SqliteException cause)
         {
-            _failure = $"{_parts.File} cannot be used ({cause.Message}). If it is damaged, stop the node and move the file away: the node gets from the others all that they have";
+            _failure = $"{_parts.File} cannot be used ({cause.Message}). {SharedFile.Remedy}";
+            _parts.HasFailed = true;
             _log.Error(cause, "Shared data: {0}", _failure);
             return;
         }
@@ -296,7 +297,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
 
     private void Stop(string reason)
     {
-        _failure = reason;
+        (_failure, _parts.HasFailed) = (reason, true);
         foreach (var request in _waiting.Values.ToList())
         {
             Forget(request);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using ActorCluster.Core;
 using ActorCluster.Core.Shared;
 using Microsoft.Data.Sqlite;
 
@@ -10,6 +11,12 @@ namespace ActorCluster.Shared;
 /// </summary>
 internal sealed class SharedFile : IDisposable
 {
+    public const string Remedy =
+        "If it is damaged, stop the node and move the file away: the node gets from the others all that they have";
+
+    /// <summary>SQLite's <c>user_version</c> between <see cref="Begin"/> and <see cref="End"/>.</summary>
+    private const int InUse = 1;
+
     private const string Schema = """
         PRAGMA journal_mode = WAL;
         PRAGMA synchronous = FULL;
@@ -28,6 +35,11 @@ internal sealed class SharedFile : IDisposable
         {
             _connection.Open();
             Execute(Schema);
+            if (Number("SELECT COUNT(*) FROM pragma_table_info('states') WHERE name = 'checksum'") == 0)
+            {
+                // Rows of earlier releases have none.
+                Execute("ALTER TABLE states ADD COLUMN checksum INTEGER");
+            }
         }
         catch
         {
@@ -36,18 +48,26 @@ internal sealed class SharedFile : IDisposable
         }
     }
 
-    /// <summary>Counts a start of this node, and gives the file an identity if it is new.</summary>
+    /// <summary>
+    /// Counts a start of this node. The file gets a new identity if it is new or was not <see cref="End"/>ed: it may have lost its last
+    /// writes then, and a counter's stale total under the old identity would replace the right one at all members.
+    /// </summary>
     public Writer Begin()
     {
         lock (_gate)
         {
             using var transaction = _connection.BeginTransaction();
+            var id = RandomNumberGenerator.GetHexString(16, lowercase: true);
             if (Execute("UPDATE replica SET start = start + 1") == 0)
             {
-                var id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-                Execute("INSERT INTO replica (id, start) VALUES ($0, 1)", id.ToString("x16", CultureInfo.InvariantCulture));
+                Execute("INSERT INTO replica (id, start) VALUES ($0, 1)", id);
+            }
+            else if (Number("PRAGMA user_version") == InUse)
+            {
+                Execute("UPDATE replica SET id = $0", id);
             }
 
+            Execute($"PRAGMA user_version = {InUse}");
             using var command = Command("SELECT id, start FROM replica");
             using var row = command.ExecuteReader();
             row.Read();
@@ -59,6 +79,15 @@ internal sealed class SharedFile : IDisposable
         }
     }
 
+    /// <summary>Notes an orderly stop.</summary>
+    public void End()
+    {
+        lock (_gate)
+        {
+            Execute("PRAGMA user_version = 0");
+        }
+    }
+
     /// <summary>Everything in it.</summary>
     /// <exception cref="FormatException">A state cannot be read.</exception>
     public IReadOnlyDictionary<string, SharedState> Read()
@@ -66,11 +95,14 @@ internal sealed class SharedFile : IDisposable
         lock (_gate)
         {
             var states = new Dictionary<string, SharedState>(StringComparer.Ordinal);
-            using var command = Command("SELECT key, state FROM states");
+            using var command = Command("SELECT key, state, checksum FROM states");
             using var rows = command.ExecuteReader();
             while (rows.Read())
             {
-                states[rows.GetString(0)] = SharedState.Read((byte[])rows[1]);
+                var (key, state) = (rows.GetString(0), (byte[])rows[1]);
+                states[key] = rows.IsDBNull(2) || rows.GetInt64(2) == ChecksumOf(key, state)
+                    ? SharedState.Read(state)
+                    : throw new FormatException("a row does not have its checksum");
             }
 
             return states;
@@ -83,11 +115,13 @@ internal sealed class SharedFile : IDisposable
         lock (_gate)
         {
             using var transaction = _connection.BeginTransaction();
-            using var command = Command("INSERT OR REPLACE INTO states (key, state) VALUES ($0, $1)", "", Array.Empty<byte>());
+            using var command = Command("INSERT OR REPLACE INTO states VALUES ($0, $1, $2)", "", Array.Empty<byte>(), 0L);
             foreach (var (key, state) in states)
             {
+                var bytes = state.ToBytes();
                 command.Parameters[0].Value = key;
-                command.Parameters[1].Value = state.ToBytes();
+                command.Parameters[1].Value = bytes;
+                command.Parameters[2].Value = ChecksumOf(key, bytes);
                 command.ExecuteNonQuery();
             }
 
@@ -101,6 +135,14 @@ internal sealed class SharedFile : IDisposable
         {
             _connection.Dispose();
         }
+    }
+
+    private static long ChecksumOf(string key, byte[] state) => (long)(StableId.Of([key]) ^ StableId.Of(state));
+
+    private long Number(string sql)
+    {
+        using var command = Command(sql);
+        return (long)command.ExecuteScalar()!;
     }
 
     private int Execute(string sql, params ReadOnlySpan<object> values)

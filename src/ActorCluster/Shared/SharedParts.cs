@@ -9,6 +9,9 @@ namespace ActorCluster.Shared;
 /// <param name="Configuration">The members as the log has them now.</param>
 internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Configuration)
 {
+    /// <summary>The node cannot use its copy until it starts again. Any thread may read it.</summary>
+    public bool HasFailed { get; set; }
+
     /// <summary>Where this node keeps its copy.</summary>
     public string File => DataDirectory.SharedFile(Settings);
 

@@ -32,7 +32,18 @@ internal sealed class SharedStore : ReceiveActor
         Receive<WriteEnded>(End);
     }
 
-    protected override void PostStop() => _file?.Dispose();
+    protected override void PostStop()
+    {
+        using var file = _file;
+        try
+        {
+            file?.End();
+        }
+        catch (SqliteException cause)
+        {
+            _log.Warning("{0} cannot be written, so the next start counts as one after a crash: {1}", _path, cause.Message);
+        }
+    }
 
     private void Load()
     {
@@ -50,7 +61,7 @@ internal sealed class SharedStore : ReceiveActor
         }
         catch (Exception cause) when (cause is SqliteException or FormatException)
         {
-            throw new LoadFailedException($"{_path} cannot be read: {cause.Message}", cause);
+            throw new LoadFailedException($"{_path} cannot be read ({cause.Message}). {SharedFile.Remedy}", cause);
         }
     }
 
