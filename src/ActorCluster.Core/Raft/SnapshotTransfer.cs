@@ -13,6 +13,8 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
     private const int MaxRepeats = 4;
 
     private const int LongestPauseOfElections = 16;
+    private const int LongestRestartPauseOfElections = 8;
+    private int _restarts;
     private int waitedTicks;
     private int pauseTicks;
     private int repeats;
@@ -67,5 +69,11 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
         isOnItsWay = next == snapshot.Size;
         waitedTicks = 0;
         pauseTicks = options.MinElectionTimeoutTicks;
+        if (next == 0 && ++_restarts > 1)
+        {
+            // Its disk may be full: without a pause the whole snapshot would be sent several times a second.
+            isOnItsWay = true;
+            pauseTicks *= Math.Min(_restarts, LongestRestartPauseOfElections);
+        }
     }
 }

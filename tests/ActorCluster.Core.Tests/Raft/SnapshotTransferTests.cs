@@ -1,0 +1,26 @@
+using ActorCluster.Core.Raft;
+using Xunit;
+using static ActorCluster.Core.Tests.Raft.RaftFacts;
+
+namespace ActorCluster.Core.Tests.Raft;
+
+public sealed class SnapshotTransferTests
+{
+    [Fact]
+    public void A_member_that_loses_the_snapshot_again_and_again_gets_it_after_growing_pauses()
+    {
+        var options = Options;
+        var snapshot = new SnapshotInfo(new SnapshotId(new EntryId(new(1), new(9))), Configuration.None, 10, 0);
+        var transfer = new SnapshotTransfer(snapshot);
+        List<int> pauses = [];
+        for (var attempt = 0; attempt < 10; attempt++)
+        {
+            transfer.Take(new(1), 10, options);
+            transfer.Answered(new SnapshotReply(new(1), snapshot.Id, 10, IsComplete: false), options);
+            transfer.Answered(new SnapshotReply(new(1), snapshot.Id, 0, IsComplete: false), options);
+            pauses.Add(transfer.TicksUntilDue(options) / options.MinElectionTimeoutTicks);
+        }
+
+        Assert.Equal([0, 2, 3, 4, 5, 6, 7, 8, 8, 8], pauses);
+    }
+}
