@@ -13,6 +13,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(2);
 
     private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
+    private readonly HashSet<string> _seenFiles = [];
     private volatile Findings _last = new([], null, []);
 
     public Findings Last => _last;
@@ -50,6 +51,12 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
                 + "make a backup now, then stop and repair one such member at a time");
         }
 
+        warnings.AddRange(GoneFiles().Select(file => $"{Path.GetFileName(file)} is gone from the node's folder: restart the node"));
+        if (OpenFiles.Limit < OpenFiles.Enough)
+        {
+            warnings.Add($"the process may open only {OpenFiles.Limit} files, so it takes few connections: raise 'ulimit -n'");
+        }
+
         warnings.AddRange(ClockWarnings());
         var free = FreeBytes();
         if (free < LowDiskMiB << 20)
@@ -58,6 +65,13 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         }
 
         return new(warnings, free, certificates);
+    }
+
+    /// <summary>These files are made with the first use of their features.</summary>
+    private IEnumerable<string> GoneFiles()
+    {
+        _seenFiles.UnionWith(new[] { DataDirectory.SharedFile(settings), DataDirectory.ReadModelsFile(settings) }.Where(File.Exists));
+        return _seenFiles.Where(file => !File.Exists(file));
     }
 
     /// <summary>Null if the folder is gone, or on a network share that has no drive.</summary>

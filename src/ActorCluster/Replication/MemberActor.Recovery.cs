@@ -116,6 +116,7 @@ internal sealed partial class MemberActor
         var now = _clock.HighResMonotonicClock;
         (_pause, _journalFailedAt) = (now - _journalFailedAt < HealthyAfter ? _pause : FirstPause, now);
         _log.Warning("{0}: {1}. It is read again in {2} ms; until it can be written this member takes no part", failed.What, failed.Cause.Message, _pause.TotalMilliseconds);
+        _parts.View.Warn("the journal cannot be written, so this member takes no part: check its disk; the node's log says more", now);
         Timers.StartSingleTimer("journal", MemberMessage.ReadJournal.Instance, _pause);
         _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
     }

@@ -126,6 +126,11 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
             case SnapshotMessage.Received(var info, IsWhole: true):
                 _log.Info("{0} was received", info);
                 break;
+            case SnapshotMessage.Received:
+                _parts.View.Warn(
+                    "the leader's snapshot could not be stored or was damaged, so this member cannot catch up: see the logs of both",
+                    _clock.HighResMonotonicClock);
+                break;
         }
     }
 }

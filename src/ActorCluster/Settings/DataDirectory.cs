@@ -22,12 +22,12 @@ internal static class DataDirectory
             OwnerOnly.CreateFolder(settings.DataDirectory);
             return OwnerOnly.OpenFile(file, FileMode.OpenOrCreate);
         }
-        catch (IOException) when (File.Exists(file))
+        catch (IOException cause) when (IsLocked(cause))
         {
             const string Rule = "is in use: another process runs this node; stop it first";
             throw new SettingsException([new SettingsError("actorcluster.data-directory", settings.DataDirectory, Rule)]);
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException && !IsDiskFull(cause))
         {
             var rule = $"must be a folder that can be written ({cause.Message})";
             throw new SettingsException([new SettingsError("actorcluster.data-directory", settings.DataDirectory, rule)]);
@@ -55,6 +55,10 @@ internal static class DataDirectory
             using var command = connection.CreateCommand();
             command.CommandText = "PRAGMA journal_mode = WAL";
             command.ExecuteNonQuery();
+        }
+        catch (Exception cause) when (IsDiskFull(cause))
+        {
+            throw new IOException($"the disk of {settings.DataDirectory} is full or has failed: {cause.Message}", cause);
         }
         catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -101,4 +105,12 @@ internal static class DataDirectory
     /// <summary>The log's size on this disk, with what its write-ahead log holds; 0 where it is in a database server.</summary>
     public static long JournalBytes(NodeSettings settings) =>
         new[] { JournalFile(settings.DataDirectory), JournalFile(settings.DataDirectory) + "-wal" }.Select(file => new FileInfo(file)).Where(file => file.Exists).Sum(file => file.Length);
+
+    /// <summary>EWOULDBLOCK on Linux and macOS, or a sharing violation on Windows.</summary>
+    private static bool IsLocked(IOException cause) => cause.HResult is 11 or 35 or unchecked((int)0x80070020);
+
+    /// <summary>No setting is wrong then, and a later start can succeed. 28 is ENOSPC.</summary>
+    private static bool IsDiskFull(Exception cause) =>
+        cause is IOException { HResult: 28 or unchecked((int)0x80070070) }
+            or SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_FULL or SQLitePCL.raw.SQLITE_IOERR };
 }

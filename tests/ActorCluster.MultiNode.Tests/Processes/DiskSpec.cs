@@ -34,6 +34,7 @@ public sealed class DiskSpec
         });
         written += await PutSomeAsync(others, written, 20);
         Assert.True(struck.IsRunning, cluster.Log);
+        Assert.Contains("the journal cannot be written", (await MemberCommands.ToolAsync(null, "status", "-e", struck.Client)).ToString());
 
         disk.Empty();
         await Eventually.HoldsAsync("the disk is used again", () => Task.FromResult(

@@ -72,6 +72,19 @@ public sealed class DataDirectorySpec : IDisposable
         Assert.Equal(isWarned, checkup.Last.Warnings.Contains($"less than {limitMiB} MiB are free on the disk of the data directory"));
     }
 
+    [Fact]
+    public async Task A_file_of_shared_data_that_has_vanished_is_warned_of()
+    {
+        var settings = Settings();
+        Directory.CreateDirectory(settings.DataDirectory);
+        var checkup = new NodeCheckup(settings, NoLogger.Instance);
+        await File.WriteAllTextAsync(DataDirectory.SharedFile(settings), "");
+        await checkup.RunAsync(ended: Task.CompletedTask);
+        File.Delete(DataDirectory.SharedFile(settings));
+        await checkup.RunAsync(ended: Task.CompletedTask);
+        Assert.Single(checkup.Last.Warnings, warning => warning.StartsWith("shared.db is gone", StringComparison.Ordinal));
+    }
+
     private static string JournalMode(NodeSettings settings)
     {
         using var connection = new SqliteConnection($"{settings.Journal.ConnectionString};Pooling=False");
