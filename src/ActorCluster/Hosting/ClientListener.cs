@@ -4,9 +4,11 @@ using ActorCluster.Http;
 using ActorCluster.Page;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -64,6 +66,8 @@ public sealed class ClientListener : IAsyncDisposable
         builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>().AddRoutingCore();
         GrpcServices.Add(builder.Services, node, largest);
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
+        builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedConnections(
+            ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), OpenFiles.ForClients ?? long.MaxValue));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

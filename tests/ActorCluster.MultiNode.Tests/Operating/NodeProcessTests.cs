@@ -4,6 +4,7 @@ using ActorCluster.Hocon;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Xunit;
@@ -51,6 +52,37 @@ public sealed class NodeProcessTests : IDisposable
         }
         finally
         {
+            process.Kill();
+            await process.WaitForExitAsync();
+        }
+    }
+
+    [Fact]
+    public async Task More_connections_than_open_files_do_not_end_a_node()
+    {
+        var file = Path.Combine(_folder, "n1.conf");
+        await File.WriteAllTextAsync(file, ServedNode.Member("n1"));
+        var client = NodeSettings.Read(HoconFile.Parse(await File.ReadAllTextAsync(file)), new("n1")).Self.Client;
+        var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
+        var start = OperatingSystem.IsLinux() ? new("prlimit", ["--nofile=700", node.FileName, .. node.ArgumentList]) : node;
+        start.RedirectStandardOutput = true;
+        using var process = Process.Start(start)!;
+        var idle = Enumerable.Range(0, 900).Select(_ => new System.Net.Sockets.TcpClient()).ToList();
+        try
+        {
+            Assert.True(await process.PrintsAsync("serves clients"));
+            using var early = new Server.Client.ClusterClient([client.ToString()]);
+            await early.CallAsync(HttpMethod.Get, "/status", null, default);
+            idle.ForEach(connection => connection.Connect(client.Host, client.Port));
+            await early.CallAsync(HttpMethod.Post, "/v1/shared/counters/c", """{"add": 1}""", default);
+
+            idle.ForEach(connection => connection.Dispose());
+            await Eventually.HoldsAsync("a new client is served", async () =>
+                (await MemberCommands.ToolAsync(null, "kv", "put", "k", "v", "-e", client.ToString())).ExitCode == 0);
+        }
+        finally
+        {
+            idle.ForEach(connection => connection.Dispose());
             process.Kill();
             await process.WaitForExitAsync();
         }
