@@ -13,6 +13,8 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
     /// <summary>A call that names no lease gets one of this length, as in etcd. Nothing renews it.</summary>
     private const long DefaultTtlSeconds = 60;
 
+    private static readonly TimeSpan HeadersAfter = TimeSpan.FromSeconds(2);
+
     public KeyQueue QueueOf(ByteString name) => new(node, node.View.KeyFeed, TimeProvider.System, name);
 
     /// <summary>Returns once the caller is first. A caller that gives up leaves the queue; one whose node stops keeps its place.</summary>
@@ -29,7 +31,8 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
         ReadAnswer? confirmed = null;
         try
         {
-            await calls.RunAsync(context, async cancellationToken => confirmed = await queue.WhenFirstAsync(own, cancellationToken));
+            await calls.RunAsync(
+                context, async cancellationToken => confirmed = await WaitAsync(queue.WhenFirstAsync(own, cancellationToken), context));
         }
         finally
         {
@@ -41,5 +44,17 @@ internal sealed class Contenders(ClusterNode node, LongCalls calls)
         }
 
         return (own, node.Header(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText)));
+    }
+
+    /// <summary>A proxy counts a server as down if a call times out before its response headers, and then refuses other clients.</summary>
+    private static async Task<ReadAnswer?> WaitAsync(Task<ReadAnswer?> first, ServerCallContext context)
+    {
+        await ((Task)first.WaitAsync(HeadersAfter)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!first.IsCompleted)
+        {
+            await context.WriteResponseHeadersAsync(Metadata.Empty);
+        }
+
+        return await first;
     }
 }

@@ -35,6 +35,18 @@ public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluste
         await Eventually.HoldsAsync("the holder is alone", async () => await _one.CountAsync("waiters/") == 1);
     }
 
+    /// <summary>nginx takes a node for dead if a call has no headers within its read timeout.</summary>
+    [Fact]
+    public async Task A_waiter_gets_its_headers_before_the_lock_and_still_hears_why_it_fails()
+    {
+        await _one.Locks.LockAsync(new() { Name = Bytes("headers"), Lease = await _one.GrantAsync() });
+        var lease = await _other.GrantAsync();
+        using var waits = _other.Locks.LockAsync(new() { Name = Bytes("headers"), Lease = lease }, deadline: Deadline);
+        await waits.ResponseHeadersAsync;
+        await _one.Leases.LeaseRevokeAsync(new() { ID = lease });
+        Assert.Equal("mutex: session is expired", (await Assert.ThrowsAsync<RpcException>(() => waits.ResponseAsync)).Status.Detail);
+    }
+
     [Fact]
     public async Task A_repeated_call_that_is_given_up_leaves_the_key_of_a_holder()
     {
