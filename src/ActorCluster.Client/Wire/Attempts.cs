@@ -35,8 +35,8 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     private bool _mayBeDone;
     private int _spared;
 
-    /// <summary>A node that answers has sent this call away. The call comes back to it before it gives up.</summary>
-    public void SpareOneRound() => _spared = cluster.Count;
+    /// <summary>A living node has sent this call away. Its time begins anew, and it comes back before it gives up.</summary>
+    public void SpareOneRound() => (_spared, _firstFailure) = (cluster.Count, null);
 
     /// <summary>Makes attempts until one succeeds.</summary>
     /// <exception cref="ActorClusterException">None did.</exception>

@@ -59,6 +59,16 @@ public sealed class WatchResumptionTests
         Assert.Equal(8, (await client.Keys.WatchAsync("k").FirstAsync()).Revision);
     }
 
+    [Fact]
+    public async Task A_watch_that_has_long_waited_for_a_leader_survives_a_restart_of_its_node()
+    {
+        // The pauses between so many attempts add up to more than the time for retries.
+        var noLeader = Enumerable.Repeat(ScriptedNode.Refuse(14, "etcdserver: no leader"), 15);
+        await using var node = await ScriptedNode.StartAsync([Answer(First, []), .. noLeader, ScriptedNode.Lose, Answer(First, Change(8))]);
+        using var client = new ActorClusterClient(node.Address, retryFor: TimeSpan.FromSeconds(5));
+        Assert.Equal(8, (await client.Keys.WatchAsync("k").FirstAsync()).Revision);
+    }
+
     /// <summary>The field of a watch's answer with one put of the key "k".</summary>
     private static byte[] Change(byte revision) => [0x5A, 7, 0x12, 5, 0x0A, 1, (byte)'k', 0x18, revision];
 
