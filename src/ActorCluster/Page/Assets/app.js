@@ -124,7 +124,7 @@ function notice(seen) {
   if (cluster.error) {
     const others = seen?.members.filter(member => member.name !== seen.node && member.http) ?? [];
     return h('p', { class: 'note bad' },
-      seen && !cluster.error.status ? `${seen.node}, which serves this page, does not answer.` : cluster.error.message,
+      seen && !cluster.error.status ? `${seen.node}, which serves this page, does not answer.` : cluster.error.message.replace(/\.?$/, '.'),
       seen && ` This is the state of ${time(cluster.at)}.`,
       others.map(member => [' ', h('a', { href: `//${member.http}/${location.hash}` }, `Open ${member.name}`)]));
   }
