@@ -98,8 +98,11 @@ internal sealed class RegisterClients(World world)
         };
         client.Asked = (operation, world.Now, knownValue);
 
-        // A node that is no member never answers. Once the faults have ended, a run of bad luck must not look like a cluster that is stuck.
-        var nodes = world.Network.IsPerfect && world.Operators.Members.ToList() is [_, ..] members ? members : world.InUse;
+        // A node that is no member, or has lost its data, never answers. Once the faults have ended, a run of bad luck must not look like a
+        // cluster that is stuck.
+        var nodes = world.Network.IsPerfect && world.Operators.Members.Where(member => !member.IsStruck).ToList() is [_, ..] members
+            ? members
+            : world.InUse;
         var node = nodes[world.Rng.Between(0, nodes.Count - 1)];
         world.Schedule(1, new Event(EventKind.RegisterRequest, node.Number, What: new Happening.RegisterRequested(operation)));
         world.Schedule(PatienceUnits, new Event(EventKind.RegisterClient, Attempt: new Attempt(number, operation.Id)));
