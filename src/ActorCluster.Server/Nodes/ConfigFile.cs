@@ -11,5 +11,5 @@ public static class ConfigFile
     public static Config Load(string path) => HoconFile.Load(path);
 
     /// <summary>A text in quotes, as it stands in such a file.</summary>
-    internal static string Quote(string text) => $"\"{System.Text.Json.JsonEncodedText.Encode(text)}\"";
+    internal static string Quote(string text) => HoconWriter.Quote(text);
 }
