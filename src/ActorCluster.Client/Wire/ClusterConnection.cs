@@ -125,7 +125,7 @@ internal class ClusterConnection : IDisposable
         try
         {
             using var answer = await SendToAsync(_endpoints[index], HttpMethod.Get, "/livez", null, null, cancellation);
-            return null;
+            return answer.Headers.Contains(EndpointChoice.NoLeader) ? EndpointChoice.NoLeader : null;
         }
         catch (GrpcException e) when (e.Code == GrpcStatusCode.DeadlineExceeded)
         {

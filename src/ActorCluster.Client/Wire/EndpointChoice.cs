@@ -4,12 +4,15 @@ namespace ActorCluster.Client.Wire;
 
 /// <summary>
 /// Chooses the endpoint for a request. A frozen node still accepts connections, and a write that was sent to it cannot be repeated
-/// elsewhere. So of several endpoints, one that has just shown a sign of life is chosen.
+/// elsewhere. So of several endpoints, one that has just shown a sign of life is chosen, and one without a leader last.
 /// </summary>
 /// <param name="count">How many endpoints there are.</param>
-/// <param name="probe">Asks the endpoint at an index for a sign of life. Gives null, or why there was none.</param>
+/// <param name="probe">Asks the endpoint at an index for a sign of life. Gives null, <see cref="NoLeader"/>, or why there was none.</param>
 internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Task<string?>> probe)
 {
+    /// <summary>The header in the answer of <c>/livez</c> by which a node says that it knows no leader.</summary>
+    public const string NoLeader = "actorcluster-no-leader";
+
     /// <summary>After this time the next endpoint is asked too. A slow one can still win.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
 
@@ -44,6 +47,7 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var living = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var leaderless = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         List<Task<string?>> probes = [];
         while (probes.Count < count && !living.Task.IsCompleted)
         {
@@ -52,18 +56,18 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
         }
 
         var problems = Task.WhenAll(probes);
-        await Task.WhenAny(living.Task, problems);
+        await Task.WhenAny(living.Task, leaderless.Task, problems);
         await ended.CancelAsync();
-        return living.Task.IsCompleted ? await living.Task : throw new UnreachableException(string.Join("; ", await problems));
+        var chosen = living.Task.IsCompleted ? await living.Task
+            : leaderless.Task.IsCompleted ? await leaderless.Task
+            : throw new UnreachableException(string.Join("; ", await problems));
+        Answered(chosen);
+        return chosen;
 
         async Task<string?> ProbeAsync(int index)
         {
             var problem = await probe(index, ended.Token);
-            if (problem is null && living.TrySetResult(index))
-            {
-                Answered(index);
-            }
-
+            (problem is null ? living : problem == NoLeader ? leaderless : null)?.TrySetResult(index);
             return problem;
         }
     }

@@ -16,6 +16,11 @@ internal sealed class HealthApi(ClusterNode node)
     /// <summary><c>GET /livez</c>: the process answers.</summary>
     public Task LiveAsync(HttpContext context)
     {
+        if (node.View.Member.Leader is null)
+        {
+            context.Response.Headers[Client.Wire.EndpointChoice.NoLeader] = "true";
+        }
+
         context.Response.ContentType = "text/plain; charset=utf-8";
         return context.Response.WriteAsync("ok\n");
     }

@@ -39,6 +39,20 @@ public sealed class FrozenEndpointTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_without_a_leader_is_chosen_only_if_no_other_answers()
+    {
+        await using var served = await ServedNode.AloneAsync();
+        await using var cut = new ServedNode("n1", ServedNode.Member("n1") + ServedNode.Member("n2"));
+        await cut.StartAsync();
+        using var both = new ClusterClient([cut.Client, served.Client]);
+        Assert.Equal(2, (await both.PutAsync(new() { Key = ByteString.CopyFromUtf8("k") }, default)).Header.Revision);
+
+        using var alone = new ClusterClient([cut.Client, Frozen]);
+        using var status = await alone.SendAsync(HttpMethod.Get, "/status", null, default);
+        Assert.Equal(HttpStatusCode.OK, status.StatusCode);
+    }
+
+    [Fact]
     public async Task The_failure_names_every_endpoint_when_all_are_frozen()
     {
         using var client = new ClusterClient([Frozen, $"http://{Frozen}"], TimeSpan.FromMilliseconds(100));
