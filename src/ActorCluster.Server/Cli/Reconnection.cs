@@ -22,14 +22,18 @@ internal sealed class Reconnection(ClusterClient client)
         {
             (_wasConnected, _lostAt) = (true, null);
         }
+        else if (_lostAt is not null && response.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)
+        {
+            // The node lives and waits for a leader.
+            _lostAt = Stopwatch.GetTimestamp();
+        }
 
         return response;
     }
 
     /// <summary>If no node can be reached any more, the only one may be restarting: it gets some time for that.</summary>
     public bool GoesOnAfter(Exception failure) => failure is IOException or HttpRequestException
-        || (failure is UnreachableException && _wasConnected
-            && (_lostAt is not { } lost || Stopwatch.GetElapsedTime(lost) < client.RetryFor));
+        || (failure is UnreachableException && (_lostAt is { } lost ? Stopwatch.GetElapsedTime(lost) < client.RetryFor : _wasConnected));
 
     public void MoveOn() => client.MoveOn();
 

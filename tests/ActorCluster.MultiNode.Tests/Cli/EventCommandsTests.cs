@@ -28,6 +28,17 @@ public sealed class EventCommandsTests
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
     }
 
+    [Fact]
+    public async Task A_subscriber_that_has_lost_its_first_call_waits_for_the_node_to_return()
+    {
+        using var client = new Server.Client.ClusterClient(["127.0.0.1:1"], TimeSpan.FromHours(1));
+        var nodes = new Server.Cli.Reconnection(client);
+        var refused = new Client.Wire.UnreachableException("refused");
+        Assert.False(nodes.GoesOnAfter(refused));
+        await nodes.MoveOnAsync("the connection is lost", default);
+        Assert.True(nodes.GoesOnAfter(refused));
+    }
+
     [Theory]
     [InlineData("group redrive t g", """{"count": 1, "gone": 2}""", "warning: 2 more could not be redriven")]
     [InlineData(
