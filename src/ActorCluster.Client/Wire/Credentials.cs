@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Text;
 using ActorCluster.Client.Tls;
 
@@ -40,10 +39,10 @@ internal sealed class Credentials
     /// <summary>Has all requests of a handler use these credentials.</summary>
     public HttpMessageHandler Apply(SocketsHttpHandler handler)
     {
+        var connect = handler.ConnectCallback ??= HostConnections.ConnectAsync;
         if (_tls is { } tls)
         {
             // The handler's own SslOptions are fixed with its first request, and would not follow the files.
-            var connect = handler.ConnectCallback ?? ConnectAsync;
             handler.ConnectCallback = async (context, cancellation) =>
             {
                 var options = tls.AsClientOf(context.DnsEndPoint.Host);
@@ -54,22 +53,7 @@ internal sealed class Credentials
             };
         }
 
-        return _authorization is null ? handler : new AuthorizingHandler(handler, _authorization);
-    }
-
-    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        return new HostConnections(_authorization is null ? handler : new AuthorizingHandler(handler, _authorization));
     }
 
     private static async Task<Stream> EncryptAsync(Stream plain, SslClientAuthenticationOptions options, CancellationToken cancellation)

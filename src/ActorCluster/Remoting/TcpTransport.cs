@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using ActorCluster.Client.Wire;
 using ActorCluster.Tls;
 using Akka.Actor;
 using Akka.Configuration;
@@ -49,6 +50,11 @@ internal sealed class TcpTransport : Transport
     {
         var address = await ResolveAsync(_settings.Hostname);
         _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        if (address.Equals(IPAddress.IPv6Any))
+        {
+            _listener.DualMode = true;
+        }
+
         _listener.Bind(new IPEndPoint(address, _settings.Port));
         _listener.Listen(_settings.Backlog);
         var port = _settings.PublicPort > 0 ? _settings.PublicPort : ((IPEndPoint)_listener.LocalEndPoint!).Port;
@@ -71,7 +77,8 @@ internal sealed class TcpTransport : Transport
         Socket? socket = null;
         try
         {
-            socket = await TcpDialer.ConnectAsync(stop => AddressesOfAsync(host, stop), remoteAddress.Port!.Value, giveUp.Token);
+            var port = remoteAddress.Port!.Value;
+            socket = await TcpDialer.ConnectAsync(stop => HostAddresses.System.OfAsync(host, stop), port, giveUp.Token);
             var tls = _encryption is null ? null
                 : await _encryption.ConnectAsync(socket, host, _stopping.Token)
                     ?? throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
@@ -82,9 +89,6 @@ internal sealed class TcpTransport : Transport
             socket?.Dispose();
             throw new InvalidAssociationException($"{remoteAddress}: {cause.Message}");
         }
-
-        static async Task<IPAddress[]> AddressesOfAsync(string host, CancellationToken stop) =>
-            IPAddress.TryParse(host, out var address) ? [address] : await Dns.GetHostAddressesAsync(host, stop);
     }
 
     /// <returns>Whether all that was to be sent was sent.</returns>
@@ -128,7 +132,7 @@ internal sealed class TcpTransport : Transport
         try
         {
             var remote = (IPEndPoint)socket.RemoteEndPoint!;
-            var host = remote.Address.ToString();
+            var host = (remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address).ToString();
             var tls = _encryption is null ? null : await _encryption.AcceptAsync(socket, host, _stopping.Token);
             if (_encryption is null || tls is not null)
             {
