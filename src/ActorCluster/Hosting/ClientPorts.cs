@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using ActorCluster.Client.Tls;
@@ -34,7 +35,7 @@ internal static class ClientPorts
 
         // Clients that encrypt below their HTTP library, and proxies that end TLS, name another scheme than the connection has.
         kestrel.AllowAlternateSchemes = true;
-        kestrel.Listen(settings.Self.Client.ToEndPoint(), listen =>
+        kestrel.Listen(PlaceOf(settings.Self.Client, settings, log), listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
             listen.Use(ProbeWhenSilent);
@@ -42,7 +43,7 @@ internal static class ClientPorts
             listen.Use(http2 => connection => ServeAsync(connection, http1.Task, http2));
             listen.Use(LingeringClose.Under);
         });
-        kestrel.Listen(settings.Self.Http.ToEndPoint(), listen =>
+        kestrel.Listen(PlaceOf(settings.Self.Http, settings, log), listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(ProbeWhenSilent);
@@ -117,5 +118,17 @@ internal static class ClientPorts
         {
             return null;
         }
+    }
+
+    private static IPEndPoint PlaceOf(HostPort address, NodeSettings settings, ILoggingAdapter log)
+    {
+        var place = settings.ListenHost is { } host ? new IPEndPoint(host, address.Port) : address.ToEndPoint();
+        if (settings.ListenHost is null && IPAddress.IsLoopback(place.Address) && !IPAddress.TryParse(address.Host, out _)
+            && !address.Host.EndsWith("localhost", StringComparison.OrdinalIgnoreCase))
+        {
+            log.Warning("{0} is {1} here, which other machines cannot reach: set actorcluster.listen-host", address, place);
+        }
+
+        return place;
     }
 }

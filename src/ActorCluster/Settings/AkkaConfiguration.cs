@@ -62,7 +62,11 @@ internal static class AkkaConfiguration
         {
             // Akka.NET's remoting wraps what its transport throws, and DotNetty's transport wraps the reason once more.
             var reason = cause.GetBaseException().GetBaseException().Message;
-            throw new RemoteTransportException($"{settings.Self.Remoting}: remoting cannot listen there: {reason}", cause);
+            var advice = settings.ListenHost is { } host ? $" (listen-host is {host})"
+                : Uri.CheckHostName(settings.Self.Remoting.Host) == UriHostNameType.Dns
+                    ? ". If the name does not resolve to this machine yet, set actorcluster.listen-host"
+                    : "";
+            throw new RemoteTransportException($"{settings.Self.Remoting}: remoting cannot listen there: {reason}{advice}", cause);
         }
     }
 
@@ -79,7 +83,8 @@ internal static class AkkaConfiguration
               loglevel = {{settings.Log.Level}}
               actor.provider = cluster
               remote.dot-netty.tcp {
-                hostname = {{Quote(remoting.Host)}}
+                hostname = {{Quote(settings.ListenHost?.ToString() ?? remoting.Host)}}
+                {{(settings.ListenHost is null ? "" : $"public-hostname = {Quote(remoting.Host)}")}}
                 port = {{remoting.Port}}
               }
               cluster {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.RegularExpressions;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -49,6 +50,7 @@ internal static partial class NodeSettingsReader
             ReadReadModels(reader.Section("read-models")),
             ReadLog(reader.Section("log")))
         {
+            ListenHost = ReadListenHost(reader),
             Keys = ReadKeys(reader.Section("keys")),
             Shared = ReadShared(reader.Section("shared")),
             ReadModelStore = ReadReadModelStore(reader.Section("read-model-store")),
@@ -103,6 +105,13 @@ internal static partial class NodeSettingsReader
 
         RefuseSharedEndpoints(reader, members);
         return members;
+    }
+
+    private static IPAddress? ReadListenHost(SettingsReader reader)
+    {
+        const string Rule = "must be empty or an IP address, such as \"0.0.0.0\" or \"::\"";
+        var text = reader.Text("listen-host", Rule, text => text.Length == 0 || IPAddress.IsValid(text));
+        return text.Length > 0 ? IPAddress.Parse(text) : null;
     }
 
     private static List<HostPort> ReadJoin(SettingsReader reader)
