@@ -67,6 +67,11 @@ internal sealed class JournalActor(
                 _recovered!.Apply(journalEvent);
                 _rows.Written(LastSequenceNr, journalEvent);
                 break;
+            case RecoveryCompleted when isAgain && LastSequenceNr < start.ConfirmedSequenceNr:
+                var lost = $"The journal ({DataDirectory.JournalPlace(settings)}) ends at event {LastSequenceNr}, though it had confirmed "
+                    + $"{start.ConfirmedSequenceNr}: its database was restored, or has lost commits in a crash or a failover.";
+                fault.Report(DataDirectory.Refuse(settings, DataErrorMessages.Damaged(settings, lost)), null, NodeFailureKind.Damaged);
+                break;
             case RecoveryCompleted when _recovered!.KnownPeers.Boot.Nonce != start.Nonce:
                 Write([Started], Begin);
                 break;
@@ -195,6 +200,7 @@ internal sealed class JournalActor(
             }
 
             _isWriting = false;
+            start.ConfirmedSequenceNr = LastSequenceNr;
             writes.Record(_clock.HighResMonotonicClock - began);
             written();
             WriteWaiting();

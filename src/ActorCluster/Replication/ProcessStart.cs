@@ -7,6 +7,9 @@ namespace ActorCluster.Replication;
 /// <param name="Nonce">Tells this start from every other.</param>
 internal sealed record ProcessStart(Guid DataId, ulong Nonce)
 {
+    /// <summary>The last event whose write the journal has confirmed to this process.</summary>
+    public long ConfirmedSequenceNr { get; set; }
+
     public static ProcessStart Draw(Random random)
     {
         var bytes = new byte[16];

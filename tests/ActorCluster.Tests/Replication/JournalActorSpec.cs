@@ -16,7 +16,7 @@ namespace ActorCluster.Tests.Replication;
 
 public sealed class JournalActorSpec : TestKit
 {
-    private static readonly ProcessStart FirstStart = new(new Guid(1, 2, 3, new byte[8]), 77);
+    private static ProcessStart FirstStart => new(new Guid(1, 2, 3, new byte[8]), 77);
     private static readonly Configuration Founders = new([N1, N2, N3]);
     private static readonly NodeSettings Settings = Given.Settings(N1);
     private static readonly DurationHistogram Writes = new();
