@@ -73,9 +73,9 @@ public sealed partial class ClusterNode
         try
         {
             DataDirectory.MakeJournal(settings);
-            if (settings.Journal.IsQuotedTable)
+            if (settings.Journal.Provider.StartsWith(JournalSettings.PostgreSql, StringComparison.Ordinal))
             {
-                PostgresTables.Make(settings.Journal);
+                settings = settings with { Journal = PostgresTables.Prepare(settings.Journal) };
             }
 
             var system = AkkaConfiguration.Create(settings, config, setups);

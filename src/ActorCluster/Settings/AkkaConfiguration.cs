@@ -98,7 +98,7 @@ internal static class AkkaConfiguration
                   connection-string = {{Quote(journal.ConnectionString)}}
                   provider-name = {{Quote(journal.Provider)}}
                   default.journal.table-name = {{Quote(journal.Table)}}
-                  auto-initialize = {{(journal.IsQuotedTable ? "off" : "on")}}
+                  auto-initialize = {{(journal.HasTable ? "off" : "on")}}
                 }
               }
             }

@@ -111,6 +111,9 @@ public sealed record JournalSettings(string Provider, string ConnectionString, s
     /// <summary>Whether the table's name needs quotes, which Akka.Persistence.Sql leaves out where it makes one.</summary>
     internal bool IsQuotedTable => Table.Any(letter => !char.IsAsciiLetterLower(letter) && !char.IsAsciiDigit(letter) && letter != '_');
 
+    /// <summary>The table is known to exist, so the plugin must not make one.</summary>
+    internal bool HasTable { get; init; }
+
     /// <summary>Leaves out the connection string, which can hold a password.</summary>
     public override string ToString() => $"{nameof(JournalSettings)} {{ Provider = {Provider}, Table = {Table} }}";
 }

@@ -57,4 +57,45 @@ public sealed class PostgresJournalSpec(PostgresServer server)
         Assert.Equal("journal_Node-1", PostgresServer.Query(database, "SELECT table_name FROM information_schema.tables WHERE table_name LIKE 'journal%'"));
         folder.Delete(recursive: true);
     }
+
+    /// <summary>The read models' schema is often named like the role, and then comes first in its search path.</summary>
+    [FactNeeding("postgres")]
+    public async Task A_new_schema_does_not_hide_the_journal_and_commits_wait_for_the_disk()
+    {
+        var database = server.NewDatabase();
+        var name = PostgresServer.Query(database, "SELECT current_database()");
+        PostgresServer.Execute(database, $"ALTER DATABASE {name} SET synchronous_commit = off");
+        await using var cluster = await LocalCluster.StartAsync($"journal {{ database = postgresql, connection-string = \"{database}\" }}");
+        await cluster.Nodes[0].Topics.PublishAsync("t", [new NewEvent("type", "key", "before"u8.ToArray())]);
+        Assert.Equal("on", PostgresServer.Query(cluster.Nodes[0].Settings.Journal.ConnectionString, "SHOW synchronous_commit"));
+        PostgresServer.Execute(database, "CREATE SCHEMA akka");
+        var names = cluster.Nodes.Select(node => node.Name).ToArray();
+        foreach (var node in cluster.Nodes)
+        {
+            await cluster.KillAsync(node);
+        }
+
+        await cluster.StartNodesAsync(names);
+
+        Assert.Equal(0L, PostgresServer.Query(database, "SELECT count(*) FROM information_schema.tables WHERE table_schema = 'akka'"));
+    }
+
+    /// <summary>As after a failover to a standby that lacks the last commits.</summary>
+    [FactNeeding("postgres")]
+    public async Task A_node_stops_if_its_journal_has_lost_confirmed_writes()
+    {
+        var database = server.NewDatabase();
+        await using var cluster = await LocalCluster.StartAsync($"journal {{ database = postgresql, connection-string = \"{database}\" }}");
+        var (struck, table) = (cluster.Nodes[0], cluster.Nodes[0].Settings.Journal.Table);
+        var kept = PostgresServer.Query(database, $"SELECT max(ordering) FROM {table}");
+        await struck.Topics.PublishAsync("t", [new NewEvent("type", "key", "lost"u8.ToArray())]);
+        await struck.Topics.PublishAsync("t", [new NewEvent("type", "key", "lost"u8.ToArray())]);
+        await Eventually.HoldsAsync("it is on its disk", () =>
+            PostgresServer.Query(database, $"SELECT count(*) > 1 FROM {table} WHERE ordering > {kept}") is true);
+
+        PostgresServer.Execute(database, $"DELETE FROM {table} WHERE ordering > {kept}; ALTER TABLE {table} ADD CHECK (false) NOT VALID");
+        _ = cluster.Nodes[1].Topics.PublishAsync("t", [new NewEvent("type", "key", "next"u8.ToArray())]);
+
+        await Eventually.HoldsAsync("it stops", () => struck.Failed?.Kind == NodeFailureKind.Damaged);
+    }
 }
