@@ -50,7 +50,7 @@ internal abstract class ModelDatabase : IDisposable
     {
         var columns = table.Columns.Select(
             (column, i) => $"{NameOf(column.Name)} {TypeOf(column.Type)}{(table.Key.Contains(i) ? " NOT NULL" : "")}");
-        Execute($"CREATE TABLE {NameOf(table.Name)} ({string.Join(", ", columns)}, PRIMARY KEY ({List(table, table.Key)}))");
+        Execute($"CREATE TABLE {NameOf(table)} ({string.Join(", ", columns)}, PRIMARY KEY ({List(table, table.Key)}))");
         ReplaceIndexes(table, [], indexes);
     }
 
@@ -65,7 +65,7 @@ internal abstract class ModelDatabase : IDisposable
 
         foreach (var (i, index) in indexes.Index().Skip(kept))
         {
-            Execute($"CREATE INDEX {prefix}{i} ON {NameOf(table.Name)} ({List(table, index)})");
+            Execute($"CREATE INDEX {prefix}{i} ON {NameOf(table)} ({List(table, index)})");
         }
     }
 
@@ -120,6 +120,8 @@ internal abstract class ModelDatabase : IDisposable
 
     protected virtual string NameOf(string declared) => Quote(declared);
 
+    protected virtual string NameOf(TableShape table) => NameOf(table.Name);
+
     protected abstract string TypeOf(string declared);
 
     protected string List(TableShape table, int[] columns) => string.Join(", ", columns.Select(i => NameOf(table.Columns[i].Name)));
@@ -127,7 +129,7 @@ internal abstract class ModelDatabase : IDisposable
     protected string UpsertOf(TableShape table, string rows)
     {
         var updates = table.All.Except(table.Key).Select(i => NameOf(table.Columns[i].Name)).Select(name => $"{name} = excluded.{name}");
-        return $"INSERT INTO {NameOf(table.Name)} ({List(table, table.All)}) {rows} ON CONFLICT ({List(table, table.Key)}) DO "
+        return $"INSERT INTO {NameOf(table)} ({List(table, table.All)}) {rows} ON CONFLICT ({List(table, table.Key)}) DO "
             + (table.Key.Length == table.All.Length ? "NOTHING" : $"UPDATE SET {string.Join(", ", updates)}");
     }
 

@@ -12,6 +12,9 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
 {
     private NpgsqlTransaction? _transaction;
 
+    /// <summary>The schema of its tables, ready for SQL.</summary>
+    public required string Schema { get; set; }
+
     public override bool IsPostgres => true;
 
     public override void Write(Action work)
@@ -55,7 +58,7 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
 
     /// <summary>The limit makes the planner look each key up: its statistics lag behind a table that grows fast.</summary>
     public override List<object?[]> Find(TableShape table, List<object?[]> keys) => keys.Count == 0 ? [] : Rows(
-        $"SELECT found.* FROM {Given(table, table.Key)}, LATERAL (SELECT {List(table, table.All)} FROM {NameOf(table.Name)} stored "
+        $"SELECT found.* FROM {Given(table, table.Key)}, LATERAL (SELECT {List(table, table.All)} FROM {NameOf(table)} stored "
         + $"WHERE {Matches(table, table.Key)} LIMIT 1) found",
         Arrays(table, table.Key, keys));
 
@@ -72,7 +75,7 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
         if (rows.Count > 0)
         {
             Execute(
-                $"DELETE FROM {NameOf(table.Name)} stored USING {Given(table, columns)} WHERE {Matches(table, columns)}",
+                $"DELETE FROM {NameOf(table)} stored USING {Given(table, columns)} WHERE {Matches(table, columns)}",
                 Arrays(table, columns, rows));
         }
     }
@@ -125,6 +128,9 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
 
     /// <summary>In small letters, as PostgreSQL reads the names in a query.</summary>
     protected override string NameOf(string declared) => Quote(declared.ToLowerInvariant());
+
+    /// <summary>Without its schema, a dropped table's name could mean a user's table in <c>public</c>.</summary>
+    protected override string NameOf(TableShape table) => $"{Schema}.{NameOf(table.Name)}";
 
     protected override string TypeOf(string declared) => declared switch
     {

@@ -37,10 +37,12 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
     public Task<IReadOnlySet<string>> TablesAsync() => TranslateAsync<IReadOnlySet<string>>(async () =>
     {
         var text = new SqlText(request);
-        _connection = await source.OpenConnectionAsync(request.Cancellation);
-        await _connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, request.Cancellation);
-        await RowsAsync(
-            $"SET TRANSACTION READ ONLY; SET LOCAL statement_timeout = {(long)Math.Ceiling(request.Timeout.TotalMilliseconds)}");
+        await ConnectAsync(async connection =>
+        {
+            await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, request.Cancellation);
+            return await RowsAsync(
+                $"SET TRANSACTION READ ONLY; SET LOCAL statement_timeout = {(long)Math.Ceiling(request.Timeout.TotalMilliseconds)}");
+        });
         _query = CommandOf(text);
         await (await _query.ExecuteReaderAsync(CommandBehavior.SchemaOnly, request.Cancellation)).DisposeAsync();
         var tables = await RowsAsync(Locked, schema);
@@ -59,10 +61,7 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
     });
 
     public Task<List<ModelRecord>> RecordsAsync() => TranslateAsync(async () =>
-    {
-        _connection ??= await source.OpenConnectionAsync(request.Cancellation);
-        return ModelRecord.Parse(await RowsAsync(ModelRecord.Select));
-    });
+        ModelRecord.Parse(await (_connection is null ? ConnectAsync(_ => RowsAsync(ModelRecord.Select)) : RowsAsync(ModelRecord.Select))));
 
     public Task<QueryTable> RunAsync() => TranslateAsync(async () =>
     {
@@ -146,6 +145,22 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
             $"{with}SELECT * FROM ({text}) answer LIMIT {(request.MaxRows < 0 ? "ALL" : request.MaxRows + 1L)}", [.. values]);
         command.AllResultTypesAreUnknown = true;
         return command;
+    }
+
+    /// <summary>The server may have closed the connections in the pool, for example by its <c>idle_session_timeout</c>.</summary>
+    private async Task<T> ConnectAsync<T>(Func<NpgsqlConnection, Task<T>> first)
+    {
+        _connection = await source.OpenConnectionAsync(request.Cancellation);
+        try
+        {
+            return await first(_connection);
+        }
+        catch (NpgsqlException cause) when (_connection.State != ConnectionState.Open && cause.InnerException is not TimeoutException)
+        {
+            await _connection.DisposeAsync();
+            source.Clear();
+            return await first(_connection = await source.OpenConnectionAsync(request.Cancellation));
+        }
     }
 
     private NpgsqlCommand Command(string sql, object?[] values)

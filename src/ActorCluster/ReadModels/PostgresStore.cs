@@ -84,6 +84,7 @@ internal sealed class PostgresStore : IModelStore
             // The server may have restarted, perhaps from a backup.
             _isPrepared = false;
             _queries.Value.Clear();
+            _controls.Value.Clear();
             throw;
         }
     }
@@ -106,6 +107,7 @@ internal sealed class PostgresStore : IModelStore
 
             if (lane == Lane.Next)
             {
+                database.Schema = NextSchema(model);
                 database.Execute($"SET search_path = {NextSchema(model)}, public");
                 Prepare(database, NextSchema(model));
             }
@@ -192,6 +194,14 @@ internal sealed class PostgresStore : IModelStore
         database.Execute($"SET LOCAL search_path = {Schema}; SET LOCAL lock_timeout = '2s'; SET LOCAL synchronous_commit = on");
         ModelControl.RequireWanted(database, built);
         database.Execute("SELECT FROM _projections WHERE name = $0 FOR UPDATE", built.Name);
+        const string Guarded =
+            "SELECT relname::text FROM pg_class WHERE relnamespace = $0::regnamespace AND relname = ANY($1) AND relrowsecurity";
+        if (database.Ask(Guarded, Schema, built.Tables.ToArray()) is string guarded)
+        {
+            throw new ProjectionException(
+                $"the swap would lose the row-level security of {guarded}: revoke its grants and disable that security first", null);
+        }
+
         var grants = database.Rows(
             """
             SELECT format('GRANT SELECT ON %I TO %s', relname, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)
@@ -206,7 +216,7 @@ internal sealed class PostgresStore : IModelStore
         database.Execute($"DROP TABLE {from}._projections, {from}._skipped, {from}._tables, {from}._controls; DROP SCHEMA {from}");
     }
 
-    private PostgresDatabase Open(Lazy<NpgsqlDataSource> source) => new(source.Value.OpenConnection(), LockOf(""));
+    private PostgresDatabase Open(Lazy<NpgsqlDataSource> source) => new(source.Value.OpenConnection(), LockOf("")) { Schema = Schema };
 
     private string NextSchema(string model) => $"{_settings.Schema}_next_{Digest.Short(model)}";
 

@@ -116,7 +116,9 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             _database?.Execute("SELECT 1");
         }
 
-        if (_table?.Record.Identity != (declaration.Hash, build) || live is null)
+        // A restore of the database sets the position back under its writer.
+        if (_table?.Record.Identity != (declaration.Hash, build) || live is null
+            || (_store.IsShared && lane == Lane.Live && live.At != _table?.Record.At))
         {
             Dispose();
             if (State.Problem is null || _time.GetElapsedTime(_failure.At) >= _failure.Pause)

@@ -173,6 +173,59 @@ public sealed class RebuildTests(PostgresServer server)
     }
 
     [FactNeeding("postgres")]
+    public async Task A_rebuild_does_not_take_row_security_away()
+    {
+        using var bench = server.Bench();
+        bench.Publish("x", "1");
+        var node = bench.Start(Plain);
+        await node.SettleAsync();
+        node.Execute("ALTER TABLE m ENABLE ROW LEVEL SECURITY");
+        await node.MoveAsync(ModelMove.Rebuild);
+        await node.StepUntilAsync(() => node.State.Next.Problem is not null);
+        Assert.Contains("row-level security", node.State.Next.Problem!.ToString());
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_dropped_table_is_not_mistaken_for_a_public_one_of_its_name()
+    {
+        using var bench = server.Bench();
+        var node = bench.Start(Plain.Replace("table = m", "table = twin", StringComparison.Ordinal));
+        await node.SettleAsync();
+        node.Execute("CREATE TABLE public.twin (id text PRIMARY KEY); DROP TABLE twin");
+        bench.Publish("x", "1");
+        await node.StepUntilAsync(() => node.State.Word == "failed");
+        Assert.Equal(0L, PostgresServer.Query(server.OfModels(), "SELECT count(*) FROM public.twin"));
+    }
+
+    [FactNeeding("postgres")]
+    public async Task Tables_that_are_set_back_under_their_writer_catch_up_without_a_new_event()
+    {
+        using var bench = server.Bench();
+        bench.Publish("x", "1");
+        var node = bench.Start(Plain);
+        await node.SettleAsync();
+        node.Execute("CREATE TABLE dumped AS TABLE _projections");
+        bench.Publish("x", "2");
+        await node.SettleAsync();
+        node.Execute("DELETE FROM m WHERE id = '2'; DELETE FROM _projections; INSERT INTO _projections TABLE dumped");
+        await node.StepUntilAsync(() => node.Parts.Store.Use(database => database.Ask("SELECT count(*) FROM m")) is 2L);
+        Assert.Equal("1; 2", await node.SettledAsync(All));
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_query_passes_over_a_connection_that_the_server_has_closed()
+    {
+        using var bench = server.Bench();
+        bench.Publish("x", "1");
+        var node = bench.Start(Plain);
+        Assert.Equal("1", await node.SettledAsync(All));
+        PostgresServer.Execute(server.OfModels(), """
+            SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE datname = current_database() AND query = 'ROLLBACK'
+            """);
+        Assert.Equal("1", await node.RowsAsync(All));
+    }
+
+    [FactNeeding("postgres")]
     public async Task An_event_that_PostgreSQL_refuses_is_found_and_can_be_skipped()
     {
         using var bench = server.Bench();
