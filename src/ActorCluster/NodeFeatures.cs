@@ -39,7 +39,7 @@ internal sealed class NodeFeatures
             throw new ArgumentException($"there are two read models named '{twice.Key}'");
 
         Registers = new NodeRegisters(settings.Requests);
-        http = HttpSteps.NewClient();
+        http = ServiceClient.Create();
         registry = new SagaRegistry(new HttpSteps(http, Breakers) { Secrets = new SagaSecrets(settings.Sagas.Secrets) });
         foreach (var definition in definitions)
             registry.Register(definition);

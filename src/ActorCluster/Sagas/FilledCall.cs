@@ -21,6 +21,23 @@ internal sealed record FilledCall(
 
     public string Hide(string text) => SagaSecrets.Hide(text, Secrets);
 
+    /// <summary>Moves <c>user:password@</c> out of the URL, which errors quote, into a login, unless the headers have one.</summary>
+    public FilledCall WithUserInHeader()
+    {
+        if (Url.UserInfo is not { Length: > 0 } user)
+        {
+            return this;
+        }
+
+        var login = Encoding.UTF8.GetBytes(Uri.UnescapeDataString(user.Contains(':') ? user : user + ":"));
+        var hasLogin = Headers.Any(header => header.Name.Equals("Authorization", StringComparison.OrdinalIgnoreCase));
+        return this with
+        {
+            Url = new Uri(Url.GetComponents(UriComponents.HttpRequestUrl, UriFormat.UriEscaped)),
+            Headers = hasLogin ? Headers : [.. Headers, ("Authorization", $"Basic {Convert.ToBase64String(login)}")],
+        };
+    }
+
     public HttpRequestMessage ToMessage()
     {
         var message = new HttpRequestMessage(Method, Url);

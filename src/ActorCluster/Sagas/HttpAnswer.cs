@@ -27,7 +27,7 @@ internal static class HttpAnswer
         report?.Add(problem);
 
         // The beginning of a JSON text may be another JSON text: 12 of 123.
-        return JsonSerializer.Serialize(SagaText.Short(text, MaxCutLength));
+        return JsonSerializer.Serialize(SagaText.Short(SagaSecrets.HideAtEnd(text, secrets), MaxCutLength));
     }
 
     /// <summary>The beginning of a body, on one line.</summary>
@@ -35,8 +35,9 @@ internal static class HttpAnswer
         HttpContent content, int maxLength, IReadOnlyList<UsedSecret> secrets, CancellationToken cancellationToken)
     {
         // A secret that is cut in two would not be found.
-        var (text, _) = await ReadAsync(content, secrets.Count > 0 ? MaxBytes : 4 * (maxLength + 1), cancellationToken);
-        return SagaText.Short(SagaSecrets.Hide(text, secrets), maxLength);
+        var (text, problem) = await ReadAsync(content, secrets.Count > 0 ? MaxBytes : 4 * (maxLength + 1), cancellationToken);
+        text = SagaSecrets.Hide(text, secrets);
+        return SagaText.Short(problem is null ? text : SagaSecrets.HideAtEnd(text, secrets), maxLength);
     }
 
     /// <summary>The text of a body, and why it is not whole.</summary>

@@ -37,28 +37,10 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
     private const int MaxErrorText = 300;
     private const int MaxRedirects = 10;
 
+    /// <summary>An error's status must count also if its body stalls.</summary>
+    private static readonly TimeSpan ErrorTextWithin = TimeSpan.FromSeconds(1);
+
     public SagaSecrets Secrets { get; init; } = SagaSecrets.None;
-
-    /// <summary>A client that keeps nothing of one call for the next, and leaves redirects to this class.</summary>
-    public static HttpClient NewClient() => new(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-
-        // Otherwise services would be told of an activity of this handler's, which nobody may listen to, instead of the attempt's span.
-        ActivityHeadersPropagator = null,
-
-        // What services expect of names of people; by default a header with one is not sent at all.
-        RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
-
-        // Names are resolved anew from time to time.
-        PooledConnectionLifetime = TimeSpan.FromMinutes(2),
-        PlaintextStreamFilter = (context, _) => ValueTask.FromResult<Stream>(new Http10Stream(context.PlaintextStream)),
-    })
-    {
-        // A step's own time limit ends a call.
-        Timeout = Timeout.InfiniteTimeSpan,
-    };
 
     public SagaStepAction ActionOf(HttpStepRequest request) =>
         (context, cancellationToken) => CallAsync(request, context, isCompensation: false, cancellationToken);
@@ -121,7 +103,7 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
         return new FilledCall(request.Method, target, FillBody(request, headers, context), headers, context.IdempotencyKey, context.Trace)
         {
             Secrets = secrets,
-        };
+        }.WithUserInHeader();
     }
 
     /// <summary>JSON; but a text is sent as it is where the headers name a type that is not JSON.</summary>
@@ -185,9 +167,15 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
             ? cause.Message
             : (cause.InnerException ?? cause).Message;
 
-    private static async Task<string> TellAsync(FilledCall call, HttpResponseMessage answer, CancellationToken cancellationToken) =>
-        $"{call.Method} {call.Hide(call.Url.OriginalString)} answered {(int)answer.StatusCode} {answer.StatusCode}: "
-        + await HttpAnswer.BeginningAsync(answer.Content, MaxErrorText, call.Secrets, cancellationToken);
+    private static async Task<string> TellAsync(FilledCall call, HttpResponseMessage answer, CancellationToken cancellationToken)
+    {
+        using var soon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        soon.CancelAfter(ErrorTextWithin);
+        var text = answer.StatusCode is HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect
+            ? $"its Location is missing, is no http URL or leaves HTTPS, or there were {MaxRedirects} redirects before"
+            : await HttpAnswer.BeginningAsync(answer.Content, MaxErrorText, call.Secrets, soon.Token);
+        return $"{call.Method} {call.Hide(call.Url.OriginalString)} answered {(int)answer.StatusCode} {answer.StatusCode}: {text}";
+    }
 
     private static HttpRequestException Later(string told, HttpResponseMessage answer) =>
         answer.Headers.RetryAfter is { } after

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text;
 using System.Text.RegularExpressions;
 using ActorCluster.Settings;
 
@@ -10,6 +10,9 @@ namespace ActorCluster.Sagas;
 /// </summary>
 internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SecretSource> secrets)
 {
+    /// <summary>Fewer letters are likely to be chance, and tell little.</summary>
+    private const int ShortestPart = 4;
+
     public static readonly SagaSecrets None = new(new Dictionary<string, SecretSource>());
 
     [GeneratedRegex(@"\{secrets\.([^{}]+)\}")]
@@ -18,9 +21,15 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SecretSour
     /// <summary>An answer without the secrets that its service has repeated, as they are or escaped for JSON or a URL.</summary>
     public static string Hide(string text, IReadOnlyList<UsedSecret> used) => used
         .Select(secret => secret.Value)
-        .SelectMany(value => new[] { value, JsonEncodedText.Encode(value).Value, value.Replace("/", @"\/"), Uri.EscapeDataString(value) })
-        .OrderByDescending(form => form.Length)
-        .Aggregate(text, (hidden, form) => hidden.Replace(form, "***", StringComparison.Ordinal));
+        .OrderByDescending(value => value.Length)
+        .Aggregate(text, (hidden, value) => Regex.Replace(hidden, string.Concat(value.EnumerateRunes().Select(FormsOf)), "***"));
+
+    /// <summary>A text that was cut, without the beginning of a secret at its end.</summary>
+    public static string HideAtEnd(string text, IReadOnlyList<UsedSecret> used) => used.Aggregate(text, (hidden, secret) =>
+        Enumerable.Range(1, secret.Value.Length).LastOrDefault(length => hidden.AsSpan().EndsWith(secret.Value.AsSpan(0, length)))
+            is >= ShortestPart and var part
+            ? hidden[..^part] + "***"
+            : hidden);
 
     /// <summary>Why a call cannot have its secrets, as far as that is known before the first step; null if it can.</summary>
     public string? Problem(HttpStepCall call, string? input)
@@ -61,6 +70,20 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SecretSour
             used.Add(new UsedSecret(header, secrets[name], Read(name, secrets[name])));
             return used[^1].Value;
         }
+    }
+
+    /// <summary>A pattern for one character. Libraries differ in which ones they escape, and in the case of the digits.</summary>
+    private static string FormsOf(Rune sign)
+    {
+        var plain = sign.ToString();
+        if (sign.IsAscii && Rune.IsLetterOrDigit(sign))
+        {
+            return plain;
+        }
+
+        var json = string.Concat(plain.Select(unit => $@"\\u{(int)unit:x4}"));
+        var url = string.Concat(Encoding.UTF8.GetBytes(plain).Select(octet => $"%{octet:x2}"));
+        return $@"(?:(?i:{json}|{url})|\\?{Regex.Escape(plain)}{(plain == " " ? @"|\+" : "")})";
     }
 
     private static string Read(string name, SecretSource secret)

@@ -18,7 +18,7 @@ public sealed class Http10StreamTests
         server.Start();
         var answer = Encoding.ASCII.GetBytes($"{version} 200 OK\r\nContent-Length: 10\r\n\r\nHTTP/1.0\r\n");
         List<Task> served = [];
-        using (var http = HttpSteps.NewClient())
+        using (var http = ServiceClient.Create())
         {
             var accepted = server.AcceptTcpClientAsync();
             for (var call = 0; call < 2; call++)

@@ -34,7 +34,7 @@ public sealed class HttpSagaSpec : TestKit
         var settings = new SagaSettings([], 2, TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(10));
         var rule = new BreakerRule(1, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50));
         _breakers.Start(Sys, new BreakerSettings(rule, new Dictionary<string, BreakerRule>()));
-        _sagas = new SagaClient(_replica, new SagaRegistry(new HttpSteps(HttpSteps.NewClient(), _breakers)), signals, TimeProvider.System);
+        _sagas = new SagaClient(_replica, new SagaRegistry(new HttpSteps(ServiceClient.Create(), _breakers)), signals, TimeProvider.System);
         Sys.ActorOf(SagasActor.Props(_replica, _sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
         Sys.EventStream.Publish(new LeadershipChanged(_replica.Name, new Term(1), IsSelf: true));
@@ -50,6 +50,20 @@ public sealed class HttpSagaSpec : TestKit
               { "name": "pay", "action": { "url": "http://{{silent.LocalEndpoint}}/pay", "breaker": "bank" } } ] }
             """);
         await Eventually.HoldsAsync("the breaker has opened", () => _breakers.Status().Single() is { Failed: 1, Openings: 1 });
+    }
+
+    [Fact]
+    public async Task A_refusal_counts_though_its_body_stalls()
+    {
+        using var service = new TcpListener(IPAddress.Loopback, 0);
+        service.Start();
+        var running = RunAsync($$"""
+            { "name": "order", "maxAttempts": 1, "steps": [{ "name": "pay", "action": { "url": "http://{{service.LocalEndpoint}}/" } }] }
+            """);
+        using var call = await service.AcceptSocketAsync();
+        await call.ReceiveAsync(new byte[4096]);
+        await call.SendAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 11\r\n\r\nno"u8.ToArray());
+        Assert.Contains("answered 400", (await running).History[0].Error);
     }
 
     [Theory]

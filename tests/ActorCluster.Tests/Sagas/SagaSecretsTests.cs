@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Sagas;
 using Xunit;
 using static ActorCluster.Tests.Sagas.SagaHost;
 
@@ -49,6 +50,27 @@ public class SagaSecretsTests(SagaHost host)
         await host.RunAsync(Call($"@/bank?code=307&loc={other.Url}/bank", "{secrets.bank}"));
         Assert.DoesNotContain("sesame", other.Headers.Single());
     }
+
+    [Theory]
+    [InlineData(@"to/k+n\u003d")]
+    [InlineData("to/k%2Bn%3D")]
+    [InlineData("to%2fk%2bn%3d")]
+    [InlineData(@"to\/k\u002bn=")]
+    public void A_secret_is_hidden_whichever_of_its_signs_are_escaped(string repeated) =>
+        Assert.Equal("is ***.", SagaSecrets.Hide($"is {repeated}.", [new UsedSecret("X-Key", null!, "to/k+n=")]));
+
+    [Fact]
+    public async Task A_user_in_the_URL_logs_in_and_stands_in_no_error()
+    {
+        var url = host.Service.Url.Replace("://", @"://bob:hunter%402\u0040", StringComparison.Ordinal);
+        var saga = await host.RunAsync(Call($"{url}/pay?code=401", "none"));
+        Assert.Contains($"Authorization: Basic {Convert.ToBase64String("bob:hunter@2"u8)}", host.Service.Headers.Single());
+        Assert.Contains($"{host.Service.Url}/pay?code=401 answered 401", saga.Error);
+    }
+
+    [Fact]
+    public void The_beginning_of_a_secret_is_hidden_where_an_answer_broke_off() =>
+        Assert.Equal("is ***", SagaSecrets.HideAtEnd("is sesa", [new UsedSecret("X-Key", null!, "sesame")]));
 
     private static string Call(string url, string header) => $"{{'name':'a','action':{{'url':'{url}','headers':{{'X-Key':'{header}'}}}}}}";
 }

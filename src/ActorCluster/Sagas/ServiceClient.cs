@@ -1,0 +1,52 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>The HTTP client of sagas and web hooks. It keeps nothing of one call for the next, and follows no redirects.</summary>
+internal sealed class ServiceClient : DelegatingHandler
+{
+    private ServiceClient(IWebProxy? proxy) => InnerHandler = new SocketsHttpHandler
+    {
+        Proxy = proxy,
+        AllowAutoRedirect = false,
+        UseCookies = false,
+
+        // Otherwise services would be told of an activity of this handler's, which nobody may listen to, instead of the attempt's span.
+        ActivityHeadersPropagator = null,
+
+        // What services expect of names of people; by default a header with one is not sent at all.
+        RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
+
+        // Names are resolved anew from time to time.
+        PooledConnectionLifetime = TimeSpan.FromMinutes(2),
+        ConnectCallback = ConnectAsync,
+        PlaintextStreamFilter = (context, _) => ValueTask.FromResult<Stream>(new Http10Stream(context.PlaintextStream)),
+    };
+
+    /// <summary>It has no time limit: a step's or a web hook's own ends a call.</summary>
+    /// <param name="proxy">Null: the one that the environment names.</param>
+    public static HttpClient Create(IWebProxy? proxy = null) => new(new ServiceClient(proxy)) { Timeout = Timeout.InfiniteTimeSpan };
+
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (HttpRequestException cause) when (cause is { HttpRequestError: HttpRequestError.ProxyTunnelError, StatusCode: { } status })
+        {
+            // .NET's own message has the proxy's URL with its password, and would go into histories and dead letters.
+            throw new HttpRequestException(HttpRequestError.ProxyTunnelError, $"the proxy answered {(int)status} {status}");
+        }
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
+        var addresses = IPAddress.TryParse(host, out var given) ? [given] : await Dns.GetHostAddressesAsync(host, cancellation);
+        return new NetworkStream(await HostConnections.FirstAsync(addresses, port, cancellation), ownsSocket: true);
+    }
+}
