@@ -16,6 +16,9 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
     /// <summary>After this time the next endpoint is asked too. A slow one can still win.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
 
+    /// <summary>A slow endpoint gets so much more time before one without a leader is chosen.</summary>
+    private static readonly TimeSpan LeaderlessAfter = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan TrustedFor = TimeSpan.FromSeconds(1);
 
     private volatile Choice _last = new(0, AnsweredAt: null);
@@ -57,6 +60,7 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
 
         var problems = Task.WhenAll(probes);
         await Task.WhenAny(living.Task, leaderless.Task, problems);
+        await Task.WhenAny(living.Task, problems, Task.Delay(LeaderlessAfter, ended.Token));
         await ended.CancelAsync();
         var chosen = living.Task.IsCompleted ? await living.Task
             : leaderless.Task.IsCompleted ? await leaderless.Task

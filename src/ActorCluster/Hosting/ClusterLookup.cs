@@ -35,7 +35,7 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
                 var listed = members.FirstOrDefault(
                     member => member is { Name: "", IsLearner: true } && AddressOf(member.PeerURLs) == settings.Self.Remoting.ToString());
                 nameless = listed ?? nameless;
-                if (nameless is null || members.Any(member => member.Name == settings.Name.Name))
+                if (nameless is null || settings.HasJoined || members.Any(member => member.Name == settings.Name.Name))
                 {
                     return new KnownCluster(Read(members), answer.FoundedClusterId);
                 }

@@ -64,9 +64,24 @@ internal static class PostgresTables
     private static string Durable(JournalSettings journal, NpgsqlConnection connection)
     {
         using var show = new NpgsqlCommand("SHOW synchronous_commit", connection);
+        if (show.ExecuteScalar() is not "off")
+        {
+            return journal.ConnectionString;
+        }
+
         var text = new NpgsqlConnectionStringBuilder(journal.ConnectionString);
         text.Options = $"{text.Options} -c synchronous_commit=on";
-        return show.ExecuteScalar() is "off" ? text.ConnectionString : journal.ConnectionString;
+        try
+        {
+            using var tried = new NpgsqlConnection(text.ConnectionString);
+            tried.Open();
+            return text.ConnectionString;
+        }
+        catch (PostgresException cause) when (!cause.IsTransient)
+        {
+            var rule = $"must give connections with synchronous_commit on: set it with ALTER ROLE ({cause.MessageText})";
+            throw new SettingsException([new SettingsError("actorcluster.journal.connection-string", "…", rule)]);
+        }
     }
 
     /// <summary>For a member whose name needs quotes, such as node-1: the plugin itself leaves them out and fails.</summary>

@@ -195,7 +195,10 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
 
         raw.sqlite3_busy_timeout(_connection.Handle!, settings.DefaultTimeout * 1000);
         using var command = _connection.CreateCommand();
-        command.CommandText = $"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; {Schema}";
+
+        // Without fullfsync, macOS leaves commits in the drive's cache.
+        command.CommandText =
+            $"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA wal_autocheckpoint = 0; {Schema}";
         command.ExecuteNonQuery();
         _isInMemory = raw.sqlite3_db_filename(_connection.Handle!, "main").utf8_to_string() is null or "";
         command.CommandText = "PRAGMA journal_mode";

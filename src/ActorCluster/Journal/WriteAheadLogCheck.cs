@@ -17,6 +17,7 @@ internal static class WriteAheadLogCheck
 {
     private const int HeaderBytes = 32;
     private const int FrameHeaderBytes = 24;
+    private const int SectorBytes = 512;
     private const int UsualPageBytes = 4096;
     private const uint BigEndianMagic = 0x377F0683;
 
@@ -59,7 +60,10 @@ internal static class WriteAheadLogCheck
             }
 
             firstBad ??= continues ? null : at;
-            before = (salt, sum, IsCommit: Word(frame, 4) != 0);
+
+            // A bad frame whose header lies in two sectors can have the commit mark of an older frame.
+            var isHeaderWhole = continues || at % SectorBytes <= SectorBytes - FrameHeaderBytes;
+            before = (salt, sum, IsCommit: isHeaderWhole && Word(frame, 4) != 0);
         }
 
         return null;

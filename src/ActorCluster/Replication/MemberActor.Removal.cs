@@ -58,7 +58,7 @@ internal sealed partial class MemberActor
             return;
         }
 
-        lookup(_parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, known) }).PipeTo(
+        lookup(_parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, known), HasJoined = true }).PipeTo(
             Self,
             useConfigureAwait: true,
             success: cluster => new MemberMessage.AdmissionChecked(known, cluster),
@@ -99,7 +99,7 @@ internal sealed partial class MemberActor
         }
 
         Timers.StartSingleTimer(nameof(MemberMessage.Quarantined), new MemberMessage.QuarantineAnswered(by, null), AsksWhetherRemovedFor);
-        var asked = _parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, _reported.Configuration) };
+        var asked = _parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, _reported.Configuration), HasJoined = true };
         lookup(asked).PipeTo(
             Self,
             success: cluster => new MemberMessage.QuarantineAnswered(by, cluster),

@@ -83,7 +83,13 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SecretSour
 
         var json = string.Concat(plain.Select(unit => $@"\\u{(int)unit:x4}"));
         var url = string.Concat(Encoding.UTF8.GetBytes(plain).Select(octet => $"%{octet:x2}"));
-        return $@"(?:(?i:{json}|{url})|\\?{Regex.Escape(plain)}{(plain == " " ? @"|\+" : "")})";
+        var special = plain switch
+        {
+            " " => @"|\+",
+            "\t" => @"|\\t",
+            _ => "",
+        };
+        return $@"(?:(?i:{json}|{url})|\\?{Regex.Escape(plain)}{special})";
     }
 
     private static string Read(string name, SecretSource secret)

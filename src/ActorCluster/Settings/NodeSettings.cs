@@ -61,6 +61,9 @@ public sealed record NodeSettings(
     /// <summary>Where this node listens; null: at its addresses among the members.</summary>
     internal System.Net.IPAddress? ListenHost { get; init; }
 
+    /// <summary>The node has its data already, so a look-up of the members must not claim a nameless learner for it.</summary>
+    internal bool HasJoined { get; init; }
+
     /// <summary>What is encrypted.</summary>
     internal TlsSettings Tls { get; init; } = new();
 

@@ -14,15 +14,15 @@ internal sealed class SharedFile : IDisposable
     public const string Remedy =
         "If it is damaged, stop the node and move the file away: the node gets from the others all that they have";
 
-    /// <summary>SQLite's <c>user_version</c> between <see cref="Begin"/> and <see cref="End"/>.</summary>
-    private const int InUse = 1;
-
     private const string Schema = """
         PRAGMA journal_mode = WAL;
         PRAGMA synchronous = FULL;
         CREATE TABLE IF NOT EXISTS replica (id TEXT NOT NULL, start INTEGER NOT NULL);
         CREATE TABLE IF NOT EXISTS states (key TEXT NOT NULL PRIMARY KEY, state BLOB NOT NULL) WITHOUT ROWID;
         """;
+
+    /// <summary>SQLite's <c>user_version</c> from this process's <see cref="Begin"/> until <see cref="End"/> sets it to 0.</summary>
+    private static readonly int InUse = RandomNumberGenerator.GetInt32(1, int.MaxValue);
 
     private readonly Lock _gate = new();
     private readonly SqliteConnection _connection;
@@ -62,7 +62,7 @@ internal sealed class SharedFile : IDisposable
             {
                 Execute("INSERT INTO replica (id, start) VALUES ($0, 1)", id);
             }
-            else if (Number("PRAGMA user_version") == InUse)
+            else if (Number("PRAGMA user_version") != 0)
             {
                 Execute("UPDATE replica SET id = $0", id);
             }
@@ -79,12 +79,15 @@ internal sealed class SharedFile : IDisposable
         }
     }
 
-    /// <summary>Notes an orderly stop.</summary>
+    /// <summary>Notes an orderly stop with everything written. The mark of an earlier process's crash stays.</summary>
     public void End()
     {
         lock (_gate)
         {
-            Execute("PRAGMA user_version = 0");
+            if (Number("PRAGMA user_version") == InUse)
+            {
+                Execute("PRAGMA user_version = 0");
+            }
         }
     }
 

@@ -37,7 +37,10 @@ internal sealed class SharedStore : ReceiveActor
         using var file = _file;
         try
         {
-            file?.End();
+            if (!_isWriting && _states.Count == 0)
+            {
+                file?.End();
+            }
         }
         catch (SqliteException cause)
         {

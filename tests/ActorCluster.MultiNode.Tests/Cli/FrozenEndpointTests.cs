@@ -44,6 +44,7 @@ public sealed class FrozenEndpointTests : IDisposable
         await using var served = await ServedNode.AloneAsync();
         await using var cut = new ServedNode("n1", ServedNode.Member("n1") + ServedNode.Member("n2"));
         await cut.StartAsync();
+        await Processes.MemberCommands.GetAsync(served.Client, "k");
         using var both = new ClusterClient([cut.Client, served.Client]);
         Assert.Equal(2, (await both.PutAsync(new() { Key = ByteString.CopyFromUtf8("k") }, default)).Header.Revision);
 

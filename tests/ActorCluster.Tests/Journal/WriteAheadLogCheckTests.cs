@@ -69,6 +69,17 @@ public sealed class WriteAheadLogCheckTests : IDisposable
         }
     }
 
+    [Fact]
+    public void A_frame_header_that_is_torn_between_two_sectors_ends_no_commit()
+    {
+        const int CommitWordOfFrame41 = 32 + (41 * (24 + 4096)) + 4;
+        Write(1);
+        Write(1, bytes: 300_000);
+        var log = Log;
+        log[CommitWordOfFrame41 + 3] = 9;
+        Assert.Equal(1, Recover(log));
+    }
+
     private void Write(int commits, int bytes = 100)
     {
         for (var i = 0; i < commits; i++)

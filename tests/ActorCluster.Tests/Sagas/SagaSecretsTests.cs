@@ -69,6 +69,10 @@ public class SagaSecretsTests(SagaHost host)
     }
 
     [Fact]
+    public void A_tab_in_a_secret_may_be_escaped_too() =>
+        Assert.Equal("***", SagaSecrets.Hide(@"a\tb", [new UsedSecret("X-Key", null!, "a\tb")]));
+
+    [Fact]
     public void The_beginning_of_a_secret_is_hidden_where_an_answer_broke_off() =>
         Assert.Equal("is ***", SagaSecrets.HideAtEnd("is sesa", [new UsedSecret("X-Key", null!, "sesame")]));
 

@@ -24,6 +24,16 @@ public sealed class SharedFileTests : IDisposable
     }
 
     [Fact]
+    public void A_process_that_has_not_begun_leaves_the_mark_of_a_crash()
+    {
+        using var file = new SharedFile(Database);
+        var first = file.Begin();
+        Execute("PRAGMA user_version = -1");
+        file.End();
+        Assert.NotEqual(first.Replica, file.Begin().Replica);
+    }
+
+    [Fact]
     public void A_row_of_an_earlier_release_is_read_and_a_changed_row_is_refused()
     {
         var ten = CounterState.Zero.Add(new Writer(new ReplicaId(1), 1), 10)!;
