@@ -70,7 +70,7 @@ internal sealed class HostConnections(HttpMessageHandler inner) : DelegatingHand
         }
         catch (Exception cause) when (cause is SocketException or TimeoutException)
         {
-            var reason = cause is TimeoutException ? $"no name server answers for {host}" : cause.Message;
+            var reason = cause is TimeoutException ? $"no name server answers within {LookUpWithin.TotalSeconds} s" : cause.Message;
             throw new HttpRequestException(HttpRequestError.NameResolutionError, reason);
         }
 

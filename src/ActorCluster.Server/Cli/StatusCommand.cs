@@ -90,6 +90,11 @@ internal static class StatusCommand
             Console.WriteLine(difference);
         }
 
+        foreach (var row in rows.Where(row => row.Role == "unreachable"))
+        {
+            Console.WriteLine($"{row.Name} is not reached: {PlainText.OneLine(row.Error!)}");
+        }
+
         foreach (var names in from row in rows from warning in row.Warnings group row.Name by warning)
         {
             Console.WriteLine($"{string.Join(", ", names)} {(names.Count() == 1 ? "warns" : "warn")}: {names.Key}");

@@ -29,6 +29,7 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(timeout);
         socket.NoDelay = true;
+        var place = socket.RemoteEndPoint;
         var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
@@ -44,7 +45,7 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
                 var reason = cause is OperationCanceledException
                     ? $"it has not answered within {timeout.TotalSeconds} s"
                     : $"compare actorcluster.tls.peers of both nodes: {cause.Message}";
-                log.Warning("TLS with {0} has failed; {1}", host, reason);
+                log.Warning("TLS with {0} has failed; {1} (at {2})", host, reason, place);
             }
 
             return null;

@@ -49,6 +49,9 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
+    /// <summary>This side has connected, so it knows which system should answer.</summary>
+    public bool IsDialled { get; init; }
+
     /// <summary>Ends with the connection. The result: whether everything that was accepted was sent.</summary>
     public Task<bool> WhenClosed => _closed.Task;
 
@@ -221,7 +224,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     {
         // The first frame is a greeting of some hundred bytes: whatever else connects here is not given memory for a large one.
         var limit = BufferBytes - HeaderBytes;
-        var filled = 0;
+        var (filled, isGreeted) = (0, false);
         while (await ReadAsync(buffer.AsMemory(filled)) is > 0 and var received)
         {
             var listener = await ReadHandlerSource.Task;
@@ -247,7 +250,15 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
                 var payload = buffer.AsMemory(taken + HeaderBytes, there);
                 taken += HeaderBytes + there;
                 var frame = there == length ? ByteString.CopyFrom(payload.Span) : await ReceiveRestAsync(payload, (int)length);
-                limit = _maxFrameBytes;
+                if (!isGreeted && IsDialled && PeerGreeting.StrangerIn(frame.Memory, RemoteAddress) is { } stranger)
+                {
+                    _log.Warning(
+                        "{0}:{1} leads to {2}, where {3} answers: a name is stale, or an address is not written as in that node's file",
+                        RemoteAddress.Host, RemoteAddress.Port, _socket.RemoteEndPoint, stranger);
+                    return;
+                }
+
+                (limit, isGreeted) = (_maxFrameBytes, true);
                 if (!Volatile.Read(ref _isClosing))
                 {
                     listener.Notify(new InboundPayload(frame));

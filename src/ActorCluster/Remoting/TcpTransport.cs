@@ -82,7 +82,7 @@ internal sealed class TcpTransport : Transport
             var tls = _encryption is null ? null
                 : await _encryption.ConnectAsync(socket, host, _stopping.Token)
                     ?? throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
-            return Begin(socket, tls, remoteAddress);
+            return Begin(socket, tls, remoteAddress, isDialled: true);
         }
         catch (Exception cause) when (cause is IOException or SocketException or OperationCanceledException)
         {
@@ -136,7 +136,7 @@ internal sealed class TcpTransport : Transport
             var tls = _encryption is null ? null : await _encryption.AcceptAsync(socket, host, _stopping.Token);
             if (_encryption is null || tls is not null)
             {
-                remoting.Notify(new InboundAssociation(Begin(socket, tls, AddressOf(host, remote.Port))));
+                remoting.Notify(new InboundAssociation(Begin(socket, tls, AddressOf(host, remote.Port), isDialled: false)));
             }
         }
         catch (SocketException cause)
@@ -146,7 +146,7 @@ internal sealed class TcpTransport : Transport
         }
     }
 
-    private TcpAssociation Begin(Socket socket, SslStream? tls, Address remoteAddress)
+    private TcpAssociation Begin(Socket socket, SslStream? tls, Address remoteAddress, bool isDialled)
     {
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
@@ -160,7 +160,10 @@ internal sealed class TcpTransport : Transport
             socket.ReceiveBufferSize = _settings.ReceiveBufferBytes;
         }
 
-        var association = new TcpAssociation(_localAddress!, remoteAddress, socket, tls, _settings, _flushWait, _log);
+        var association = new TcpAssociation(_localAddress!, remoteAddress, socket, tls, _settings, _flushWait, _log)
+        {
+            IsDialled = isDialled,
+        };
         _associations[association] = true;
         _ = ForgetAsync(association);
         association.Start();

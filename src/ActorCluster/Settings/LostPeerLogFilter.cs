@@ -16,6 +16,7 @@ namespace ActorCluster.Settings;
 internal sealed partial class LostPeerLogFilter : LogFilterBase
 {
     private const string Remoting = "remoting";
+    private const string Transport = "TcpTransport";
     private const string Terminator = "remoting-terminator";
     private const string ConnectionActors = "/system/endpointManager/";
     private const string ProtocolActors = "/system/transports/";
@@ -36,7 +37,8 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
         }
 
         var isOfConnection = content.LogSource.Contains(ConnectionActors, StringComparison.Ordinal);
-        if (!isOfConnection && !content.LogSource.Contains(Remoting, StringComparison.Ordinal))
+        if (!isOfConnection && !content.LogSource.Contains(Remoting, StringComparison.Ordinal)
+            && !content.LogSource.Contains(Transport, StringComparison.Ordinal))
         {
             return LogFilterDecision.NoDecision;
         }
@@ -55,10 +57,11 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
         return isOfConnection && EndOfConnection().IsMatch(text) ? LogFilterDecision.Drop : LogFilterDecision.NoDecision;
     }
 
-    [GeneratedRegex(@"Tried to associate with unreachable remote address \[[^\]]*\]")]
+    [GeneratedRegex(@"(Tried to associate with unreachable remote|Quarantined) address \[[^\]]*\]|^\S+ leads to")]
     private static partial Regex Unreachable();
 
-    [GeneratedRegex("Disassociated|Removing receive buffers")]
+    /// <summary>Also gossip of shared data that reaches a new node before their first use there. It is repeated.</summary>
+    [GeneratedRegex(@"Disassociated|Removing receive buffers|Deserialization failed.*\[user,ddataReplicator\]")]
     private static partial Regex EndOfConnection();
 
     /// <summary>The message as it would be written; of exceptions only what they say, and not where they were thrown.</summary>

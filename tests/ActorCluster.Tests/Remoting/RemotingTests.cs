@@ -36,6 +36,19 @@ public sealed class RemotingTests() : TransportTestKit("maximum-frame-size = 640
         await other.Terminate();
     }
 
+    /// <summary>Remoting would file the other system's ID under the wrong address, and later quarantine it.</summary>
+    [Fact]
+    public async Task A_name_that_leads_to_another_system_gives_no_connection()
+    {
+        using var other = ActorSystem.Create("other", Config("""public-hostname = "n1.invalid", hostname = "127.0.0.1" """));
+        await EventFilter.Warning(contains: "where n1.invalid:").ExpectAsync(1, Patience, () =>
+        {
+            Sys.ActorSelection($"{Echo(other).WithHost("localhost")}/user/echo").Tell("hello");
+            return Task.CompletedTask;
+        });
+        await other.Terminate();
+    }
+
     [Fact]
     public async Task A_message_over_the_limit_is_refused_with_its_size_and_the_next_one_arrives()
     {

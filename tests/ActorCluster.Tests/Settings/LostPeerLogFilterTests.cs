@@ -49,6 +49,13 @@ public sealed class LostPeerLogFilterTests
         Assert.False(_filter.ShouldTryKeepMessage(new Warning(Connection, typeof(LostPeerLogFilterTests), message), out _));
     }
 
+    [Fact]
+    public void Gossip_of_shared_data_that_a_new_node_cannot_read_yet_is_dropped()
+    {
+        Assert.False(IsKept(Connection, "Deserialization failed for message with serializer id [6] addressed to [user,ddataReplicator]."));
+        Assert.True(IsKept(Connection, "Deserialization failed for message with serializer id [6] addressed to [user,raft]."));
+    }
+
     private bool IsKept(string source, string message) =>
         _filter.ShouldTryKeepMessage(new Warning(source, typeof(LostPeerLogFilterTests), message), out _);
 
