@@ -20,6 +20,8 @@ namespace ActorCluster;
 public sealed partial class ClusterNode
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(8);
+
+    private Task? _stopping;
     private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -111,9 +113,12 @@ public sealed partial class ClusterNode
 
     /// <summary>
     /// Hands leadership over where this node has it, leaves the cluster's gossip and stops all actors; what waits is told that its
-    /// outcome is unknown. Takes a few seconds at most.
+    /// outcome is unknown. Takes a few seconds. If an actor is blocked, for example in a projection, it returns after half a minute at
+    /// most, and the folder stays claimed.
     /// </summary>
-    public async Task StopAsync()
+    public Task StopAsync() => LazyInitializer.EnsureInitialized(ref _stopping, StopOnceAsync);
+
+    private async Task StopOnceAsync()
     {
         await StepAsideAsync();
         var shutdown = CoordinatedShutdown.Get(System).Run(CoordinatedShutdown.ClrExitReason.Instance);
@@ -122,8 +127,14 @@ public sealed partial class ClusterNode
             System.Log.Warning("The orderly stop takes longer than {0} s; stopping at once.", StopTimeout.TotalSeconds);
         }
 
-        await System.Terminate();
-        await WhenTerminated;
+        var ended = Task.WhenAll(System.Terminate(), WhenTerminated);
+        if (await Task.WhenAny(ended, Task.Delay(2 * StopTimeout)) != ended)
+        {
+            System.Log.Error("An actor does not end, and is left behind. Is a projection blocked?");
+            return;
+        }
+
+        await ended;
     }
 
     /// <summary>Not on the system's termination: Akka.NET does not wait for what was registered there.</summary>

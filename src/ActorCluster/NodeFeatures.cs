@@ -66,7 +66,11 @@ internal sealed class NodeFeatures
     {
         var time = new SchedulerTime(system.Scheduler);
         topics = new Topics(replica, topicNews, settings.Events, time);
-        sagas = new SagaClient(replica, registry, sagaNews, time) { Calls = new(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls))) };
+        var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
+        {
+            Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
+        };
+        sagas = new SagaClient(replica, registry, sagaNews, time) { Calls = calls };
         system.RegisterOnTermination(topicNews.Close);
         system.RegisterOnTermination(sagaNews.Close);
         system.RegisterOnTermination(http.Dispose);

@@ -92,9 +92,17 @@ public sealed class ActorClusterOptions
         {
             ScopedInstance.EnsureServicesOf<T>(services);
             var scopes = services.GetRequiredService<IServiceScopeFactory>();
-            return new ProjectionClass(declaration, work => ScopedInstance.UseAsync<T, bool>(scopes, Run(work)).GetAwaiter().GetResult());
+            return new ProjectionClass(declaration, work => OffTheActor(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))));
         });
         return this;
+
+        // On this thread, but not on the actor's scheduler: what the class awaits would continue in the mailbox of the actor that waits.
+        static void OffTheActor(Func<Task> use)
+        {
+            var task = new Task(() => use().GetAwaiter().GetResult());
+            task.RunSynchronously(TaskScheduler.Default);
+            task.GetAwaiter().GetResult();
+        }
 
         static Func<T, Task<bool>> Run(Action<Projection> work) => projection =>
         {

@@ -6,6 +6,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Hosting;
@@ -31,6 +32,7 @@ internal sealed class HostedNode : IAsyncDisposable
         options.ServesClients &= HostSettings.ServesClients(options.Configuration ?? host);
         var loggers = services.GetService<ILoggerFactory>();
         Setup[] setups = loggers is null ? [] : [new HostLoggerSetup(loggers)];
+        setups = services.GetService<IHostApplicationLifetime>() is { } lifetime ? [.. setups, new ApplicationStart(lifetime)] : setups;
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];

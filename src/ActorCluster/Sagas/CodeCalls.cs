@@ -11,11 +11,16 @@ internal sealed class CodeCalls(ILoggingAdapter log)
 {
     private readonly ConcurrentDictionary<Task, bool> _running = new();
 
+    /// <summary>Null without a host.</summary>
+    public ApplicationStart? Start { get; init; }
+
     /// <summary>The calls that have not returned, also those that their sagas no longer wait for.</summary>
     public ICollection<Task> Running => _running.Keys;
 
     public async Task<string> RunAsync(SagaStepAction action, SagaStepContext step, CancellationToken cancellation)
     {
+        using var own = new CancellationTokenSource();
+        using var link = cancellation.Register(Cancel);
         var call = CallAsync();
         _running[call] = true;
         try
@@ -39,7 +44,20 @@ internal sealed class CodeCalls(ILoggingAdapter log)
             // Unlike Task.Run, this stays in the context of a seeded run.
             await Task.Yield();
             cancellation.ThrowIfCancellationRequested();
-            return await action(step, cancellation);
+            return await action(step, own.Token);
+        }
+
+        // The step's callbacks run on the thread that cancels. On a timer's thread their exception would end the process.
+        void Cancel()
+        {
+            try
+            {
+                own.Cancel();
+            }
+            catch (AggregateException cause)
+            {
+                log.Warning(cause, "A saga step has thrown while it was canceled");
+            }
         }
     }
 }

@@ -43,6 +43,11 @@ internal sealed class SagaAttempt(
         if (action is null)
             return new StepOutcome.Succeeded(default) { IsSkipped = true };
 
+        if (definition.Json.IsEmpty && calls?.Start is { } start)
+        {
+            await start.WhenReadyForAsync(saga.StartedUnixMs, cancellationToken);
+        }
+
         // What this thread did before belongs to other traces.
         Activity.Current = null;
         Traces.Enter(saga.Trace);

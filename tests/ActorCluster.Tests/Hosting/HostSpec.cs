@@ -4,6 +4,7 @@ using ActorCluster.Breakers;
 using ActorCluster.Events;
 using ActorCluster.Hosting;
 using ActorCluster.Kv;
+using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
@@ -164,6 +165,37 @@ public sealed class HostSpec : IDisposable
         var app = WebApplication.CreateSlimBuilder().Build();
         var error = Assert.Throws<InvalidOperationException>(() => app.MapActorCluster());
         Assert.Contains("builder.Services.AddActorCluster()", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Steps_of_earlier_sagas_wait_until_the_host_has_started()
+    {
+        var (isPrepared, calls) = (false, System.Threading.Channels.Channel.CreateUnbounded<bool>());
+        var saga = SagaDefinition.Named("slow").WithStepTimeout(TimeSpan.FromHours(1)).Step("a", async (_, token) =>
+        {
+            calls.Writer.TryWrite(isPrepared);
+            await new TaskCompletionSource().Task.WaitAsync(token);
+            return "";
+        });
+        var quick = SagaDefinition.Named("quick").Step("a", (_, _) => Task.FromResult(""));
+        using var patience = new CancellationTokenSource(LocalCluster.Patience);
+        using (var first = Build(configure: node => node.AddSaga(saga)))
+        {
+            await first.StartAsync();
+            (await first.Services.GetRequiredService<ISagas>().StartAsync("old", "slow", "{}")).EnsureSuccess();
+            await calls.Reader.ReadAsync(patience.Token);
+            await first.StopAsync();
+        }
+
+        using var host = Build(configure: node => node.AddSaga(saga).AddSaga(quick));
+        var sagas = host.Services.GetRequiredService<ISagas>();
+        await host.Services.GetRequiredService<ClusterNode>().WhenServing;
+        (await sagas.StartAsync("new", "quick", "{}")).EnsureSuccess();
+        await sagas.WhenEndedAsync("new", patience.Token);
+        isPrepared = true;
+        await host.StartAsync();
+        Assert.True(await calls.Reader.ReadAsync(patience.Token));
+        await host.StopAsync();
     }
 
     private IHost Build(

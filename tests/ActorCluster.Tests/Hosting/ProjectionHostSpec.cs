@@ -59,10 +59,11 @@ public sealed class ProjectionHostSpec : IDisposable
 
         public static int Of(string item) => item.Length;
 
-        public ValueTask DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
+            // On the actor's scheduler this would wait for the actor, which waits for this.
+            await Task.Yield();
             Disposed++;
-            return ValueTask.CompletedTask;
         }
     }
 
