@@ -115,6 +115,7 @@ internal static class SnapshotCommand
 
             var backup = new BackupFile(part);
             File.Move(part, path, overwrite: true);
+            Snapshots.DiskFolder.FlushFolder(Path.GetDirectoryName(path)!);
             return backup;
         }
         finally

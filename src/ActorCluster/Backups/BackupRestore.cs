@@ -13,6 +13,8 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
 
     public string Checksum => backup.Checksum;
 
+    public SnapshotId SnapshotId => new(backup.Beginning.Applied);
+
     /// <summary>Tells an operator which founders begin with other data, and what to do.</summary>
     public static string Disagreement(ClusterBootstrap bootstrap)
     {
@@ -57,7 +59,7 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
             return null;
         }
 
-        var id = new SnapshotId(backup.Beginning.Applied);
+        var id = SnapshotId;
         using var part = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(settings))).Restore(id);
         foreach (var piece in backup.Rest().Prepend(backup.Beginning.For(members)))
         {

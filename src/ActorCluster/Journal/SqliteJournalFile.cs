@@ -60,9 +60,12 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
     /// <returns>How many there were, and the last one's sequence number.</returns>
     public (int Count, long Last) Read(string persistenceId, long from, long to, long max, Action<EventRow> read) => Use(() =>
     {
+        // A mark behind an event that is kept is of a deletion that has not ended, or a flipped bit. It must leave no gap.
         var rows = Statement("""
             SELECT sequence_number, message, manifest, identifier, writer_uuid, created FROM journal
-            WHERE persistence_id = ? AND sequence_number BETWEEN ? AND ? AND deleted = 0 ORDER BY sequence_number LIMIT ?
+            WHERE persistence_id = ?1 AND sequence_number BETWEEN ?2 AND ?3
+              AND (deleted = 0 OR sequence_number > (SELECT MIN(sequence_number) FROM journal WHERE persistence_id = ?1 AND deleted = 0))
+            ORDER BY sequence_number LIMIT ?4
             """).With(persistenceId, from, to, max);
         var (count, last, bytes) = (0, 0L, 0L);
         while (bytes < MaxBytesAtOnce && rows.Step())

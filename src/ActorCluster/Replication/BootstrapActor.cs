@@ -1,6 +1,7 @@
 using ActorCluster.Backups;
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
+using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;
 
@@ -169,6 +170,12 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         {
             case BootstrapOutcome.Waiting:
                 break;
+            case BootstrapOutcome.Begun when HasEarlierSnapshot():
+                _isGreeting = false;
+                var lost = $"The journal is empty, but {DataDirectory.SnapshotsFolder(_parts.Settings)} has snapshots: its log is lost. "
+                    + "If no other member has the data, bring the journal back, or restore a backup into an empty data directory.";
+                _parts.Fault.Report(DataErrorMessages.Damaged(_parts.Settings, lost), null, NodeFailureKind.Damaged);
+                break;
             case BootstrapOutcome.Begun begun when (_restore is null ? begun.Events : _restore.Install(begun.Events)) is { } events:
                 Begin(new JournalBegun(events));
                 break;
@@ -194,6 +201,10 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 throw new ArgumentOutOfRangeException(nameof(outcome), outcome, "an outcome that no founding has");
         }
     }
+
+    /// <summary>A new log would later be taken to continue it. An interrupted restore leaves the backup's own.</summary>
+    private bool HasEarlierSnapshot() =>
+        new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(_parts.Settings))).List().Any(id => id != _restore?.SnapshotId);
 
     private void Begin(JournalBegun begun)
     {

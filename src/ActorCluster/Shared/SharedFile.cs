@@ -56,6 +56,12 @@ internal sealed class SharedFile : IDisposable
     {
         lock (_gate)
         {
+            // A row's checksum cannot tell that another row is missing.
+            if (Number("SELECT COUNT(*) FROM pragma_quick_check WHERE quick_check <> 'ok'") > 0)
+            {
+                throw new SqliteException("its pages are damaged", SQLitePCL.raw.SQLITE_CORRUPT);
+            }
+
             using var transaction = _connection.BeginTransaction();
             var id = RandomNumberGenerator.GetHexString(16, lowercase: true);
             if (Execute("UPDATE replica SET start = start + 1") == 0)

@@ -33,16 +33,14 @@ internal sealed partial class DiskFolder(string path) : ISnapshotFolder
     public void Rename(string from, string to)
     {
         File.Move(At(from), At(to), overwrite: true);
-        FlushFolder();
+        FlushFolder(path);
     }
 
     /// <inheritdoc />
     public void Delete(string name) => File.Delete(At(name));
 
-    private string At(string name) => System.IO.Path.Combine(path, name);
-
     /// <summary>A new name is on the disk only once its folder is; on Windows the file system's own log sees to that.</summary>
-    private void FlushFolder()
+    public static void FlushFolder(string path)
     {
         if (OperatingSystem.IsWindows())
         {
@@ -63,6 +61,8 @@ internal sealed partial class DiskFolder(string path) : ISnapshotFolder
             throw new IOException($"the folder {path} cannot be flushed: {error}");
         }
     }
+
+    private string At(string name) => System.IO.Path.Combine(path, name);
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     private static extern int OpenFolder([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);

@@ -133,6 +133,12 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         _events.UseOnly(begin.EventFiles);
         var isBegun = Try($"{begin.Id} cannot be written", () =>
         {
+            if (begin.EventFiles.Select(file => file.Name).Except(folder.Names()).FirstOrDefault() is { } gone)
+            {
+                // It would replace the log, and could never be loaded.
+                throw new IOException($"the event file {gone} is gone: put it back, or repair this member");
+            }
+
             _writing = (begin.Id, begin.At, begin.EventFiles.Sum(file => file.Length), _files.Write(begin.Id));
             if (begin.EventFiles.Count > 0)
             {

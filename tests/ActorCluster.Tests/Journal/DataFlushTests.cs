@@ -47,5 +47,18 @@ public sealed class DataFlushTests : IDisposable
         Assert.NotEqual(DateTime.UnixEpoch, flushed);
     }
 
+    [Fact]
+    public void A_stray_mark_of_deletion_hides_no_event_behind_one_that_is_kept()
+    {
+        using var file = new SqliteJournalFile($"Data Source={Database}", null);
+        file.Write([Row(1), Row(2), Row(3), Row(4)]);
+        file.Delete("a", 1, 10);
+        using var other = new Microsoft.Data.Sqlite.SqliteConnection($"Data Source={Database};Pooling=False");
+        other.Open();
+        using var flip = new Microsoft.Data.Sqlite.SqliteCommand("UPDATE journal SET deleted = 1 WHERE sequence_number > 2", other);
+        flip.ExecuteNonQuery();
+        Assert.Equal((3, 4), file.Read("a", 1, 9, 9, _ => { }));
+    }
+
     private static EventRow Row(long number) => new(number, [1], "", 1, "writer", 0) { PersistenceId = "a" };
 }

@@ -47,6 +47,22 @@ public sealed class SharedFileTests : IDisposable
         Assert.Throws<FormatException>(file.Read);
     }
 
+    [Fact]
+    public void A_page_that_has_lost_a_row_is_refused()
+    {
+        using (var written = new SharedFile(Database))
+        {
+            written.Write([new("a", CounterState.Zero), new("b", CounterState.Zero)]);
+        }
+
+        const int CellCountOfThirdPage = (2 * 4096) + 4;
+        var bytes = File.ReadAllBytes(Database);
+        Assert.Equal(2, bytes[CellCountOfThirdPage]--);
+        File.WriteAllBytes(Database, bytes);
+        using var file = new SharedFile(Database);
+        Assert.Throws<SqliteException>(() => file.Begin());
+    }
+
     private void Execute(string sql)
     {
         using var connection = new SqliteConnection($"Data Source={Database};Pooling=False");

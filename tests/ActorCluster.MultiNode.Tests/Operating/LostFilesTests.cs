@@ -1,0 +1,43 @@
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.Settings;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Operating;
+
+public sealed class LostFilesTests
+{
+    private const string Often = "actorcluster.snapshot.entries = 5";
+
+    [Fact]
+    public async Task A_sole_member_with_snapshots_and_no_journal_founds_no_empty_cluster()
+    {
+        await using var node = await ServedNode.AloneAsync(Often);
+        await PublishUntilAsync(node, "*.snapshot");
+        await node.StopAsync();
+        Array.ForEach(Directory.GetFiles(node.Node.Settings.DataDirectory, "journal.db*"), File.Delete);
+
+        await node.StartAsync();
+
+        await Eventually.HoldsAsync("it stops", () => node.Node.Failed?.Kind == NodeFailureKind.Damaged);
+    }
+
+    [Fact]
+    public async Task A_snapshot_whose_event_file_is_gone_is_not_taken_for_whole()
+    {
+        await using var node = await ServedNode.AloneAsync(Often);
+        Array.ForEach(await PublishUntilAsync(node, "*.events"), File.Delete);
+
+        await Eventually.HoldsAsync("it warns", async () =>
+        {
+            await node.Node.Keys.PutAsync("k", "v");
+            return node.Node.Status().Warnings.Any(text => text.Contains("snapshot could not be written", StringComparison.Ordinal));
+        });
+    }
+
+    private static Task<string[]> PublishUntilAsync(ServedNode node, string pattern) => Eventually.GetAsync(pattern, async () =>
+    {
+        await node.Node.Topics.PublishAsync("t", [new Core.Events.NewEvent("", "", new byte[1 << 20])]);
+        var folder = DataDirectory.SnapshotsFolder(node.Node.Settings);
+        return Directory.Exists(folder) && Directory.GetFiles(folder, pattern) is [_, ..] files ? files : null;
+    });
+}
