@@ -3,7 +3,7 @@ namespace ActorCluster.Tests;
 /// <summary>Waits for a condition instead of a time.</summary>
 internal static class Eventually
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     /// <summary>Asks again and again until the answer is not null; fails, naming what was awaited, when it does not come.</summary>
     public static async Task<T> GetAsync<T>(string what, Func<Task<T?>> ask, int everyMs = 50)

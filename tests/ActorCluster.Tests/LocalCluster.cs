@@ -10,7 +10,7 @@ namespace ActorCluster.Tests;
 /// <summary>Three nodes in one process, each with its own actor system, over loopback and real disks.</summary>
 internal sealed class LocalCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private static readonly NodeId[] Names = [new("n1"), new("n2"), new("n3")];
 

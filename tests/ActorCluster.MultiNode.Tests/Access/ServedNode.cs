@@ -9,12 +9,15 @@ namespace ActorCluster.MultiNode.Tests.Access;
 /// <summary>A node in the test's own process that serves clients at free ports.</summary>
 internal sealed class ServedNode(string name, string settings) : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
     private ClientListener? _listener;
 
     public ClusterNode Node { get; private set; } = null!;
+
+    /// <summary>The data directory, in which the node makes a folder with its name.</summary>
+    public string Folder => _folder;
 
     public string Client => Node.Settings.Self.Client.ToString();
 

@@ -45,6 +45,8 @@ public sealed class FrozenEndpointTests : IDisposable
         await using var cut = new ServedNode("n1", ServedNode.Member("n1") + ServedNode.Member("n2"));
         await cut.StartAsync();
         await Processes.MemberCommands.GetAsync(served.Client, "k");
+        using var warm = new ClusterClient([served.Client]);
+        (await warm.SendAsync(HttpMethod.Get, "/livez", null, default)).Dispose(); // The first request builds the table of routes.
         using var both = new ClusterClient([cut.Client, served.Client]);
         Assert.Equal(2, (await both.PutAsync(new() { Key = ByteString.CopyFromUtf8("k") }, default)).Header.Revision);
 

@@ -19,6 +19,7 @@ public sealed class ListenHostTests
             }
             """);
         await node.StartAsync();
+        await node.Node.WhenServing.WaitAsync(ServedNode.Patience);
         foreach (var port in ports)
         {
             using var connection = new TcpClient("127.0.0.1", port);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using System.Runtime.Versioning;
 using ActorCluster.Hocon;
 using ActorCluster.MultiNode.Tests.Access;
@@ -67,14 +68,20 @@ public sealed class NodeProcessTests : IDisposable
         var start = OperatingSystem.IsLinux() ? new("prlimit", ["--nofile=700", node.FileName, .. node.ArgumentList]) : node;
         start.RedirectStandardOutput = true;
         using var process = Process.Start(start)!;
-        var idle = Enumerable.Range(0, 900).Select(_ => new System.Net.Sockets.TcpClient()).ToList();
+        var idle = Enumerable.Range(0, 900).Select(_ => new TcpClient()).ToList();
         try
         {
             Assert.True(await process.PrintsAsync("serves clients"));
             using var early = new Server.Client.ClusterClient([client.ToString()]);
             await early.CallAsync(HttpMethod.Get, "/status", null, default);
-            idle.ForEach(connection => connection.Connect(client.Host, client.Port));
-            await early.CallAsync(HttpMethod.Post, "/v1/shared/counters/c", """{"add": 1}""", default);
+            foreach (var connection in idle)
+            {
+                // The node resets a connection beyond its limit, which can arrive before Connect returns.
+                var refusal = Record.Exception(() => connection.Connect(client.Host, client.Port));
+                Assert.True(refusal is null or SocketException { SocketErrorCode: SocketError.ConnectionReset }, refusal?.ToString());
+            }
+
+            await early.CallAsync(HttpMethod.Post, "/v1/shared/counters/c?within=60s", """{"add": 1}""", default);
 
             idle.ForEach(connection => connection.Dispose());
             await Eventually.HoldsAsync("a new client is served", async () =>

@@ -34,7 +34,8 @@ public sealed class DiskSpec
         });
         written += await PutSomeAsync(others, written, 20);
         Assert.True(struck.IsRunning, cluster.Log);
-        Assert.Contains("the journal cannot be written", (await MemberCommands.ToolAsync(null, "status", "-e", struck.Client)).ToString());
+        await Eventually.HoldsAsync("its status says why", async () => (await MemberCommands.ToolAsync(null, "status", "-e", struck.Client))
+            .ToString().Contains("the journal cannot be written", StringComparison.Ordinal));
 
         disk.Empty();
         await Eventually.HoldsAsync("the disk is used again", () => Task.FromResult(

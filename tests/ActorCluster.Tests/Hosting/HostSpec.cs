@@ -182,6 +182,7 @@ public sealed class HostSpec : IDisposable
         using (var first = Build(configure: node => node.AddSaga(saga)))
         {
             await first.StartAsync();
+            await first.Services.GetRequiredService<ClusterNode>().WhenServing;
             (await first.Services.GetRequiredService<ISagas>().StartAsync("old", "slow", "{}")).EnsureSuccess();
             await calls.Reader.ReadAsync(patience.Token);
             await first.StopAsync();

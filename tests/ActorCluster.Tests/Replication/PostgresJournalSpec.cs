@@ -88,12 +88,13 @@ public sealed class PostgresJournalSpec(PostgresServer server)
         await using var cluster = await LocalCluster.StartAsync($"journal {{ database = postgresql, connection-string = \"{database}\" }}");
         var (struck, table) = (cluster.Nodes[0], cluster.Nodes[0].Settings.Journal.Table);
         var kept = PostgresServer.Query(database, $"SELECT max(ordering) FROM {table}");
-        await struck.Topics.PublishAsync("t", [new NewEvent("type", "key", "lost"u8.ToArray())]);
-        await struck.Topics.PublishAsync("t", [new NewEvent("type", "key", "lost"u8.ToArray())]);
-        await Eventually.HoldsAsync("it is on its disk", () =>
-            PostgresServer.Query(database, $"SELECT count(*) > 1 FROM {table} WHERE ordering > {kept}") is true);
+        await Eventually.HoldsAsync("two writes are on its disk", async () =>
+        {
+            await struck.Topics.PublishAsync("t", [new NewEvent("type", "key", "lost"u8.ToArray())]);
+            return PostgresServer.Query(database, $"SELECT count(*) > 1 FROM {table} WHERE ordering > {kept}") is true;
+        });
 
-        PostgresServer.Execute(database, $"DELETE FROM {table} WHERE ordering > {kept}; ALTER TABLE {table} ADD CHECK (false) NOT VALID");
+        PostgresServer.Execute(database, $"ALTER TABLE {table} ADD CHECK (false) NOT VALID; DELETE FROM {table} WHERE ordering > {kept}");
         _ = cluster.Nodes[1].Topics.PublishAsync("t", [new NewEvent("type", "key", "next"u8.ToArray())]);
 
         await Eventually.HoldsAsync("it stops", () => struck.Failed?.Kind == NodeFailureKind.Damaged);
