@@ -17,7 +17,7 @@ internal static class PeerGreeting
     private const int Port = 3;
 
     /// <summary>The host and port of the system that greets; null if they are those that were dialled, or this is no greeting.</summary>
-    public static string? StrangerIn(ReadOnlyMemory<byte> frame, Address dialled)
+    public static string? UnexpectedSender(ReadOnlyMemory<byte> frame, Address dialled)
     {
         try
         {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -49,8 +50,11 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    /// <summary>This side has connected, so it knows which system should answer.</summary>
-    public bool IsDialled { get; init; }
+    /// <summary>Where this side has connected to; null if it has accepted the connection.</summary>
+    public IPEndPoint? Dialled { get; init; }
+
+    /// <summary>Called if another system answers than the one that was dialled, before the connection is closed.</summary>
+    public Action? OnWrongPeer { get; init; }
 
     /// <summary>Ends with the connection. The result: whether everything that was accepted was sent.</summary>
     public Task<bool> WhenClosed => _closed.Task;
@@ -250,11 +254,12 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
                 var payload = buffer.AsMemory(taken + HeaderBytes, there);
                 taken += HeaderBytes + there;
                 var frame = there == length ? ByteString.CopyFrom(payload.Span) : await ReceiveRestAsync(payload, (int)length);
-                if (!isGreeted && IsDialled && PeerGreeting.StrangerIn(frame.Memory, RemoteAddress) is { } stranger)
+                if (!isGreeted && Dialled is not null && PeerGreeting.UnexpectedSender(frame.Memory, RemoteAddress) is { } stranger)
                 {
                     _log.Warning(
                         "{0}:{1} leads to {2}, where {3} answers: a name is stale, or an address is not written as in that node's file",
-                        RemoteAddress.Host, RemoteAddress.Port, _socket.RemoteEndPoint, stranger);
+                        RemoteAddress.Host, RemoteAddress.Port, Dialled, stranger);
+                    OnWrongPeer?.Invoke();
                     return;
                 }
 

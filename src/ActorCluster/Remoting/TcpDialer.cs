@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Remoting;
 
@@ -10,17 +11,19 @@ internal static class TcpDialer
     private static readonly TimeSpan Attempt = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Tries all addresses in turn, and resolves them anew for each round.</summary>
+    /// <summary>Tries all addresses, and resolves them anew for each round.</summary>
     /// <exception cref="IOException">No address answered before <paramref name="giveUp"/>; the message is the last reason.</exception>
     public static async Task<Socket> ConnectAsync(Func<CancellationToken, Task<IPAddress[]>> resolve, int port, CancellationToken giveUp)
     {
         var reason = "its name was not resolved in time";
         while (!giveUp.IsCancellationRequested)
         {
-            foreach (var address in await TryAsync(resolve(giveUp).WaitAsync(giveUp)) ?? [])
+            if (await TryAsync(resolve(giveUp).WaitAsync(giveUp)) is { } addresses)
             {
                 reason = "no answer";
-                if (await TryAsync(ConnectAsync(new IPEndPoint(address, port), giveUp)) is { } socket)
+                using var round = CancellationTokenSource.CreateLinkedTokenSource(giveUp);
+                round.CancelAfter(Attempt * addresses.Length);
+                if (await TryAsync(HostConnections.FirstAsync(addresses, port, round.Token)) is { } socket)
                 {
                     return socket;
                 }
@@ -43,23 +46,6 @@ internal static class TcpDialer
                 reason = cause is SocketException ? cause.Message : reason;
                 return null;
             }
-        }
-    }
-
-    private static async Task<Socket> ConnectAsync(IPEndPoint endPoint, CancellationToken giveUp)
-    {
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(giveUp);
-        attempt.CancelAfter(Attempt);
-        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            await socket.ConnectAsync(endPoint, attempt.Token);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
         }
     }
 }

@@ -26,6 +26,7 @@ internal sealed class TcpTransport : Transport
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpAssociation, bool> _associations = new();
     private readonly PeerEncryption? _encryption;
+    private readonly WrongAddresses _wrong;
     private Socket? _listener;
     private Address? _localAddress;
 
@@ -39,6 +40,7 @@ internal sealed class TcpTransport : Transport
         _log = Logging.GetLogger(system, typeof(TcpTransport));
         _flushWait = system.Settings.Config.GetTimeSpan("akka.remote.flush-wait-on-shutdown");
         MaximumPayloadBytes = _settings.MaxPayloadBytes;
+        _wrong = new WrongAddresses(system.Scheduler, place => _associations.Keys.Any(open => place.Equals(open.Dialled)));
         var tls = system.Settings.Setup.Get<PeerTls>();
         _encryption = tls.HasValue ? new PeerEncryption(tls.Value, _settings.ConnectionTimeout / 2, _log) : null;
     }
@@ -77,8 +79,10 @@ internal sealed class TcpTransport : Transport
         Socket? socket = null;
         try
         {
-            var port = remoteAddress.Port!.Value;
-            socket = await TcpDialer.ConnectAsync(stop => HostAddresses.System.OfAsync(host, stop), port, giveUp.Token);
+            socket = await TcpDialer.ConnectAsync(
+                async stop => _wrong.Without(remoteAddress, await HostAddresses.System.OfAsync(host, stop)),
+                remoteAddress.Port!.Value,
+                giveUp.Token);
             var tls = _encryption is null ? null
                 : await _encryption.ConnectAsync(socket, host, _stopping.Token)
                     ?? throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
@@ -160,9 +164,11 @@ internal sealed class TcpTransport : Transport
             socket.ReceiveBufferSize = _settings.ReceiveBufferBytes;
         }
 
+        var dialled = isDialled ? (IPEndPoint?)socket.RemoteEndPoint : null;
         var association = new TcpAssociation(_localAddress!, remoteAddress, socket, tls, _settings, _flushWait, _log)
         {
-            IsDialled = isDialled,
+            Dialled = dialled,
+            OnWrongPeer = () => _wrong.Note(remoteAddress, dialled!.Address),
         };
         _associations[association] = true;
         _ = ForgetAsync(association);
