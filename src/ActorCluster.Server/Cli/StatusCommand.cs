@@ -67,6 +67,11 @@ internal static class StatusCommand
         try
         {
             var status = await channel.CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, patience.Token);
+            if (status.Header.MemberId != member.ID && names.TryGetValue(status.Header.MemberId, out var other))
+            {
+                return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, $"{other} answers at its address");
+            }
+
             var role = Readiness.RoleOf(status);
             return new Row(
                 member.Name, endpoint, role, status.RaftTerm, names.GetValueOrDefault(status.Leader, ""),

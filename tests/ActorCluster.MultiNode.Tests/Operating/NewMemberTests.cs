@@ -42,8 +42,20 @@ public sealed class NewMemberTests
         var nowhere = Server.Nodes.FreePorts.Take(1)[0];
         await using var node = new ServedNode("n2", $"{ServedNode.Member("n2")}actorcluster.join = [\"127.0.0.1:{nowhere}\"]");
         await node.StartAsync();
-        var write = await node.Node.Shared.Counter("c").IncrementAsync(1, new(Shared.SharedLevel.Majority, TimeSpan.FromSeconds(1)));
+        var counter = node.Node.Shared.Counter("c");
+        await counter.IncrementAsync(1, new(Shared.SharedLevel.One, TimeSpan.FromMinutes(1))); // The first use opens the store.
+        var write = await counter.IncrementAsync(1, new(Shared.SharedLevel.Majority, TimeSpan.FromSeconds(1)));
         Assert.False(write.IsReached);
+    }
+
+    [Fact]
+    public async Task The_status_does_not_take_another_member_for_the_one_that_it_asks()
+    {
+        await using var node = await ServedNode.AloneAsync("actorcluster.listen-host = \"0.0.0.0\"");
+        await node.Node.ChangeMembersAsync(Add("127.0.0.2:1", $"127.0.0.2:{node.Node.Settings.Self.Client.Port}"), default);
+
+        await Eventually.HoldsAsync("it names who answers", async () =>
+            (await node.RunAsync("status")).Output.Contains("n2 is not reached: n1 answers at its address", StringComparison.Ordinal));
     }
 
     [Fact]
