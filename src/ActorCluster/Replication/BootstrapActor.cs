@@ -77,6 +77,16 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             return;
         }
 
+        if (HasEarlierSnapshot())
+        {
+            // Before the first greeting, which would let empty founders begin a cluster.
+            _isGreeting = false;
+            var lost = $"The journal is empty, but {DataDirectory.SnapshotsFolder(_parts.Settings)} has snapshots: its log is lost. "
+                + "If no other member has the data, bring the journal back, or restore a backup into an empty data directory. Otherwise:";
+            _parts.Fault.Report(DataErrorMessages.Damaged(_parts.Settings, lost), null, NodeFailureKind.Damaged);
+            return;
+        }
+
         if (_parts.Settings.Join.Count > 0)
         {
             Ask(_parts.Settings);
@@ -169,12 +179,6 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         switch (outcome)
         {
             case BootstrapOutcome.Waiting:
-                break;
-            case BootstrapOutcome.Begun when HasEarlierSnapshot():
-                _isGreeting = false;
-                var lost = $"The journal is empty, but {DataDirectory.SnapshotsFolder(_parts.Settings)} has snapshots: its log is lost. "
-                    + "If no other member has the data, bring the journal back, or restore a backup into an empty data directory.";
-                _parts.Fault.Report(DataErrorMessages.Damaged(_parts.Settings, lost), null, NodeFailureKind.Damaged);
                 break;
             case BootstrapOutcome.Begun begun when (_restore is null ? begun.Events : _restore.Install(begun.Events)) is { } events:
                 Begin(new JournalBegun(events));

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Settings;
@@ -77,7 +78,9 @@ internal static class DataDirectory
     {
         try
         {
-            File.WriteAllText(Path.Combine(settings.DataDirectory, RefusalFile), reason + Environment.NewLine);
+            using var file = File.Create(Path.Combine(settings.DataDirectory, RefusalFile));
+            file.Write(Encoding.UTF8.GetBytes(reason + Environment.NewLine));
+            file.Flush(flushToDisk: true);
             return reason;
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)

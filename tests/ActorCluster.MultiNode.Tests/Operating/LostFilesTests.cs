@@ -21,6 +21,22 @@ public sealed class LostFilesTests
         await Eventually.HoldsAsync("it stops", () => node.Node.Failed?.Kind == NodeFailureKind.Damaged);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("actorcluster.join = [\"127.0.0.1:1\"]")]
+    public async Task Snapshots_without_a_journal_stop_a_node_before_it_meets_other_members(string join)
+    {
+        await using var earlier = await ServedNode.AloneAsync(Often);
+        var snapshot = (await PublishUntilAsync(earlier, "*.snapshot"))[0];
+        await using var node = new ServedNode("n1", ServedNode.Member("n1") + ServedNode.Member("n2") + join);
+        var folder = Directory.CreateDirectory(Path.Combine(node.Folder, "n1", "snapshots")).FullName;
+        await File.WriteAllBytesAsync(Path.Combine(folder, Path.GetFileName(snapshot)), []);
+
+        await node.StartAsync();
+
+        await Eventually.HoldsAsync("it stops", () => node.Node.Failed?.Kind == NodeFailureKind.Damaged);
+    }
+
     [Fact]
     public async Task A_snapshot_whose_event_file_is_gone_is_not_taken_for_whole()
     {
