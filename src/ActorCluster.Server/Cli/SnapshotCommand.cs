@@ -115,7 +115,7 @@ internal static class SnapshotCommand
 
             var backup = new BackupFile(part);
             File.Move(part, path, overwrite: true);
-            Snapshots.DiskFolder.FlushFolder(Path.GetDirectoryName(path)!);
+            FlushName(path);
             return backup;
         }
         finally
@@ -130,4 +130,17 @@ internal static class SnapshotCommand
         $"last write  {backup.LastWrite?.ToString("u") ?? "none"}",
         $"bytes       {backup.Bytes}",
         $"checksum    {backup.Checksum}");
+
+    /// <summary>A folder may allow writing only, and some file systems do not flush folders.</summary>
+    private static void FlushName(string path)
+    {
+        try
+        {
+            Snapshots.DiskFolder.FlushFolder(Path.GetDirectoryName(path)!);
+        }
+        catch (IOException cause)
+        {
+            Console.Error.WriteLine($"warning: the backup is whole, but a power cut right now could lose it: {cause.Message}");
+        }
+    }
 }
