@@ -159,7 +159,8 @@ internal static partial class SagaTemplate
     {
         using var document = JsonDocument.Parse(json.Length == 0 ? "null" : json);
         var found = JsonPath.Parse(path).Find(document.RootElement);
-        return found?.Clone() ?? throw SagaStepFailedException.Uncallable($"there is no value for {{{name}}}");
+        var why = document.RootElement.ValueKind == JsonValueKind.String && !IsInput(name) ? ": the output is a text, or was cut" : "";
+        return found?.Clone() ?? throw SagaStepFailedException.Uncallable($"there is no value for {{{name}}}{why}");
     }
 
     private static string Text(JsonElement value) => value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText();

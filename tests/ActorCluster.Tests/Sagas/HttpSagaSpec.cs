@@ -194,7 +194,7 @@ public sealed class HttpSagaSpec : TestKit
 
     [Theory]
     [InlineData("/pay?code=503", "pay: there is no value for {outputs.pay.id}: no output of step 'pay' is known")]
-    [InlineData("/pay?cut=1&body=12", "pay: there is no value for {outputs.pay.id}")]
+    [InlineData("/pay?cut=1&body=12", "pay: there is no value for {outputs.pay.id}: the output is a text, or was cut")]
     public async Task A_compensation_without_its_value_holds_up_no_other_one_and_waits_for_a_person(string pay, string why)
     {
         const string Ship = """, { "name": "ship", "action": { "url": "URL/ship?code=402" } } ] }""";
