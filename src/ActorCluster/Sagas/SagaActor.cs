@@ -29,6 +29,9 @@ internal sealed class SagaActor(
     private int _breakerClosings;
     private int? _refusedAt;
 
+    /// <summary>When the read under way began, if it is linearizable; otherwise 0.</summary>
+    private long _confirmsUnixMs;
+
     internal enum Hint
     {
         /// <summary>The saga or a child has moved; perhaps by this actor.</summary>
@@ -64,6 +67,7 @@ internal sealed class SagaActor(
                 Read(Consistency.Linearizable);
                 break;
             case ReadAnswer answer:
+                _run.LedAt(_confirmsUnixMs);
                 Take(answer.Term.Value > leader.Term ? null : answer.Result as SagaQueryResult);
                 return;
             case Status.Failure failure:
@@ -135,6 +139,9 @@ internal sealed class SagaActor(
                     replica.ExecuteAsync(command, _stopping.Token)
                         .PipeTo(Self, useConfigureAwait: true, success: answer => new Committed(commit, after, answer));
                     break;
+                case SagaTask.Confirm:
+                    Read(Consistency.Linearizable);
+                    break;
                 case SagaTask.Wait wait:
                     Wait(wait.UntilUnixMs);
                     return;
@@ -193,7 +200,7 @@ internal sealed class SagaActor(
 
     private void Read(Consistency level)
     {
-        (_isBusy, _mayHaveMoved) = (true, false);
+        (_isBusy, _mayHaveMoved, _confirmsUnixMs) = (true, false, level == Consistency.Linearizable ? leader.NowUnixMs : 0);
         replica.ReadAsync(new SagaQuery(first.Saga.Id) { WithChildren = true }, level, _stopping.Token)
             .PipeTo(Self, useConfigureAwait: true);
     }

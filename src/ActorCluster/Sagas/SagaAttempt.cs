@@ -36,6 +36,9 @@ internal sealed class SagaAttempt(
     /// <summary>A call before this attempt may have taken effect.</summary>
     public bool IsInDoubt => isRepeated || MayHaveHappenedBefore();
 
+    public static TimeSpan TimeoutOf(SagaStep step, SagaDefinition definition, SagaSettings settings) =>
+        step.Retries?.Timeout ?? definition.StepTimeout ?? settings.StepTimeout;
+
     /// <summary>Runs the step; throws what the step throws, and a <see cref="TimeoutException"/> where it takes too long.</summary>
     public async Task<StepOutcome> RunAsync(CancellationToken cancellationToken)
     {
@@ -65,7 +68,7 @@ internal sealed class SagaAttempt(
 
     private async Task<StepOutcome> RunAsync(SagaStepAction action, Activity? span, CancellationToken cancellationToken)
     {
-        var timeout = step.Retries?.Timeout ?? definition.StepTimeout ?? settings.StepTimeout;
+        var timeout = TimeoutOf(step, definition, settings);
         timeout = timeout < s_longestTimeout ? timeout : s_longestTimeout;
         using var over = new CancellationTokenSource(timeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
@@ -93,11 +96,13 @@ internal sealed class SagaAttempt(
     /// <param name="now">The time.</param>
     public StepOutcome OutcomeOf(Exception cause, DateTimeOffset now)
     {
-        var error = SagaText.Short(MessageOf(cause), MaxErrorText);
         var failed = cause as SagaStepFailedException;
 
         // A step in C# may have done anything before one of its calls was turned away.
-        var isRefused = !isRepeated && (failed is null ? !definition.Json.IsEmpty && IsRefused(cause) : !failed.MayHaveHappened);
+        var didNothing = failed is null ? !definition.Json.IsEmpty && IsRefused(cause) : !failed.MayHaveHappened;
+        var isRefused = didNothing && !isRepeated;
+        var doubt = didNothing && isRepeated && !compensating ? " (an earlier call, whose answer is lost, may have done it)" : "";
+        var error = SagaText.Short(MessageOf(cause), MaxErrorText - doubt.Length) + doubt;
         var (attempts, since) = Earlier();
 
         // Where there is no way back, time ends the attempts instead of their number.

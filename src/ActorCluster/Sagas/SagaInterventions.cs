@@ -12,6 +12,9 @@ namespace ActorCluster.Sagas;
 /// </summary>
 internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry, TimeProvider time)
 {
+    /// <summary>Begins the error of a cancellation. Stored histories hold this text, so it must not change.</summary>
+    public const string Canceled = "canceled";
+
     private const int MaxReasonLength = 1000;
 
     /// <summary>Stored histories hold this text, so it must not change.</summary>
@@ -105,7 +108,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     /// <summary>A running saga is undone.</summary>
     public Task<Answer> CancelAsync(string id, string? reason, CancellationToken cancellationToken)
     {
-        var error = string.IsNullOrWhiteSpace(reason) ? "canceled" : $"canceled: {SagaText.Short(reason.Trim(), MaxReasonLength)}";
+        var error = string.IsNullOrWhiteSpace(reason) ? Canceled : $"{Canceled}: {SagaText.Short(reason.Trim(), MaxReasonLength)}";
         return MoveAsync(
             id,
             saga => saga.Status switch
@@ -122,6 +125,8 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             },
             cancellationToken);
     }
+
+    private static bool IsFirstAttemptAtAction(OpenStep open) => open is { Wait: SagaWait.None, Compensating: false, Attempt: 1 };
 
     private static bool IsUndone(SagaState saga, int step) =>
         SagaRules.LastCompensation(saga, step)?.Outcome is "succeeded" or "skipped" or "undone";
@@ -178,7 +183,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
                 _ when saga.IsFinal => Refused(saga, "start it again as a new one"),
 
                 // A new input could turn the condition of a step that is being called, which would then never be undone.
-                { Input.IsEmpty: false } when SagaRun.DoubtsOf(saga).Any(open => open is { Compensating: false, Attempt: 1 }) =>
+                { Input.IsEmpty: false } when FlowRules.OpenSteps(saga).Any(IsFirstAttemptAtAction) =>
                     Refused(saga, "its input can be changed once its steps wait or have failed"),
                 var change => Move(saga, new OpenStep(mend.Step is null ? saga.Step : WhereIs(saga, mend.Step).At, saga.Attempt), change),
             };

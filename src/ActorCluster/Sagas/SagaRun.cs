@@ -32,6 +32,9 @@ internal abstract record SagaTask
         public IReadOnlyList<Operation> Effects { get; init; } = [];
     }
 
+    /// <summary>Make sure by a linearizable read that this node still leads, and report it to <see cref="SagaRun.LedAt"/>.</summary>
+    public sealed record Confirm : SagaTask;
+
     /// <summary>Nothing before this time, unless a call ends or the saga is moved.</summary>
     public sealed record Wait(long UntilUnixMs = long.MaxValue) : SagaTask;
 }
@@ -42,15 +45,19 @@ internal abstract record SagaTask
 /// </summary>
 /// <param name="leader">The leader.</param>
 /// <param name="doubts">The steps that an earlier runner may have called without a trace in the log.</param>
-internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
+internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 {
     private readonly List<OpenStep> _doubts = [.. doubts];
     private readonly HashSet<OpenStep> _calls = [];
+
+    /// <summary>The steps in doubt of which no call of this runner has ended.</summary>
+    private readonly HashSet<int> _unanswered = [.. doubts.Select(doubt => doubt.Step)];
     private readonly List<(OpenStep Step, StepOutcome Outcome)> _results = [];
     private readonly List<(OpenStep Step, string Breaker, long UntilUnixMs)> _refusals = [];
     private IReadOnlyList<SagaState> _children = [];
     private SagaDefinition _definition = null!;
     private EventDetail _detail;
+    private long _ledAtUnixMs;
 
     /// <summary>What an action gave after a saga without a plan had been canceled: its compensation may need it.</summary>
     private (int Step, ReadOnlyMemory<byte> Output)? _lateOutput;
@@ -65,8 +72,8 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
     /// <summary>Only the end of the one call under way can lead to another task.</summary>
     public bool IsInOnlyCall => _calls.Count > 0 && Saga.Flow is not { Open.Count: > 1 };
 
-    /// <summary>The steps of a saga that another runner may be calling.</summary>
-    public static OpenStep[] DoubtsOf(SagaState saga) => [.. FlowRules.OpenSteps(saga).Where(open => open.Wait == SagaWait.None)];
+    /// <summary>This node has surely led at that time, or later.</summary>
+    public void LedAt(long unixMs) => _ledAtUnixMs = Math.Max(_ledAtUnixMs, unixMs);
 
     /// <summary>Takes the saga as the state has it.</summary>
     /// <returns>Why it cannot go on at this node; null if it can.</returns>
@@ -113,9 +120,16 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         var until = long.MaxValue;
         foreach (var step in open.Where(step => !_calls.Contains(step)))
         {
-            var task = Decide(step).Next(_children, _refusals.Find(refusal => refusal.Step == step).UntilUnixMs);
+            var task = EarlierCallOverAt(step) is var over && over > leader.NowUnixMs
+                ? new SagaTask.Wait(over)
+                : Decide(step).Next(_children, _refusals.Find(refusal => refusal.Step == step).UntilUnixMs);
             if (task is SagaTask.Call)
             {
+                if (EarlierCalls.NeedsConfirmation(step, _ledAtUnixMs))
+                {
+                    return new SagaTask.Confirm();
+                }
+
                 _refusals.RemoveAll(refusal => refusal.Step == step);
                 _calls.Add(step);
             }
@@ -134,6 +148,7 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
     public void Succeeded(SagaTask.Call call, StepOutcome outcome)
     {
         _calls.Remove(call.Step);
+        _unanswered.Remove(call.Step.Step);
         _results.Add((call.Step, outcome));
     }
 
@@ -147,6 +162,7 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         }
         else
         {
+            _unanswered.Remove(call.Step.Step);
             _results.Add((call.Step, call.Attempt.OutcomeOf(cause, now)));
         }
     }
@@ -180,6 +196,7 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
         }
 
         Saga = after;
+        LedAt(after.ChangedUnixMs);
         _results.RemoveAll(result => result.Step.Step == move.Step);
         _doubts.RemoveAll(doubt => (doubt.Step, doubt.Compensating) == (move.Step, move.Compensating));
         return Saga.Flow is not { Children.Count: > 0 };
@@ -187,6 +204,11 @@ internal sealed class SagaRun(SagaLeader leader, IEnumerable<OpenStep> doubts)
 
     private static bool CanBeStopped(SagaState child) =>
         child.Status == SagaStatus.Running && !FlowRules.IsAtPivot(child) && !FlowRules.IsPastPivot(child);
+
+    private long EarlierCallOverAt(OpenStep step) =>
+        _unanswered.Contains(step.Step) && _definition.Steps[step.Step] is { IsCall: true } call
+            ? EarlierCalls.OverAt(Saga, step, SagaAttempt.TimeoutOf(call, _definition, leader.Settings))
+            : 0;
 
     /// <summary>Finds another command for one that can never be applied: a smaller one, or the failure of its step.</summary>
     private bool Replace(SagaTask.Commit commit, SagaState after, Failure failure)

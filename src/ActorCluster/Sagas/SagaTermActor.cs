@@ -178,7 +178,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     private void Run(Tracked saga, SagaQueryResult found)
     {
         var isNew = saga.IsOfThisTerm && found.Saga.History.All(entry => entry.Outcome == "admitted");
-        var doubts = saga.Doubts ??= isNew ? [] : SagaRun.DoubtsOf(found.Saga);
+        var doubts = saga.Doubts ??= isNew ? [] : EarlierCalls.DoubtsOf(found.Saga, _leader.NowUnixMs);
         if (FlowRules.IdleUntil(found.Saga) is var until && until - _leader.NowUnixMs > SagaActor.RestAfterMs)
         {
             Park(saga, until);
