@@ -1,6 +1,8 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Grpc;
 
@@ -14,7 +16,7 @@ internal static class AnswerLimit
     public const long JsonBytes = 256L << 20;
 
     /// <summary>The revisions, version, lease and framing of a key take no more.</summary>
-    private const int BytesBesideKey = 64;
+    public const int BytesBesideKey = 64;
 
     /// <summary>The size of the keys and values in a response of etcd's service KV.</summary>
     public static long SizeOf(IMessage? response) => response switch
@@ -28,21 +30,36 @@ internal static class AnswerLimit
     };
 
     /// <exception cref="GrpcException">The response is too large. Neither of its statuses makes a client repeat the call.</exception>
-    public static void Check(IMessage response, bool isJson)
+    public static void Check(IMessage response, HttpContext context)
     {
-        if (Problem(SizeOf(response), isJson ? JsonBytes : ProtobufBytes) is not { } problem)
+        if (Problem(SizeOf(response), LimitOf(context)) is not { } problem)
         {
             return;
         }
 
         throw response is RangeResponse || (response is TxnResponse txn && !KvService.Changes(txn))
-            ? new GrpcException(GrpcStatusCode.InvalidArgument, $"{problem}: read the keys in pages, with a limit")
+            ? RefusalOfRead(problem)
             : new GrpcException(GrpcStatusCode.Internal, $"the request was applied, but {problem}");
+    }
+
+    /// <exception cref="GrpcException">The answer to a read is too large.</exception>
+    public static void CheckRead(long bytes, HttpContext context)
+    {
+        if (Problem(bytes, LimitOf(context)) is { } problem)
+        {
+            throw RefusalOfRead(problem);
+        }
     }
 
     /// <summary>Null if the size is within the limit.</summary>
     public static string? Problem(long bytes, long maxBytes) =>
         bytes > maxBytes ? $"the answer would have {bytes} bytes of keys and values, and the limit is {maxBytes >> 20} MiB" : null;
+
+    private static long LimitOf(HttpContext context) =>
+        context.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall ? JsonBytes : ProtobufBytes;
+
+    private static GrpcException RefusalOfRead(string problem) =>
+        new(GrpcStatusCode.InvalidArgument, $"{problem}: read the keys in pages, with a limit");
 
     private static long SizeOf(IReadOnlyList<KeyValue> pairs)
     {

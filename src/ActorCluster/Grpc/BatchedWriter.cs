@@ -1,29 +1,61 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>Writes the messages of a stream with one flush for many. It waits while the client does not read.</summary>
-internal sealed class BatchedWriter
+/// <summary>Writes the messages of a call with one flush for many. It waits while the client does not read.</summary>
+internal sealed class BatchedWriter(HttpContext context)
 {
-    private const int MaxUnflushedBytes = 64 << 10;
+    public const int MaxUnflushedBytes = 64 << 10;
 
-    private readonly PipeWriter _body;
-
-    private BatchedWriter(PipeWriter body) => _body = body;
+    private readonly PipeWriter _body = context.Response.BodyWriter;
 
     /// <summary>Sends the headers: some clients wait for them before their first message.</summary>
     public static async Task<BatchedWriter> OpenAsync(ServerCallContext context)
     {
         await context.WriteResponseHeadersAsync(Metadata.Empty);
-        return new BatchedWriter(context.GetHttpContext().Response.BodyWriter);
+        return new BatchedWriter(context.GetHttpContext());
     }
 
-    public ValueTask WriteAsync(IMessage message, CancellationToken cancellationToken, ReadOnlySpan<byte> encodedFields = default)
+    public ValueTask WriteAsync(IMessage message, CancellationToken cancellationToken)
     {
-        GrpcFrame.Write(_body, message, encodedFields);
+        GrpcFrame.Write(_body, message);
         return _body.UnflushedBytes < MaxUnflushedBytes ? ValueTask.CompletedTask : FlushAsync(cancellationToken);
+    }
+
+    /// <summary>Writes a message that may be large, and buffers only a part of it at a time.</summary>
+    /// <param name="head">Its first fields.</param>
+    /// <param name="rest">The others, encoded.</param>
+    /// <param name="restBytes">Their size.</param>
+    /// <param name="cancellationToken">Resets the stream if it ends the wait, because no status can follow half a message.</param>
+    public async ValueTask WriteAsync(
+        IMessage head, IEnumerable<ReadOnlyMemory<byte>> rest, int restBytes, CancellationToken cancellationToken)
+    {
+        GrpcFrame.Write(_body, head, restBytes);
+        try
+        {
+            foreach (var piece in rest)
+            {
+                for (var at = 0; at < piece.Length; at += MaxUnflushedBytes)
+                {
+                    var length = Math.Min(MaxUnflushedBytes, piece.Length - at);
+                    _body.Write(piece.Span.Slice(at, length));
+                    restBytes -= length;
+                    if (_body.UnflushedBytes >= MaxUnflushedBytes)
+                    {
+                        await FlushAsync(cancellationToken);
+                    }
+                }
+            }
+        }
+        catch when (restBytes > 0)
+        {
+            context.Abort();
+            throw;
+        }
     }
 
     public async ValueTask FlushAsync(CancellationToken cancellationToken)

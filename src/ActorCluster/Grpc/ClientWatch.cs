@@ -1,7 +1,6 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
-using Google.Protobuf;
 using static ActorCluster.Grpc.Wire.WatchCreateRequest.Types;
 
 namespace ActorCluster.Grpc;
@@ -38,7 +37,7 @@ internal sealed class ClientWatch : KeyWatch
         (Request.PrevKv, Request.Fragment, _compacted) == (other.Request.PrevKv, other.Request.Fragment, other._compacted);
 
     /// <summary>One encoded response without header and ID; if the client takes fragments, as many as keep each below a size.</summary>
-    public IEnumerable<byte[]> Encode(List<KeyChange> changes, int maxFragmentBytes)
+    public IEnumerable<List<ReadOnlyMemory<byte>>> Encode(List<KeyChange> changes, int maxFragmentBytes)
     {
         var (response, bytes) = (new WatchResponse(), 0L);
         foreach (var next in changes.Select(ToWire))
@@ -47,7 +46,7 @@ internal sealed class ClientWatch : KeyWatch
             if (bytes > 0 && bytes + size > maxFragmentBytes)
             {
                 response.Fragment = true;
-                yield return response.ToByteArray();
+                yield return MessagePieces.Of(response);
                 (response, bytes) = (new WatchResponse(), 0);
             }
 
@@ -55,7 +54,7 @@ internal sealed class ClientWatch : KeyWatch
             bytes += size;
         }
 
-        yield return response.ToByteArray();
+        yield return MessagePieces.Of(response);
     }
 
     private WatchEvent ToWire(KeyChange change) => new()

@@ -7,7 +7,6 @@ using ActorCluster.Telemetry;
 using Akka.Event;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Grpc;
 
@@ -15,7 +14,8 @@ namespace ActorCluster.Grpc;
 internal delegate ValueTask<IMessage> GrpcMethod(ReadOnlySequence<byte> request, CancellationToken cancellation);
 
 /// <summary>A unary method that reads: its level is in the request's metadata, its proof goes into the response's.</summary>
-internal delegate ValueTask<IMessage> GrpcRead(ReadOnlySequence<byte> request, HttpContext context);
+/// <returns>Null if it has written the response itself.</returns>
+internal delegate ValueTask<IMessage?> GrpcRead(ReadOnlySequence<byte> request, HttpContext context);
 
 /// <summary>Serves unary gRPC methods on HTTP/2 (grpc/grpc, PROTOCOL-HTTP2.md); what is not served is answered UNIMPLEMENTED.</summary>
 /// <param name="methods">The methods by path, for example "/etcdserverpb.KV/Put".</param>
@@ -54,11 +54,14 @@ internal sealed class GrpcEndpoint(
             span = RequestSpans.BeginGrpc(context, path);
             var reader = context.Request.BodyReader;
             var (request, end) = await GrpcFrame.ReadAsync(reader, context.Request.Headers, maxRequestBytes, context.RequestAborted);
-            var call = read is not null ? read(request, context) : method!(request, context.RequestAborted);
+            var call = read is not null ? read(request, context) : (ValueTask<IMessage?>)method!(request, context.RequestAborted)!;
             reader.AdvanceTo(end);
-            var response = await call;
-            AnswerLimit.Check(response, isJson: context.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall);
-            GrpcFrame.Write(context.Response.BodyWriter, response);
+            if (await call is { } response)
+            {
+                AnswerLimit.Check(response, context);
+                GrpcFrame.Write(context.Response.BodyWriter, response);
+            }
+
             context.Response.AppendTrailer("grpc-status", "0");
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
         }

@@ -36,6 +36,7 @@ internal static class GrpcErrors
     {
         GrpcStatusCode.Unavailable or GrpcStatusCode.ResourceExhausted or GrpcStatusCode.DeadlineExceeded
             or GrpcStatusCode.Internal or GrpcStatusCode.Unknown => RequestOutcome.Failed,
+        GrpcStatusCode.Cancelled => RequestOutcome.Canceled,
         _ => RequestOutcome.Refused,
     };
 

@@ -24,7 +24,16 @@ internal static class GrpcFrame
     {
         while (true)
         {
-            var read = await reader.ReadAsync(cancellation);
+            ReadResult read;
+            try
+            {
+                read = await reader.ReadAsync(cancellation);
+            }
+            catch (IOException cause) when (cause is not BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge })
+            {
+                throw new GrpcException(GrpcStatusCode.Cancelled, $"the request broke off: {cause.Message}");
+            }
+
             if (TryRead(read.Buffer, maxBytes, out var message, out var isCompressed))
             {
                 return (isCompressed ? Decompress(message.ToArray(), headers.GrpcEncoding, maxBytes) : message, message.End);
@@ -36,16 +45,15 @@ internal static class GrpcFrame
         }
     }
 
-    /// <summary>Writes one message with its header; <paramref name="fields"/> are further fields of it, encoded already.</summary>
-    public static void Write(IBufferWriter<byte> writer, IMessage message, ReadOnlySpan<byte> fields = default)
+    /// <summary>Writes one message with its header; the caller writes <paramref name="laterBytes"/> of further fields.</summary>
+    public static void Write(IBufferWriter<byte> writer, IMessage message, int laterBytes = 0)
     {
         var size = message.CalculateSize();
         var span = writer.GetSpan(HeaderSize + size);
         span[0] = 0;
-        BinaryPrimitives.WriteInt32BigEndian(span[1..], size + fields.Length);
+        BinaryPrimitives.WriteInt32BigEndian(span[1..], size + laterBytes);
         message.WriteTo(span.Slice(HeaderSize, size));
         writer.Advance(HeaderSize + size);
-        if (!fields.IsEmpty) writer.Write(fields);
     }
 
     /// <summary>The refusal of a message that is larger than a node takes.</summary>

@@ -43,13 +43,20 @@ internal sealed class KvService
         };
     }
 
-    private async ValueTask<IMessage> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    private async ValueTask<IMessage?> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = RangeRequest.Parser.ParseFrom(bytes);
         Require(KvRequests.Validate(request));
         var answer = await ReadAsync(new RangeQuery(KvTranslation.ToCore(request)), request.Serializable, context);
-        var response = KvTranslation.ToWire(((RangeQueryResult)answer.Result!).Range);
-        response.Header = Header(answer.Revision, answer.Term.Value);
+        var (range, header) = (((RangeQueryResult)answer.Result!).Range, Header(answer.Revision, answer.Term.Value));
+        if (LargeRange.Is(range))
+        {
+            await LargeRange.SendAsync(range, header, context);
+            return null;
+        }
+
+        var response = KvTranslation.ToWire(range);
+        response.Header = header;
         return response;
     }
 
@@ -72,7 +79,7 @@ internal sealed class KvService
         return response;
     }
 
-    private async ValueTask<IMessage> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    private async ValueTask<IMessage?> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = TxnRequest.Parser.ParseFrom(bytes);
         var most = node.Settings.Requests.MaxOperations;

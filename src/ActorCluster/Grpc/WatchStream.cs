@@ -20,7 +20,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     private readonly Channel<KeyWatch> _woken = Channel.CreateUnbounded<KeyWatch>(new UnboundedChannelOptions { SingleReader = true });
     private readonly SemaphoreSlim _turn = new(1);
     private long _nextId;
-    private (ClientWatch Watch, List<KeyChange> Changes, byte[][] Encoded)? _last;
+    private (ClientWatch Watch, List<KeyChange> Changes, List<ReadOnlyMemory<byte>>[] Encoded)? _last;
 
     public async Task AnswerAsync(WatchRequest request, string? denial, CancellationToken cancellationToken)
     {
@@ -228,7 +228,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
             var head = new WatchResponse { Header = node.Header(watch.Next.Value - 1), WatchId = watch.Id };
             foreach (var events in Encode(watch, changes))
             {
-                await writer.WriteAsync(head, cancellationToken, events);
+                await writer.WriteAsync(head, events, events.Sum(piece => piece.Length), cancellationToken);
             }
         }
 
@@ -236,7 +236,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     }
 
     /// <summary>Watches of the same keys are woken one after the other, and share one encoding.</summary>
-    private IEnumerable<byte[]> Encode(ClientWatch watch, List<KeyChange> changes)
+    private IEnumerable<List<ReadOnlyMemory<byte>>> Encode(ClientWatch watch, List<KeyChange> changes)
     {
         if (watch.Request.Fragment)
         {

@@ -45,6 +45,17 @@ public sealed class LargeAnswersSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_large_range_arrives_whole_with_its_header_and_count()
+    {
+        var (status, body) = await PostAsync("/v3/kv/range", """{"key": "YmlnLw==", "range_end": "YmlnMA==", "limit": 3}""");
+
+        var range = RangeResponse.Parser.ParseJson(body);
+        Assert.Equal((HttpStatusCode.OK, 41, 40, true), (status, range.Header.Revision, range.Count, range.More));
+        Assert.Equal(["big/0", "big/1", "big/10"], range.Kvs.Select(pair => pair.Key.ToStringUtf8()));
+        Assert.All(range.Kvs, pair => Assert.Equal(1 << 20, pair.Value.Length));
+    }
+
+    [Fact]
     public async Task An_answer_in_JSON_has_a_lower_limit()
     {
         var txn = JsonFormatter.Default.Format(new TxnRequest { Success = { Enumerable.Repeat(ReadAll, 7) } });
