@@ -92,12 +92,13 @@ public sealed class ActorClusterOptions
         {
             ScopedInstance.EnsureServicesOf<T>(services);
             var scopes = services.GetRequiredService<IServiceScopeFactory>();
-            return new ProjectionClass(declaration, work => OffTheActor(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))));
+            return new ProjectionClass(
+                declaration, work => RunOnDefaultScheduler(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))));
         });
         return this;
 
         // On this thread, but not on the actor's scheduler: what the class awaits would continue in the mailbox of the actor that waits.
-        static void OffTheActor(Func<Task> use)
+        static void RunOnDefaultScheduler(Func<Task> use)
         {
             var task = new Task(() => use().GetAwaiter().GetResult());
             task.RunSynchronously(TaskScheduler.Default);

@@ -44,8 +44,17 @@ internal sealed partial class MemberActor
             NodeFailureKind.Removed);
     }
 
-    private bool IsMissingIn(KnownCluster cluster) =>
-        (cluster.ClusterId == _identity.ClusterId || cluster.ClusterId == 0) && cluster.Members.Find(_self)?.Id != _memberId;
+    private NodeSettings SettingsToAsk(Configuration members) =>
+        _parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, members), HasJoined = true };
+
+    private void EndIfMissingIn(KnownCluster? cluster)
+    {
+        if (!_isRemoved && cluster is not null && (cluster.ClusterId == _identity.ClusterId || cluster.ClusterId == 0)
+            && cluster.Members.Find(_self)?.Id != _memberId)
+        {
+            Removed($"says the cluster of {cluster.Members}");
+        }
+    }
 
     private void CheckAdmissionLater(Configuration known) =>
         Timers.StartSingleTimer(nameof(MemberMessage.CheckAdmission), new MemberMessage.CheckAdmission(known), ChecksAdmissionAfter);
@@ -58,7 +67,7 @@ internal sealed partial class MemberActor
             return;
         }
 
-        lookup(_parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, known), HasJoined = true }).PipeTo(
+        lookup(SettingsToAsk(known)).PipeTo(
             Self,
             useConfigureAwait: true,
             success: cluster => new MemberMessage.AdmissionChecked(known, cluster),
@@ -72,11 +81,7 @@ internal sealed partial class MemberActor
             _log.Debug(cause, "The members cannot be asked whether {0} is still one of them", _self);
         }
 
-        if (!_isRemoved && answer.Cluster is { } cluster && IsMissingIn(cluster))
-        {
-            Removed($"says the cluster of {cluster.Members}");
-        }
-
+        EndIfMissingIn(answer.Cluster);
         CheckAdmissionLater(answer.Known);
     }
 
@@ -99,8 +104,7 @@ internal sealed partial class MemberActor
         }
 
         Timers.StartSingleTimer(nameof(MemberMessage.Quarantined), new MemberMessage.QuarantineAnswered(by, null), AsksWhetherRemovedFor);
-        var asked = _parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, _reported.Configuration), HasJoined = true };
-        lookup(asked).PipeTo(
+        lookup(SettingsToAsk(_reported.Configuration)).PipeTo(
             Self,
             success: cluster => new MemberMessage.QuarantineAnswered(by, cluster),
             failure: cause => new MemberMessage.QuarantineAnswered(by, null, cause));
@@ -109,14 +113,9 @@ internal sealed partial class MemberActor
     private void EndQuarantined(MemberMessage.QuarantineAnswered answered)
     {
         Timers.Cancel(nameof(MemberMessage.Quarantined));
+        EndIfMissingIn(answered.Cluster);
         if (_isRemoved)
         {
-            return;
-        }
-
-        if (answered.Cluster is { } cluster && IsMissingIn(cluster))
-        {
-            Removed($"says the cluster of {cluster.Members}");
             return;
         }
 

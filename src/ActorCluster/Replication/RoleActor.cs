@@ -123,9 +123,9 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         if (envelope.Identity.ClusterId == Parts.View.ClusterId)
         {
             var isLeader = envelope.From == Rules.Role?.KnownLeader;
-            var hasLed = isLeader && envelope.Messages is [var first and (AppendRequest or SnapshotChunk), ..]
+            var provesLeadership = isLeader && envelope.Messages is [var first and (AppendRequest or SnapshotChunk), ..]
                 && first.Term == Rules.Role!.Term;
-            Parts.Peers.Heard(envelope.From, hasLed ? null : envelope.Identity.MemberId, Sender);
+            Parts.Peers.Heard(envelope.From, provesLeadership ? null : envelope.Identity.MemberId, Sender);
             Rules.Clock.Hear(envelope.From, envelope.UnixMs);
             if (isLeader)
             {
