@@ -59,11 +59,11 @@ public sealed partial class ClusterNode : IReplica
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
         _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
         _upgrades = new UpgradeGate(OtherMembersAsync, LogFormatOfAsync, _requests.ExecuteAsync);
-        _capacity = new NodeCapacity(
-            settings,
-            _view,
-            (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token),
-            new TxnLimit(settings.Requests.MaxOperations, _upgrades.ExecuteAsync).ExecuteAsync);
+        Func<Query?, CancellationToken, Task<ReadAnswer>> read =
+            (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
+        var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, _upgrades.ExecuteAsync);
+        var operations = new TxnLimit(settings.Requests.MaxOperations, deletions.ExecuteAsync);
+        _capacity = new NodeCapacity(settings, _view, read, operations.ExecuteAsync);
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
         system.RegisterOnTermination(stopping.Cancel);
@@ -123,6 +123,8 @@ public sealed partial class ClusterNode : IReplica
 
     /// <summary>Watches its folder, disk and certificates.</summary>
     internal NodeCheckup Checkup { get; }
+
+    internal KeyRoom KeyRoom => _capacity.KeyRoom;
 
     /// <summary>What an operator watches.</summary>
     internal NodeMetrics Metrics { get; }

@@ -41,12 +41,14 @@ internal sealed class NodeCapacity(
     private readonly Limit _sagas =
         new("unfinished sagas", "sagas.max-unfinished", settings.Sagas.MaxUnfinished, "let some end", counts => counts.UnfinishedSagas);
 
-    private string? KeysProblem => view.KeySpace.Problem(settings.Keys.QuotaBytes);
+    public KeyRoom KeyRoom { get; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
+
+    private string? KeysProblem => view.KeySpace.Problem(KeyRoom);
 
     /// <summary>One text for each limit that is reached.</summary>
     public IEnumerable<string> Warnings() =>
-        new[] { KeysProblem, _topics.Problem(view.Counts, 1), _groups.Problem(view.Counts, 1), _sagas.Problem(view.Counts, 1) }
-            .OfType<string>();
+        new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
+            .Prepend(view.KeySpace.Warning(KeyRoom)).OfType<string>();
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {

@@ -1,3 +1,4 @@
+using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
@@ -44,6 +45,7 @@ internal sealed class NodeFault(ActorSystem system)
     /// <summary>The first report stops the node; later ones are its consequences and only logged.</summary>
     public void Report(string what, Exception? cause, NodeFailureKind kind = NodeFailureKind.Broken)
     {
+        what = HeapLimit.IsExhaustedBy(cause) ? $"{what}; {HeapLimit.Exhausted}" : what;
         var first = Interlocked.CompareExchange(ref _failure, new NodeFailure(what, cause, kind), null) is null;
         if (first)
         {

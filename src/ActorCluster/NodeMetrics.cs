@@ -88,7 +88,7 @@ internal sealed class NodeMetrics : IDisposable
         One("commands.waiting", Gauge, "{command}", "Commands of this node's clients that are not answered yet.", () => _requests.Count),
         Durations("journal.write.duration", "Time until a batch of the log is on disk.", new Durations(_view.Writes)),
         One("keys.size", Gauge, "By", "Size of all kept versions of keys, as their quota counts it.", () => _view.KeySpace.Bytes),
-        One("keys.quota", Gauge, "By", "The quota of the keys; 0 if there is none.", () => _node.Settings.Keys.QuotaBytes),
+        One("keys.quota", Gauge, "By", "The size beyond which puts are refused.", () => _node.KeyRoom.Bytes),
         One("watches", Gauge, "{watch}", "Watches of keys at this node.", () => _view.KeyFeed.Count),
         One("leases", Gauge, "{lease}", "Leases of keys in the cluster.", () => _view.LeaseDeadlines.Count),
         Some("journal.size", "By", "Size of the log on this node's disk.", JournalSize),

@@ -61,6 +61,18 @@ public sealed class NodeCapacityTests
         }
     }
 
+    [Theory]
+    [InlineData(30, 0, null)]
+    [InlineData(31, 0, "more than 30 % of the 100 MiB")]
+    [InlineData(41, 0, "puts are refused")]
+    [InlineData(41, 60, "more than 30 % of the 100 MiB")]
+    public void Without_a_quota_keys_may_take_two_fifths_of_the_heap(long usedMiB, long quotaMiB, string? said)
+    {
+        var room = new ActorCluster.Kv.KeyRoom(quotaMiB << 20, HeapBytes: 100 << 20);
+        var warning = new ActorCluster.Kv.KeySpace(usedMiB << 20, []).Warning(room);
+        Assert.True(said is null ? warning is null : warning?.Contains(said, StringComparison.Ordinal), warning);
+    }
+
     [Fact]
     public async Task Many_idle_topics_expire_under_a_small_limit_of_commands()
     {

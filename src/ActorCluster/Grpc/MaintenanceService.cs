@@ -59,7 +59,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             Version = KvRequests.EtcdVersion,
             DbSize = size,
             DbSizeInUse = size,
-            DbSizeQuota = node.Settings.Keys.QuotaBytes,
+            DbSizeQuota = node.KeyRoom.Bytes,
             Leader = status.Leader is { } leader ? node.MemberId(leader) : 0,
             RaftIndex = (ulong)status.Commit.Value,
             RaftTerm = (ulong)status.Term.Value,
@@ -168,7 +168,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     private IEnumerable<AlarmMember> Alarms()
     {
         var space = node.View.KeySpace;
-        KeyAlarm[] ofQuota = space.Exceeds(node.Settings.Keys.QuotaBytes) ? [new(node.MemberId(node.Name), (int)AlarmType.Nospace)] : [];
+        KeyAlarm[] ofQuota = space.Exceeds(node.KeyRoom) ? [new(node.MemberId(node.Name), (int)AlarmType.Nospace)] : [];
         return space.Alarms.Union(ofQuota).Select(alarm => new AlarmMember { MemberID = alarm.MemberId, Alarm = (AlarmType)alarm.Kind });
     }
 }

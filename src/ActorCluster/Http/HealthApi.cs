@@ -41,7 +41,7 @@ internal sealed class HealthApi(ClusterNode node)
     public async Task HealthAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var isFull = !query["exclude"].Contains("NOSPACE") && node.View.KeySpace.Problem(node.Settings.Keys.QuotaBytes) is not null;
+        var isFull = !query["exclude"].Contains("NOSPACE") && node.View.KeySpace.Problem(node.KeyRoom) is not null;
         var reason = isFull ? "ALARM NOSPACE" : query["serializable"] == "true" ? null : await ProblemAsync(node, context.RequestAborted);
         var status = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await HttpReplies.WriteAsync(context, new { health = reason is null ? "true" : "false", reason = reason ?? "" }, status);

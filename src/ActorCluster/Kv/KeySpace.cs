@@ -15,12 +15,22 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
     public static bool IsNeededBy(Operation operation) =>
         operation is GrantLease || (operation is KvOperation ofKeys && KvRules.PutsOf(ofKeys).Any());
 
-    public bool Exceeds(long quotaBytes) => quotaBytes > 0 && Bytes > quotaBytes;
+    public bool Exceeds(KeyRoom room) => Bytes > room.Bytes;
+
+    /// <summary>Whether to delete all keys, which can double their size, might exhaust the heap.</summary>
+    public bool IsLargeFor(long heapBytes) => Bytes > heapBytes / 4;
 
     /// <summary>Why puts are refused, and what to do; null if they are taken.</summary>
-    public string? Problem(long quotaBytes) =>
-        Exceeds(quotaBytes)
-            ? $"puts are refused: the keys take {Bytes} bytes and actorcluster.keys.quota-bytes is {quotaBytes}; delete keys and compact"
+    public string? Problem(KeyRoom room) =>
+        Exceeds(room) ? $"puts are refused: the keys take {Bytes} bytes and {NameOf(room)}; delete keys and compact"
         : Alarms.Count > 0 ? "puts are refused: a client has raised an alarm; 'etcdctl alarm disarm' clears it"
         : null;
+
+    public string? Warning(KeyRoom room) => Problem(room) ?? (Bytes > room.HeapBytes / 10 * 3
+        ? $"the keys take more than 30 % of the {room.HeapBytes >> 20} MiB that this node's heap may have: compact, or give it more"
+        : null);
+
+    private static string NameOf(KeyRoom room) => room.QuotaBytes > 0
+        ? $"actorcluster.keys.quota-bytes is {room.QuotaBytes}"
+        : $"may take two fifths of this node's heap, which is limited to {room.HeapBytes >> 20} MiB";
 }

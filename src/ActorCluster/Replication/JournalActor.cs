@@ -151,7 +151,12 @@ internal sealed class JournalActor(
 
     private void Fail(string what, Exception cause)
     {
-        if (!_hasFailed)
+        if (HeapLimit.IsExhaustedBy(cause))
+        {
+            // To read the journal again would need still more.
+            fault.Report(what, cause);
+        }
+        else if (!_hasFailed)
         {
             _hasFailed = true;
             _member.Tell(new MemberMessage.JournalFailed(what, cause));

@@ -213,7 +213,7 @@ public sealed record SagaSettings(
 /// <param name="KeepRevisions">How many revisions can be read; 0: all that no client has compacted.</param>
 public sealed record KeySettings(int KeepRevisions)
 {
-    /// <summary>Puts are refused while all kept versions take more than this; 0: never.</summary>
+    /// <summary>Puts are refused while all kept versions take more than this; 0: more than 40 % of the heap's limit.</summary>
     public long QuotaBytes { get; init; }
 
     /// <summary>How often an idle watch that asks for it is told the revision. The default of reference.conf.</summary>
