@@ -1,3 +1,4 @@
+using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Sagas;
@@ -10,7 +11,8 @@ internal static class EarlierCalls
     /// <summary>A leader makes a retry only if it has surely led this shortly before the retry was due.</summary>
     private const long ConfirmedWithinMs = 1000;
 
-    private const long ClocksDifferByMs = 1000;
+    /// <summary>Two members can be off the agreed time in opposite directions.</summary>
+    private const long ClocksDifferByMs = 2 * AgreedTime.ToleranceMs;
 
     /// <summary>A step may have hours, and its call may have died with its node.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(1);
@@ -31,8 +33,8 @@ internal static class EarlierCalls
     public static long OverAt(SagaState saga, OpenStep step, TimeSpan timeout)
     {
         var mayBeUnderWay = saga.Status == SagaStatus.Compensating && (saga.Flow is null
-            ? saga.History is [.., { Compensating: false, Outcome: "failed" } last] && last.Step == step.Step
-                && last.Error.StartsWith(SagaInterventions.Canceled, StringComparison.Ordinal)
+            ? saga.History.LastOrDefault(entry => entry.Outcome != "mended") is { Compensating: false, Outcome: "failed" } last
+                && last.Step == step.Step && last.Error.StartsWith(SagaInterventions.Canceled, StringComparison.Ordinal)
             : !step.Compensating);
         return mayBeUnderWay
             ? saga.History.First(entry => entry.Outcome is "canceled" or "failed").AtUnixMs

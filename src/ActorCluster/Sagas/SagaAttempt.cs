@@ -101,7 +101,7 @@ internal sealed class SagaAttempt(
         // A step in C# may have done anything before one of its calls was turned away.
         var didNothing = failed is null ? !definition.Json.IsEmpty && IsRefused(cause) : !failed.MayHaveHappened;
         var isRefused = didNothing && !isRepeated;
-        var doubt = didNothing && isRepeated && !compensating ? " (an earlier call, whose answer is lost, may have done it)" : "";
+        var doubt = didNothing && isRepeated && !compensating ? " (an earlier call may have done it)" : "";
         var error = SagaText.Short(MessageOf(cause), MaxErrorText - doubt.Length) + doubt;
         var (attempts, since) = Earlier();
 

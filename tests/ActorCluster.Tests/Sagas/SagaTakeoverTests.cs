@@ -30,7 +30,7 @@ public sealed class SagaTakeoverTests
     public void A_canceled_call_of_the_earlier_leader_gets_its_time_before_it_is_undone(bool hasPlan)
     {
         StepOutcome cancel = hasPlan ? new StepOutcome.Canceled("canceled") : new StepOutcome.Failed("canceled") { MayHaveHappened = true };
-        var run = TakeOver(Moved(Begun(hasPlan), cancel));
+        var run = TakeOver(Moved(Moved(Begun(hasPlan), cancel), new StepOutcome.Mended("new URL", default, default)));
         Assert.Equal(new SagaTask.Wait(Start + TimeoutMs), run.Next());
 
         _time.UnixMs += TimeoutMs;
@@ -48,8 +48,8 @@ public sealed class SagaTakeoverTests
     }
 
     [Theory]
-    [InlineData(2000, true)]
-    [InlineData(2001, false)]
+    [InlineData(21_000, true)]
+    [InlineData(21_001, false)]
     public void A_retry_that_was_far_from_due_at_the_takeover_is_not_in_doubt(long dueInMs, bool isInDoubt)
     {
         var run = TakeOver(Moved(Begun(hasPlan: false), new StepOutcome.Retry("429", Start + dueInMs) { IsRefused = true }));
