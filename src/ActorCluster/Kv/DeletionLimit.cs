@@ -23,36 +23,58 @@ internal sealed class DeletionLimit(
 {
     private const int BytesOfDeletion = 160;
 
+    /// <summary>So many can always be deleted, and do not wait for their turn.</summary>
+    private const int FewKeys = 1000;
+
+    /// <summary>Each deletion must see what the one before it has taken.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
+
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) =>
-        view.KeySpace.IsLargeFor(heapBytes) && CommandCodec.TryDecode(bytes, out var command, out _)
-            && command.Operations.SelectMany(RangesDeletedBy).ToList() is [_, ..] ranges
-            ? CheckAsync(bytes, ranges, cancellation)
+        view.KeySpace.IsLargeFor(heapBytes) && CommandCodec.TryDecode(bytes, out var command, out _) && command.Operations.Any(DeletesRange)
+            ? CheckAsync(bytes, command, cancellation)
             : execute(bytes, cancellation);
 
-    private static IEnumerable<KeyRange> RangesDeletedBy(Operation operation) => operation switch
-    {
-        DeleteRange { Keys.IsSingle: false } delete => [delete.Keys],
-        Txn txn => txn.Success.Concat(txn.Failure).SelectMany(RangesDeletedBy),
-        _ => [],
-    };
+    private static bool DeletesRange(Operation operation) =>
+        operation is DeleteRange { Keys.IsSingle: false } || (operation is Txn txn && txn.Success.Concat(txn.Failure).Any(DeletesRange));
 
-    private async Task<Answer> CheckAsync(ReadOnlyMemory<byte> bytes, List<KeyRange> ranges, CancellationToken cancellation)
+    private async Task<Answer> CheckAsync(ReadOnlyMemory<byte> bytes, Command command, CancellationToken cancellation)
     {
-        ReadAnswer[] counts;
         try
         {
-            counts = await Task.WhenAll(ranges.Select(keys => read(new RangeQuery(new ReadRange(keys) { CountOnly = true }), cancellation)));
+            var keys = await CountAsync(command.Operations, cancellation);
+            return keys <= FewKeys ? await execute(bytes, cancellation) : await ExecuteInTurnAsync(bytes, keys, cancellation);
         }
         catch (ReadUnavailableException alone)
         {
             return Failures.Of(Code.Unavailable, alone.Message);
         }
-
-        var keys = counts.Sum(count => (count.Result as RangeQueryResult)?.Range.Count ?? 0);
-        var most = Math.Max((heapBytes / 2) - view.KeySpace.Bytes, heapBytes / 100) / BytesOfDeletion;
-        return keys <= most
-            ? await execute(bytes, cancellation)
-            : Failures.Invalid(
-                $"there is no memory to delete {keys} keys at once: delete at most {most}, compact, and then go on with the next ones");
     }
+
+    private async Task<Answer> ExecuteInTurnAsync(ReadOnlyMemory<byte> bytes, long keys, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            var most = Math.Max(((heapBytes / 2) - view.KeySpace.Bytes) / BytesOfDeletion, FewKeys);
+            return keys <= most
+                ? await execute(bytes, cancellation)
+                : Failures.Invalid(
+                    $"there is no memory to delete {keys} keys at once: delete at most {most}, compact, and then go on with the next ones");
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Of a transaction the larger branch counts.</summary>
+    private async Task<long> CountAsync(IEnumerable<Operation> operations, CancellationToken cancellation) =>
+        (await Task.WhenAll(operations.Select(async operation => operation switch
+        {
+            DeleteRange { Keys: { IsSingle: false } keys } =>
+                ((await read(new RangeQuery(new ReadRange(keys) { CountOnly = true }), cancellation)).Result as RangeQueryResult)
+                    ?.Range.Count ?? 0,
+            Txn txn => Math.Max(await CountAsync(txn.Success, cancellation), await CountAsync(txn.Failure, cancellation)),
+            _ => 0,
+        }))).Sum();
 }

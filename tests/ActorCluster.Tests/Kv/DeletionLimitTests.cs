@@ -6,31 +6,58 @@ using Google.Protobuf;
 using Xunit;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+using RequestOp = ActorCluster.Kv.Wire.RequestOp;
 
 namespace ActorCluster.Tests.Kv;
 
 public sealed class DeletionLimitTests
 {
-    private const long Heap = 1_600_000;
+    private const long Heap = 16_000_000;
+
+    private static readonly NodeId Name = new("n1");
+
+    private readonly NodeView _view = new(Name);
 
     [Theory]
     [InlineData(25, 1_000_000, false)]
-    [InlineData(40, 1000, false)]
-    [InlineData(40, 1001, true)]
-    [InlineData(90, 100, false)]
-    [InlineData(90, 101, true)]
+    [InlineData(40, 10_000, false)]
+    [InlineData(40, 10_001, true)]
+    [InlineData(90, 1000, false)]
+    [InlineData(90, 1001, true)]
     public async Task A_range_is_deleted_only_if_its_deletions_fit(int percentUsed, long keys, bool isRefused)
     {
-        var name = new NodeId("n1");
-        var view = new NodeView(name) { KeySpace = new(Heap / 100 * percentUsed, []) };
-        var count = new ReadAnswer(new RangeQueryResult(new([], false, keys)), null, Consistency.Linearizable, default, default, 0, name);
-        var limit = new DeletionLimit(Heap, view, (_, _) => Task.FromResult(count), (_, _) => Task.FromResult(new Answer()));
-        var delete = new ActorCluster.Kv.Wire.DeleteRangeRequest { Key = ByteString.CopyFrom(1), RangeEnd = ByteString.CopyFrom(2) };
-        var inner = new ActorCluster.Kv.Wire.RequestOp { RequestDeleteRange = delete };
-        var txn = new Machine.Wire.Operation { Txn = new() { Success = { inner } } };
-
-        var answer = await limit.ExecuteAsync(CommandBytes.Of(DateTimeOffset.UnixEpoch, txn), default);
-
+        Use(percentUsed);
+        var answer = await DeleteAsync(Limit(keys, Task.FromResult(new Answer())));
         Assert.Equal(isRefused ? Code.Invalid : null, answer.Failure?.Code);
+    }
+
+    [Fact]
+    public async Task Two_deletions_at_once_do_not_both_count_on_the_same_room()
+    {
+        Use(40);
+        var applied = new TaskCompletionSource<Answer>();
+        var limit = Limit(10_000, applied.Task);
+        var (first, second) = (DeleteAsync(limit), DeleteAsync(limit));
+
+        Use(50);
+        applied.SetResult(new Answer());
+
+        Assert.Equal((null, Code.Invalid), ((await first).Failure, (await second).Failure?.Code));
+    }
+
+    /// <summary>The same range in both branches of a transaction.</summary>
+    private static Task<Answer> DeleteAsync(DeletionLimit limit)
+    {
+        var delete = new RequestOp { RequestDeleteRange = new() { Key = ByteString.CopyFrom(1), RangeEnd = ByteString.CopyFrom(2) } };
+        var txn = new Machine.Wire.Operation { Txn = new() { Success = { delete }, Failure = { delete } } };
+        return limit.ExecuteAsync(CommandBytes.Of(DateTimeOffset.UnixEpoch, txn), default);
+    }
+
+    private void Use(int percent) => _view.KeySpace = new(Heap / 100 * percent, []);
+
+    private DeletionLimit Limit(long keys, Task<Answer> answer)
+    {
+        var count = new ReadAnswer(new RangeQueryResult(new([], false, keys)), null, Consistency.Linearizable, default, default, 0, Name);
+        return new DeletionLimit(Heap, _view, (_, _) => Task.FromResult(count), (_, _) => answer);
     }
 }
