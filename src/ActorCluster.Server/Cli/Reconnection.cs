@@ -33,7 +33,8 @@ internal sealed class Reconnection(ClusterClient client)
 
     /// <summary>If no node can be reached any more, the only one may be restarting: it gets some time for that.</summary>
     public bool GoesOnAfter(Exception failure) => failure is IOException or HttpRequestException
-        || (failure is UnreachableException && (_lostAt is { } lost ? Stopwatch.GetElapsedTime(lost) < client.RetryFor : _wasConnected));
+        || (failure is UnreachableException or GrpcException { Code: GrpcStatusCode.DeadlineExceeded }
+            && (_lostAt is { } lost ? Stopwatch.GetElapsedTime(lost) < client.RetryFor : _wasConnected));
 
     public void MoveOn() => client.MoveOn();
 

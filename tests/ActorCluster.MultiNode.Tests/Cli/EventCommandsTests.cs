@@ -83,6 +83,17 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    public async Task A_member_goes_on_after_a_request_that_was_not_answered_in_time()
+    {
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Json(200, Handed), context => new TaskCompletionSource().Task.WaitAsync(context.RequestAborted),
+            ScriptedNode.Json(200, "{}"), ScriptedNode.Json(200, "{}"));
+        var command = $"subscribe t --group g --shared --count 1 --timeout 8s -e {node.Address}";
+        var run = await Tool.RunAsync(OwnProcess.Command(command.Split(' ')));
+        Assert.Equal((0, 2), (run.ExitCode, node.Calls.Count(call => call.Contains("/complete"))));
+    }
+
+    [Fact]
     public async Task An_exclusive_member_repeats_a_lost_acknowledgement()
     {
         await using var node =
