@@ -63,7 +63,7 @@ public sealed partial class ClusterNode : IReplica
             (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
         var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, _upgrades.ExecuteAsync);
         var operations = new TxnLimit(settings.Requests.MaxOperations, deletions.ExecuteAsync);
-        _capacity = new NodeCapacity(settings, _view, read, operations.ExecuteAsync);
+        _capacity = new NodeCapacity(settings, _view, read, operations.ExecuteAsync) { HeapProblem = () => Checkup.Heap?.Problem };
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
         system.RegisterOnTermination(stopping.Cancel);

@@ -41,6 +41,9 @@ internal sealed class NodeCapacity(
     private readonly Limit _sagas =
         new("unfinished sagas", "sagas.max-unfinished", settings.Sagas.MaxUnfinished, "let some end", counts => counts.UnfinishedSagas);
 
+    /// <summary>Why the heap has no room for events and sagas; null if it has.</summary>
+    public Func<string?> HeapProblem { get; init; } = () => null;
+
     public KeyRoom KeyRoom { get; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 
     private string? KeysProblem => view.KeySpace.Problem(KeyRoom);
@@ -57,9 +60,15 @@ internal sealed class NodeCapacity(
         var (full, counts) = (KeysProblem, view.Counts);
         var most = (long)(bytes.Length / SmallestOperationBytes) + settings.Requests.MaxWaiting;
         var isNear = _topics.IsExceeded(counts, most) || _groups.IsExceeded(counts, most) || _sagas.IsExceeded(counts, most);
-        if ((full is null && !isNear) || !CommandCodec.TryDecode(bytes, out var command, out _))
+        var heap = HeapProblem();
+        if ((full is null && heap is null && !isNear) || !CommandCodec.TryDecode(bytes, out var command, out _))
         {
             return execute(bytes, cancellation);
+        }
+
+        if (heap is not null && command.Operations[0] is not AdvanceSaga && command.Operations.Any(each => each is Publish or StartSaga))
+        {
+            return Task.FromResult(Failures.Of(Code.NoSpace, heap));
         }
 
         if (full is not null && command.Operations.Any(KeySpace.IsNeededBy))

@@ -5,8 +5,8 @@ using Akka.Event;
 namespace ActorCluster;
 
 /// <summary>
-/// Watches what can go wrong around a running node without an error: its folder, disk, clock and certificates. Requests read the last
-/// findings, so that a disk that hangs does not hold them up.
+/// Watches what can go wrong around a running node without an error: its folder, disk, heap, clock and certificates. Requests read the
+/// last findings, so that a disk that hangs does not hold them up.
 /// </summary>
 internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 {
@@ -20,6 +20,9 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     /// <summary>Less free space than this is warned of.</summary>
     public long LowDiskMiB { get; init; } = 256;
+
+    /// <summary>Null in an application, whose heap is not the node's to judge.</summary>
+    public HeapWatch? Heap { get; set; }
 
     public Func<IEnumerable<string>> ClockWarnings { get; init; } = () => [];
 
@@ -55,6 +58,12 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         if (OpenFiles.Limit < OpenFiles.Enough)
         {
             warnings.Add($"the process may open only {OpenFiles.Limit} files, so it takes few connections: raise 'ulimit -n'");
+        }
+
+        Heap?.Check();
+        if (Heap?.Problem is { } full)
+        {
+            warnings.Add(full);
         }
 
         warnings.AddRange(ClockWarnings());

@@ -74,6 +74,21 @@ public sealed class NodeCapacityTests
     }
 
     [Fact]
+    public async Task A_full_heap_refuses_events_and_sagas_but_not_what_makes_room()
+    {
+        await using var cluster = await StartOneAsync("");
+        var node = cluster.Nodes[0];
+        (await node.Topics.PublishAsync("a", One)).EnsureSuccess();
+        node.Checkup.Heap = new HeapWatch(100, () => 99, () => { });
+        node.Checkup.Heap.Check();
+
+        AssertFull("of its heap", await node.Topics.PublishAsync("a", One));
+        AssertFull("of its heap", await node.Sagas.StartAsync("s", Encoding.UTF8.GetBytes(Waiting), "{}"));
+        await node.Topics.DeleteAsync("a");
+        Assert.Empty(await node.Topics.ListAsync());
+    }
+
+    [Fact]
     public async Task Many_idle_topics_expire_under_a_small_limit_of_commands()
     {
         await using var cluster = await StartOneAsync("requests.max-bytes = 2KiB");

@@ -20,7 +20,9 @@ internal static partial class NodeSettingsReader
         [("sqlite", JournalSettings.Sqlite), ("postgresql", JournalSettings.PostgreSql), ("mysql", "MySql"), ("sqlserver", "SqlServer")];
 
     /// <summary>reference.conf, as it is embedded in the assembly.</summary>
-    public static Config Reference() => ConfigurationFactory.FromResource("actorcluster.conf", typeof(NodeSettings).Assembly);
+    public static Config Reference() => HeapLimit.Fit(Unfitted(), HeapLimit.Bytes);
+
+    internal static Config Unfitted() => ConfigurationFactory.FromResource("actorcluster.conf", typeof(NodeSettings).Assembly);
 
     public static NodeSettings Read(Config config, NodeId name)
     {
