@@ -23,7 +23,20 @@ internal sealed class BatchedWriter(HttpContext context)
     public ValueTask WriteAsync(IMessage message, CancellationToken cancellationToken)
     {
         GrpcFrame.Write(_body, message);
-        return _body.UnflushedBytes < MaxUnflushedBytes ? ValueTask.CompletedTask : FlushAsync(cancellationToken);
+        return FlushIfFullAsync(cancellationToken);
+    }
+
+    /// <summary>Writes a message whose further fields are encoded already.</summary>
+    public ValueTask WriteAsync(IMessage head, List<ReadOnlyMemory<byte>> rest, CancellationToken cancellationToken)
+    {
+        if (rest is not [{ Length: <= MaxUnflushedBytes } small])
+        {
+            return WriteAsync(head, rest, rest.Sum(piece => piece.Length), cancellationToken);
+        }
+
+        GrpcFrame.Write(_body, head, small.Length);
+        _body.Write(small.Span);
+        return FlushIfFullAsync(cancellationToken);
     }
 
     /// <summary>Writes a message that may be large, and buffers only a part of it at a time.</summary>
@@ -44,10 +57,7 @@ internal sealed class BatchedWriter(HttpContext context)
                     var length = Math.Min(MaxUnflushedBytes, piece.Length - at);
                     _body.Write(piece.Span.Slice(at, length));
                     restBytes -= length;
-                    if (_body.UnflushedBytes >= MaxUnflushedBytes)
-                    {
-                        await FlushAsync(cancellationToken);
-                    }
+                    await FlushIfFullAsync(cancellationToken);
                 }
             }
         }
@@ -65,4 +75,7 @@ internal sealed class BatchedWriter(HttpContext context)
             await _body.FlushAsync(cancellationToken);
         }
     }
+
+    private ValueTask FlushIfFullAsync(CancellationToken cancellationToken) =>
+        _body.UnflushedBytes < MaxUnflushedBytes ? ValueTask.CompletedTask : FlushAsync(cancellationToken);
 }

@@ -228,7 +228,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
             var head = new WatchResponse { Header = node.Header(watch.Next.Value - 1), WatchId = watch.Id };
             foreach (var events in Encode(watch, changes))
             {
-                await writer.WriteAsync(head, events, events.Sum(piece => piece.Length), cancellationToken);
+                await writer.WriteAsync(head, events, cancellationToken);
             }
         }
 
