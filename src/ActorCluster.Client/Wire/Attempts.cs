@@ -113,7 +113,10 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     private ActorClusterException Explain(CallFailedException failure)
     {
         var message = failure.IsUnreachable ? string.Join("; ", _unreachable.Values.Append(failure.Message).Distinct()) : failure.Message;
-        return _mayBeDone && (failure.IsWorthRepeating || failure.MayBeDone) ? new OutcomeUnknownException(message)
+
+        // A node refuses for lack of room before it looks whether an earlier attempt was done.
+        var saysNothing = failure.IsWorthRepeating || failure.MayBeDone || failure.Code == ErrorCodes.NoSpace;
+        return _mayBeDone && saysNothing ? new OutcomeUnknownException(message)
             : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
     }
 }

@@ -102,6 +102,15 @@ public sealed class ClusterClientTests
     }
 
     [Fact]
+    public async Task A_repeat_that_finds_no_room_leaves_the_outcome_unknown()
+    {
+        await using var node =
+            await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(507, """{"error": "full", "code": "no_space"}"""));
+        await using var cluster = new ActorClusterClient(node.Address);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster.Sagas.StartAsync("order", new { Total = 42 }));
+    }
+
+    [Fact]
     public async Task A_saga_is_started_again_under_the_ID_that_it_has()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(201, "{}"));
