@@ -55,9 +55,10 @@ internal sealed class DeletionLimit(
         await _turn.WaitAsync(cancellation);
         try
         {
+            await read(null, cancellation);
             var most = Math.Max(((heapBytes / 2) - view.KeySpace.Bytes) / BytesOfDeletion, FewKeys);
             return keys <= most
-                ? await execute(bytes, cancellation)
+                ? await execute(bytes, CancellationToken.None) // A caller who gives up must not free the turn.
                 : Failures.Invalid(
                     $"there is no memory to delete {keys} keys at once: delete at most {most}, compact, and then go on with the next ones");
         }

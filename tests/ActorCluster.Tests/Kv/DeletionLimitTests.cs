@@ -17,6 +17,7 @@ public sealed class DeletionLimitTests
     private static readonly NodeId Name = new("n1");
 
     private readonly NodeView _view = new(Name);
+    private int? _usedAtNextRead;
 
     [Theory]
     [InlineData(25, 1_000_000, false)]
@@ -39,7 +40,7 @@ public sealed class DeletionLimitTests
         var limit = Limit(10_000, applied.Task);
         var (first, second) = (DeleteAsync(limit), DeleteAsync(limit));
 
-        Use(50);
+        _usedAtNextRead = 50; // A command is answered before the view shows its effect.
         applied.SetResult(new Answer());
 
         Assert.Equal((null, Code.Invalid), ((await first).Failure, (await second).Failure?.Code));
@@ -58,6 +59,16 @@ public sealed class DeletionLimitTests
     private DeletionLimit Limit(long keys, Task<Answer> answer)
     {
         var count = new ReadAnswer(new RangeQueryResult(new([], false, keys)), null, Consistency.Linearizable, default, default, 0, Name);
-        return new DeletionLimit(Heap, _view, (_, _) => Task.FromResult(count), (_, _) => answer);
+        return new DeletionLimit(Heap, _view, ReadAsync, (_, _) => answer);
+
+        Task<ReadAnswer> ReadAsync(Query? query, CancellationToken cancellation)
+        {
+            if (_usedAtNextRead is { } percent)
+            {
+                Use(percent);
+            }
+
+            return Task.FromResult(count);
+        }
     }
 }
