@@ -29,7 +29,7 @@ internal sealed class HeapWatch(long limitBytes, Func<long> usedBytes, Action co
         var isFull = usedBytes() > limitBytes / 100 * MaxPercent;
         _problem = !isFull ? null
             : $"new events and sagas are refused: this node uses more than {MaxPercent} percent of its heap's {limitBytes >> 20} MiB; "
-                + "let sagas end, delete keys or topics, or give it more memory";
+                + "cancel sagas, delete keys or topics, shorten the windows of message IDs, or give it more memory";
         _checksWhileFull = isFull ? _checksWhileFull + 1 : 0;
 
         // A node that refuses work makes little garbage, so it might never find out that there is room again.

@@ -18,7 +18,8 @@ public sealed class NodeSettingsSpec
     [Fact]
     public void Defaults_come_from_reference_conf_and_members_from_the_deployment()
     {
-        var settings = Read(Members);
+        var config = ActorCluster.Hocon.HoconFile.Parse(Members).WithFallback(NodeSettingsReader.Unfitted());
+        var settings = NodeSettings.Read(config, new("n1"));
 
         Assert.Equal("actorcluster", settings.ClusterName);
         Assert.Equal(["n1", "n2"], settings.Members.Select(member => member.Name.Name));
