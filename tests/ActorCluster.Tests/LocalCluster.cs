@@ -12,6 +12,9 @@ internal sealed class LocalCluster : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    /// <summary>Tests run side by side, so a port comes again only after all others.</summary>
+    private static int s_lastPort = Random.Shared.Next(17_768);
+
     private static readonly NodeId[] Names = [new("n1"), new("n2"), new("n3")];
 
     private readonly string folder;
@@ -89,7 +92,7 @@ internal sealed class LocalCluster : IAsyncDisposable
         var listeners = new List<TcpListener>();
         while (listeners.Count < count)
         {
-            var listener = new TcpListener(IPAddress.Loopback, Random.Shared.Next(15_000, 32_768));
+            var listener = new TcpListener(IPAddress.Loopback, 15_000 + (Interlocked.Add(ref s_lastPort, 7919) % 17_768));
             try
             {
                 listener.Start();

@@ -14,6 +14,11 @@ public static class FreePorts
     private const int MostTries = 1000;
     private const int MostPorts = 1000;
 
+    /// <summary>Has no divisor in common with the number of ports.</summary>
+    private const int Stride = 7919;
+
+    private static long s_last = Random.Shared.Next();
+
     /// <summary>Different ports, free at the moment; another process may take one before the caller does.</summary>
     public static IReadOnlyList<int> Take(int count)
     {
@@ -37,7 +42,7 @@ public static class FreePorts
         {
             try
             {
-                socket.Bind(new IPEndPoint(IPAddress.Loopback, Random.Shared.Next(Lowest, Highest + 1)));
+                socket.Bind(new IPEndPoint(IPAddress.Loopback, Next()));
                 return;
             }
             catch (SocketException taken) when (tries < MostTries && IsTaken(taken.SocketErrorCode))
@@ -46,6 +51,9 @@ public static class FreePorts
             }
         }
     }
+
+    /// <summary>A port comes again only after all others: an earlier caller may not listen at it yet.</summary>
+    private static int Next() => Lowest + (int)(Interlocked.Add(ref s_last, Stride) % (Highest - Lowest + 1));
 
     private static bool IsTaken(SocketError error) => error is SocketError.AddressAlreadyInUse or SocketError.AccessDenied;
 }
