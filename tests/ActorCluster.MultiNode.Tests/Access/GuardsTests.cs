@@ -197,9 +197,8 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     {
         const string Start = """{"id": "awaited", "definition": {"name": "awaited", "steps": [{"name": "wait", "signal": "go"}]}}""";
         await _node.ChangeAsync(new() { Kind = Kind.Disable });
-        var before = _node.View.Counts!.UnfinishedSagas;
         var waiting = guarded.SendAsync("POST", $"{guarded.Http}/v1/sagas?wait=20s", Start);
-        await Eventually.HoldsAsync("it has begun", () => _node.View.Counts!.UnfinishedSagas > before);
+        await Eventually.HoldsAsync("it has begun", async () => await _node.Sagas.FindAsync("awaited", Consistency.Local) is not null);
         await AssertEndsWithAuthenticationAsync(waiting);
     }
 

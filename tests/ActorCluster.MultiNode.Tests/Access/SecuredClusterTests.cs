@@ -59,7 +59,9 @@ public sealed class SecuredClusterTests : IAsyncLifetime
         var denied = await OwnAsync(1, "guest", "kv", "get", "b", "--user", "app", "--password-file", file);
         Assert.Contains("app needs read permission for 'b'", denied);
         Assert.DoesNotContain(Password, await OwnAsync(2, "guest", "status", "--user", $"app:{Password}"));
-        Assert.Contains($"https://{_cluster.Nodes[2].Client}", await OwnAsync(0, "guest", "status"));
+        var status = OwnProcess.Command(["status", .. Options("guest", _cluster.Nodes[0].Client)]);
+        await Eventually.HoldsAsync("the status has a leader and TLS addresses", async () =>
+            await Tool.RunAsync(status) is { ExitCode: 0 } run && run.Output.Contains($"https://{_cluster.Nodes[2].Client}"));
 
         await LocalCluster.KillAsync(_cluster.Nodes[2]);
         var layout = _cluster.Layout;

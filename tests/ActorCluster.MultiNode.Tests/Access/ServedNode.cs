@@ -46,6 +46,9 @@ internal sealed class ServedNode(string name, string settings) : IAsyncDisposabl
         _listener = await ClientListener.StartAsync(Node);
     }
 
+    /// <summary>Answers the requests under way, as the program does before its node stops.</summary>
+    public Task StopListeningAsync() => _listener!.StopAsync();
+
     public async Task StopAsync()
     {
         if (_listener is not null)

@@ -21,7 +21,7 @@ public sealed class EventCommandsTests
     {
         var asked = 0;
         await using var cut = await ScriptedNode.StartAsync(context => context.Request.Path == "/livez"
-            ? Task.CompletedTask
+            ? Volatile.Read(ref asked) == 0 ? Task.CompletedTask : new TaskCompletionSource().Task.WaitAsync(context.RequestAborted)
             : ScriptedNode.Json(Interlocked.Increment(ref asked) == 1 ? status : 400, useless)(context));
         await using var well = await ScriptedNode.StartAsync(ScriptedNode.Json(200, useful));
         var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --count 1 -e {cut.Address},{well.Address}{options}".Split(' ')));

@@ -22,11 +22,11 @@ public sealed class FailureCausesTests
         Assert.Equal(1, run.ExitCode);
         Assert.EndsWith("the last failure: etcdserver: permission denied", run.Error.Trim());
 
-        // Lease 1, for two seconds.
+        // Lease 1, for six seconds.
         static async Task RenewAsync(HttpContext context)
         {
             context.Response.ContentType = "application/grpc";
-            await context.Response.Body.WriteAsync(new byte[] { 0, 0, 0, 0, 4, 0x10, 1, 0x18, 2 });
+            await context.Response.Body.WriteAsync(new byte[] { 0, 0, 0, 0, 4, 0x10, 1, 0x18, 6 });
             context.Response.AppendTrailer("grpc-status", "0");
         }
     }

@@ -41,7 +41,7 @@ public sealed class IncidentTests
         using var authority = new TestAuthority();
         var files = authority.Issue("n1");
         await using var node = await ServedNode.AloneAsync($"actorcluster.tls {{ warn-before = 1h, peers {{ {authority.Hocon} }} }}");
-        Assert.Empty(await node.ConcernsAsync());
+        await Eventually.HoldsAsync("there is no concern", async () => await node.ConcernsAsync() == "");
         var expiry = new DateTimeOffset(files.Read().Own!.TargetCertificate.NotAfter).ToUnixTimeSeconds();
         Assert.Contains($$"""tls_expiry_timestamp_seconds{node="n1",section="peers"} {{expiry}}""", await node.GetAsync("/metrics"));
 
@@ -81,7 +81,8 @@ public sealed class IncidentTests
         await node.Node.Sagas.StartAsync("a", "order", "{}");
         await fourth.Task.WaitAsync(ServedNode.Patience);
 
-        Assert.Equal("n1: step pay of saga order has failed 3 times in a row: the bank is down", await node.ConcernsAsync());
+        await Eventually.HoldsAsync("the step is shown", async () =>
+            await node.ConcernsAsync() == "n1: step pay of saga order has failed 3 times in a row: the bank is down");
         Assert.Contains("""saga_step_failures{node="n1",definition="order",step="pay"} 3""", await node.GetAsync("/metrics"));
         back.SetResult();
         await Eventually.HoldsAsync("no concern", async () => await node.ConcernsAsync() == "");

@@ -59,6 +59,7 @@ public sealed class ShutdownTests
         try
         {
             Assert.True(await subscriber.PrintsAsync("before"));
+            await node.StopListeningAsync();
             await node.StopAsync();
             await node.StartAsync();
             await node.Node.WhenServing.WaitAsync(ServedNode.Patience);

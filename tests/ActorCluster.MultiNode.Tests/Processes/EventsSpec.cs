@@ -33,9 +33,10 @@ public sealed class EventsSpec(SharedCluster shared) : IClassFixture<SharedClust
         using var client = cluster.Client();
         await PublishAsync(client, 1, 2);
         // The node that is asked may not have the events yet.
-        Assert.Equal([1, 2], Fetched(await FetchAsync(client, "one", redeliverAfterMs: 600, waitMs: 10_000)));
+        Assert.Equal([1, 2], Fetched(await FetchAsync(client, "one", redeliverAfterMs: 60_000, waitMs: 10_000)));
         var other = await FetchAsync(client, "two", redeliverAfterMs: 600);
         Assert.Equal("one", other.GetProperty("busyWith").GetString());
+        Assert.Equal([1, 2], Fetched(await FetchAsync(client, "one", redeliverAfterMs: 600)));
         var again = default(JsonElement);
         await Eventually.HoldsAsync("the other member gets them", async () =>
             Fetched(again = await FetchAsync(client, "two", redeliverAfterMs: 60_000)).Count == 2);

@@ -78,6 +78,7 @@ public sealed class MembershipSpec
         await using var n4 = new MemberProcess(NewFolder(), "n4");
 
         Assert.Contains(" added to cluster", (await EtcdctlAsync(0, all, "member", "add", "n4", "--learner", $"--peer-urls=http://{n4.Remoting}")).Output);
+        await Task.WhenAll(cluster.Nodes.Select(node => GetAsync(node.Client, "any"))); // etcdctl lists members by a local read.
         Assert.Contains($"unstarted, , http://{n4.Remoting}, , true", (await EtcdctlAsync(0, all, "member", "list")).Output);
         Assert.Contains("etcdserver: Peer URLs already exists", (await EtcdctlAsync(1, all, "member", "add", "n5", $"--peer-urls=http://{n4.Remoting}")).Error);
         var nameless = await IdAsync(all, n4.Remoting);

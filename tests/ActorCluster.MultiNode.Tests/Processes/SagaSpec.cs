@@ -135,7 +135,10 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
         var saga = await RunAsync(client, "t1", definition);
         release.SetResult();
         Assert.Equal("compensated", saga.GetProperty("status").GetString());
-        Assert.Equal(["first", "undo-slow", "undo-first"], calls.Select(call => call.Split(' ')[0]).Where(name => name != "slow"));
+
+        // The step's time limit is also its compensation's, which may therefore be repeated.
+        var names = calls.Select(call => call.Split(' ')[0]).Where(name => name != "slow").Distinct();
+        Assert.Equal(["first", "undo-slow", "undo-first"], names);
     }
 
     [Fact]

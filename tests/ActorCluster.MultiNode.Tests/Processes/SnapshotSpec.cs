@@ -37,7 +37,8 @@ public sealed class SnapshotSpec
 
         behind.Start();
         await cluster.WhenServingAsync();
-        Assert.Contains(behind.Output, line => line.Contains("was received", StringComparison.Ordinal));
+        await Eventually.HoldsAsync("it has received a snapshot", () =>
+            behind.Output.Any(line => line.Contains("was received", StringComparison.Ordinal)));
         await AssertAllAsync(cluster, expected);
 
         await PutAsync(leader, expected, 0, 150);

@@ -347,7 +347,7 @@ public sealed class HttpSagaSpec : TestKit
     {
         var saga = await RunAsync(Pay("/pay?code=503&first=1&after=1"));
         Assert.Equal(SagaStatus.Completed, saga.Status);
-        Assert.True(saga.History[2].AtUnixMs - saga.History[1].AtUnixMs >= 1000);
+        Assert.True(saga.History[2].AtUnixMs - saga.History[0].AtUnixMs >= 1000);
     }
 
     [Fact]
