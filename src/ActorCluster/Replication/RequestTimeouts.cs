@@ -14,6 +14,7 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
     private readonly ConcurrentQueue<PendingCommand> _commands = new();
     private readonly ConcurrentQueue<ReadRequest> _reads = new();
     private readonly ConcurrentQueue<ReadRequest> _boundedReads = new();
+    private readonly List<ReadRequest> _slowReads = [];
     private int _isLooking;
 
     private bool IsEmpty => _commands.IsEmpty && _reads.IsEmpty && _boundedReads.IsEmpty;
@@ -43,9 +44,15 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
 
     public void FailReads(string message)
     {
-        while (_reads.TryDequeue(out var read))
+        lock (_slowReads)
         {
-            read.Fail(message);
+            while (_reads.TryDequeue(out var read))
+            {
+                read.Fail(message);
+            }
+
+            _slowReads.ForEach(read => read.Fail(message));
+            _slowReads.Clear();
         }
     }
 
@@ -80,22 +87,35 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
             }
         }
 
-        while (_reads.TryPeek(out var read) && (read.IsCompleted || now - read.EnqueuedAt >= timeout))
-        {
-            _reads.TryDequeue(out _);
-            if (!read.IsCompleted)
-            {
-                read.FailLate(timeout);
-            }
-        }
-
+        var hasSlowReads = EndLateReads(now, timeout);
         GiveUpBoundedReads(now);
         requests.Commands.DropEnded(static command => command.IsCompleted);
         requests.Reads.DropEnded(static read => read.IsCompleted);
         Interlocked.Exchange(ref _isLooking, 0);
-        if (!IsEmpty)
+        if (hasSlowReads || !IsEmpty)
         {
             TryLookSoon();
+        }
+    }
+
+    /// <summary>An answered read has its answer with it, so it must not stay behind one that waits.</summary>
+    /// <returns>Whether reads still wait.</returns>
+    private bool EndLateReads(TimeSpan now, TimeSpan timeout)
+    {
+        lock (_slowReads)
+        {
+            for (var left = _reads.Count; left > 0 && _reads.TryDequeue(out var read); left--)
+            {
+                _slowReads.Add(read);
+            }
+
+            foreach (var read in _slowReads.TakeWhile(read => now - read.EnqueuedAt >= timeout).Where(read => !read.IsCompleted))
+            {
+                read.FailLate(timeout);
+            }
+
+            _slowReads.RemoveAll(static read => read.IsCompleted);
+            return _slowReads.Count > 0;
         }
     }
 

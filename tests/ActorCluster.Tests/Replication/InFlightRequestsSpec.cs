@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -185,6 +186,28 @@ public sealed class InFlightRequestsSpec : TestKit
         Take(new Term(3));
         _requests.Refused(new RefusedCommands(new Term(2), [number], IsOverLimit: true));
         Assert.False(answer.IsCompleted);
+    }
+
+    [Fact]
+    public void An_answered_read_is_not_kept_behind_one_that_waits()
+    {
+        var waiting = Read(Consistency.Linearizable);
+        _requests.Connect(Akka.Actor.Nobody.Instance, Akka.Actor.Nobody.Instance);
+        var answered = Answered();
+
+        Pass(1);
+        GC.Collect();
+
+        Assert.Equal((false, false), (waiting.IsCompleted, answered.IsAlive));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference Answered()
+        {
+            var read = new ReadRequest(null, Consistency.Local);
+            _requests.ReadAsync(read, default);
+            read.Complete(new ReadAnswer(null, null, Consistency.Local, default, default, 0, null, null));
+            return new WeakReference(read);
+        }
     }
 
     private Task<Answer> Execute(int size) => _requests.ExecuteAsync(new byte[size], CancellationToken.None);
