@@ -30,6 +30,13 @@ internal sealed class RecordWriter
         return taken;
     }
 
+    /// <summary>Makes room for the block's last bytes, so that its buffer need not double.</summary>
+    public void Expect(int size)
+    {
+        if (bytes.Length - Length < size)
+            Array.Resize(ref bytes, Length + size);
+    }
+
     public void Octet(byte value) => Room(1)[0] = value;
 
     /// <summary>Bytes without their length.</summary>

@@ -167,6 +167,7 @@ internal sealed partial class ConsumerGroup
 
         var target = topic.Store.Open(DeadLetterTopic);
         var offset = target.Append(DeadLetterEvents.Of(failed, topic.Name, name, open), failed.Trace, nowUnixMs);
+        topic.Store.Archive.CopiedBytes += EventChunk.SizeOf(failed);
         target.Retain(nowUnixMs);
         DeadLetters[open.Offset] = open.Copy = new DeadLetter(target.Name, offset, open.Key);
         open.IsBlocking = Options.BlockKey && open.Key != GroupMembers.NoKey;

@@ -23,6 +23,9 @@ public sealed class EventArchive
     /// <summary>The bytes in files that the state still needs.</summary>
     public long UsedBytes { get; private set; }
 
+    /// <summary>The bytes added to topics beyond those of commands, since this state was made or loaded: dead letters and traces.</summary>
+    public long CopiedBytes { get; internal set; }
+
     /// <summary>The files that the state still needs.</summary>
     public IReadOnlyList<IEventFile> Files => [.. _usedBytes.Keys];
 

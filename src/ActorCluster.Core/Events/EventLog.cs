@@ -8,6 +8,7 @@ internal sealed class EventLog(EventArchive archive)
     /// <summary>About what an event's time and lengths add to a chunk, and what its trace does.</summary>
     private const int FrameBytes = 16;
     private const int TraceBytes = 56;
+    private const int LargestFrameBytes = 1024;
 
     private readonly List<EventChunk> _chunks = [];
     private List<Event> _tail = [];
@@ -125,8 +126,14 @@ internal sealed class EventLog(EventArchive archive)
             writer.Begin((int)Math.Min(_tailBytes + FrameBytes, EventChunk.FullBytes * 5 / 4), 0);
             for (; end < _tail.Count && writer.Length < EventChunk.FullBytes; end++)
             {
+                var size = EventChunk.SizeOf(_tail[end]);
+                if (size > EventChunk.FullBytes / 4)
+                {
+                    writer.Expect((int)size + LargestFrameBytes);
+                }
+
                 EventChunk.Write(writer, _tail[end]);
-                bytes += EventChunk.SizeOf(_tail[end]);
+                bytes += size;
             }
 
             _chunks.Add(new EventChunk(TailFirst + begin, end - begin, _tail[end - 1].AtUnixMs, bytes, writer.Take()));

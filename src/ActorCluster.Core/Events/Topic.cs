@@ -110,6 +110,7 @@ internal sealed class Topic(string name, EventStore store)
             MessageId = added.MessageId,
             Headers = added.Headers,
         });
+        store.Archive.CopiedBytes += trace is null ? 0 : trace.State.Length;
         store.Touch(this);
         return Log.Last;
     }

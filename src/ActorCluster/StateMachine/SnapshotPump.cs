@@ -32,6 +32,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private long _entries;
     private long _bytes;
     private long _weight;
+    private long _copiedBytes;
     private long _sizeOfLast;
     private long _written;
     private ReplicatedState? _filing;
@@ -53,6 +54,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
             _weight += entries[i].Weight;
         }
 
+        var copied = state.EventArchive.CopiedBytes - _copiedBytes;
+        (_bytes, _weight, _copiedBytes) = (_bytes + copied, _weight + copied, _copiedBytes + copied);
         var isDue = (_entries >= settings.Entries || _bytes >= settings.Bytes)
             && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes);
         isDue |= state.Applied.Index > _unusable;
@@ -149,6 +152,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
 
         Close();
         (_entries, _bytes, _weight, _sizeOfLast) = (0, 0, 0, bytes - state.EventArchive.Files.Sum(file => file.Length));
+        _copiedBytes = state.EventArchive.CopiedBytes;
         _eventBytes = (state.EventArchive.UsedBytes, _eventBytes.Last);
         _lastArchive = (state.EventArchive.UsedBytes, state.EventArchive.UsedBytes);
     }
