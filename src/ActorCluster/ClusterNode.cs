@@ -57,6 +57,8 @@ public sealed partial class ClusterNode : IReplica
         Gate = new AccessGate(this);
         _fault = new NodeFault(system);
         Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
+        Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
+        Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
         _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
         _upgrades = new UpgradeGate(OtherMembersAsync, LogFormatOfAsync, _requests.ExecuteAsync);
         Func<Query?, CancellationToken, Task<ReadAnswer>> read =
@@ -117,6 +119,12 @@ public sealed partial class ClusterNode : IReplica
 
     /// <summary>Leases of keys.</summary>
     internal KeyLeases Leases { get; }
+
+    /// <summary>Room for large requests while they arrive.</summary>
+    internal Uploads Uploads { get; }
+
+    /// <summary>Room for events on their way to subscribers.</summary>
+    internal MemoryBudget Subscribers { get; }
 
     /// <summary>Admits the requests of clients. Calls from within the process do not pass it.</summary>
     internal AccessGate Gate { get; }

@@ -44,6 +44,15 @@ public static class Failures
         $"too many commands wait for an answer at this node (max-waiting {maxWaiting}, max-waiting-bytes {maxWaitingBytes}): "
         + "nothing was applied; repeat it later");
 
+    internal static Answer AnswerTooLarge(Core.Raft.EntryId id, Core.Kv.Revision revision, long maxBytes)
+    {
+        var answer = Of(
+            Failure.Types.Code.AnswerTooLarge,
+            $"the request was applied, but its answer would take more than {maxBytes} bytes of memory (actorcluster.memory.answer-bytes)");
+        (answer.Term, answer.Index, answer.Revision) = (id.Term.Value, id.Index.Value, revision.Value);
+        return answer;
+    }
+
     internal static Answer TooManyUncommitted(long maxUncommittedBytes) => Of(
         Failure.Types.Code.TooManyRequests,
         $"a majority of the members is too slow for what they are asked: the leader has {maxUncommittedBytes} bytes of commands that are not committed "

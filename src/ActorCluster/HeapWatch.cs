@@ -7,12 +7,11 @@ namespace ActorCluster;
 /// state that does not fit ends a node at every start.
 /// </summary>
 /// <param name="limitBytes">The limit of the heap.</param>
+/// <param name="maxPercent">How much of it may be in use.</param>
 /// <param name="usedBytes">At most what is in use.</param>
 /// <param name="collect">Begins a collection, which makes that figure exact.</param>
-internal sealed class HeapWatch(long limitBytes, Func<long> usedBytes, Action collect)
+internal sealed class HeapWatch(long limitBytes, int maxPercent, Func<long> usedBytes, Action collect)
 {
-    private const int MaxPercent = 70;
-
     /// <summary>A collection of a large heap is expensive.</summary>
     private const int ChecksBetweenCollections = 5;
 
@@ -22,13 +21,14 @@ internal sealed class HeapWatch(long limitBytes, Func<long> usedBytes, Action co
     /// <summary>Why new events and sagas are refused; null if they are taken.</summary>
     public string? Problem => _problem;
 
-    public static HeapWatch OfProcess() => new(HeapLimit.Bytes, UsedByProcess, () => GC.Collect(2, GCCollectionMode.Forced, false));
+    public static HeapWatch OfProcess(int maxPercent) =>
+        new(HeapLimit.Bytes, maxPercent, UsedByProcess, () => GC.Collect(2, GCCollectionMode.Forced, false));
 
     public void Check()
     {
-        var isFull = usedBytes() > limitBytes / 100 * MaxPercent;
+        var isFull = usedBytes() > limitBytes / 100 * maxPercent;
         _problem = !isFull ? null
-            : $"new events and sagas are refused: this node uses more than {MaxPercent} percent of its heap's {limitBytes >> 20} MiB; "
+            : $"new events and sagas are refused: this node uses more than {maxPercent} percent of its heap's {limitBytes >> 20} MiB; "
                 + "cancel sagas, delete keys or topics, shorten the windows of message IDs, or give it more memory";
         _checksWhileFull = isFull ? _checksWhileFull + 1 : 0;
 

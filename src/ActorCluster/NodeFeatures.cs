@@ -65,7 +65,7 @@ internal sealed class NodeFeatures
     public void Start(ActorSystem system, ClusterNode replica)
     {
         var time = new SchedulerTime(system.Scheduler);
-        topics = new Topics(replica, topicNews, settings.Events, time);
+        topics = new Topics(replica, topicNews, settings.Events, time, settings.Memory.TransferBytes);
         var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
         {
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
@@ -98,7 +98,10 @@ internal sealed class NodeFeatures
             Peers = () => replica.Members.Members.Where(member => member.Name != replica.Name)
                 .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
         };
-        readModels = new ReadModelQueries(databaseFile, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, system);
+        readModels = new ReadModelQueries(databaseFile, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, system)
+        {
+            MaxBytes = settings.Memory.RowBytes,
+        };
         system.ActorOf(ReadModelsActor.Props(parts, databaseFile), ReadModelsActor.Name);
 
         // The actors subscribe themselves when they start, which may be after the first news.

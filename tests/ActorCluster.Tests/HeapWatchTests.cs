@@ -9,7 +9,7 @@ public sealed class HeapWatchTests
     public void A_full_heap_is_collected_now_and_then_until_there_is_room()
     {
         var (used, collections) = (700, 0);
-        var heap = new HeapWatch(1000, () => used, () => collections++);
+        var heap = new HeapWatch(1000, 70, () => used, () => collections++);
         heap.Check();
         Assert.Equal((null, 0), (heap.Problem, collections));
 

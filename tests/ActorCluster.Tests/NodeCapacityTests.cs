@@ -79,7 +79,7 @@ public sealed class NodeCapacityTests
         await using var cluster = await StartOneAsync("");
         var node = cluster.Nodes[0];
         (await node.Topics.PublishAsync("a", One)).EnsureSuccess();
-        node.Checkup.Heap = new HeapWatch(100, () => 99, () => { });
+        node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
         node.Checkup.Heap.Check();
 
         AssertFull("of its heap", await node.Topics.PublishAsync("a", One));

@@ -53,6 +53,10 @@ public static class KvRules
         _ => [],
     };
 
+    internal static Rejection AnswerTooLarge(long maxBytes) => Invalid(
+        $"the answer would take more than {maxBytes} bytes of memory (actorcluster.memory.answer-bytes): "
+        + "read the keys in pages, with a limit");
+
     private static Rejection? Check(KvOperation operation, int maxOperations) => operation switch
     {
         Put put => CheckPut(put),

@@ -49,6 +49,8 @@ public sealed class KvStore
 
     internal KeyTree Keys => keys;
 
+    internal AnswerRoom AnswerRoom => writer.Room;
+
     internal LeaseTable Leases { get; }
 
     internal ReadOnlyMemory<byte> ChangeOrder => changes.Order.Records;

@@ -3,11 +3,14 @@ namespace ActorCluster.Core.Kv;
 /// <summary>Does prepared operations: all writes since the last seal belong to the revision after the store's newest.</summary>
 internal sealed class KvWriter(KvStore store)
 {
+    /// <summary>Of the present command's results.</summary>
+    public AnswerRoom Room { get; } = new();
+
     public KvResult Apply(KvOperation operation) => operation switch
     {
         Put put => Put(put),
         DeleteRange delete => Delete(delete),
-        ReadRange read => RangeReader.Read(store.Keys, read),
+        ReadRange read => Room.IsExceeded ? AnswerRoom.Omitted : RangeReader.Read(store.Keys, read, room: Room),
         DecidedTxn txn => Do(txn),
         Compact compact => Do(compact),
         GrantLease grant => new LeaseResult([store.Leases.Grant(grant.Id, grant.TtlSeconds)], HaveEnded: false),
@@ -30,7 +33,7 @@ internal sealed class KvWriter(KvStore store)
             (previous?.Version ?? 0) + 1,
             put.IgnoreValue ? previous!.Value : put.Value,
             put.IgnoreLease ? previous!.Lease : put.Lease));
-        return put.WithPrevious && previous is not null ? new PutResult(previous) : PutResult.Plain;
+        return put.WithPrevious && previous is not null && Room.TryTake(previous) ? new PutResult(previous) : PutResult.Plain;
     }
 
     private DeleteRangeResult Delete(DeleteRange delete)
@@ -39,7 +42,7 @@ internal sealed class KvWriter(KvStore store)
         var deleted = 0L;
         foreach (var history in store.Keys.WalkLive(delete.Keys).ToList())
         {
-            if (delete.WithPrevious)
+            if (delete.WithPrevious && Room.TryTake(history.Live!))
                 previous.Add(history.Live!);
             Delete(history);
             deleted++;

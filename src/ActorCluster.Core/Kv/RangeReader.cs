@@ -7,7 +7,9 @@ internal static class RangeReader
     /// <param name="read">What to read.</param>
     /// <param name="pages">Counts of earlier pages, for a read that names its revision; null to count anew.</param>
     /// <param name="present">The revision that the tree shows, unless a command is changing it.</param>
-    public static RangeResult Read(KeyTree keys, ReadRange read, PageCounts? pages = null, Revision? present = null)
+    /// <param name="room">For the keys; null: there is no limit.</param>
+    public static RangeResult Read(
+        KeyTree keys, ReadRange read, PageCounts? pages = null, Revision? present = null, AnswerRoom? room = null)
     {
         var isLive = !read.Keys.IsSingle && (read.Revision <= Revision.Newest || read.Revision == present);
         var backwards = isLive && read is { SortTarget: SortTarget.Key, SortOrder: SortOrder.Descending };
@@ -50,8 +52,13 @@ internal static class RangeReader
         var more = read.Limit > 0 && found.Count > read.Limit;
         if (more)
             found.RemoveRange((int)read.Limit, found.Count - (int)read.Limit);
+        if (room is not null && !AllFit(found, read.KeysOnly, room))
+            return AnswerRoom.Omitted;
         return new RangeResult(read.KeysOnly ? found.ConvertAll(pair => pair with { Value = default }) : found, more, count);
     }
+
+    private static bool AllFit(List<KeyValue> found, bool keysOnly, AnswerRoom room) =>
+        found.TrueForAll(pair => room.TryTake(pair, keysOnly));
 
     private static bool HasBounds(ReadRange read) =>
         read.MinModRevision.Value != 0 || read.MaxModRevision.Value != 0

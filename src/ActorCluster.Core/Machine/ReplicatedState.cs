@@ -50,7 +50,7 @@ public sealed class ReplicatedState
     /// <summary>The key-value store's newest revision.</summary>
     public Revision Revision => kv.Revision;
 
-    /// <summary>The key-value store, to be read. Only <see cref="Apply"/> may change it.</summary>
+    /// <summary>The key-value store, to be read. Only <see cref="Apply(EntryId, Command)"/> may change it.</summary>
     public KvStore Keys => kv;
 
     /// <summary>Users and roles.</summary>
@@ -128,6 +128,37 @@ public sealed class ReplicatedState
         NowUnixMs = Math.Max(NowUnixMs, command.AtUnixMs);
         var (prepared, rejection) = Prepare(command.Operations);
         return rejection is null ? Do(prepared) : new ApplyResult([], rejection, Changes.None);
+    }
+
+    /// <summary>Applies a command in the same way, but leaves keys out of its results once they would take too much memory.</summary>
+    /// <param name="id">The entry.</param>
+    /// <param name="command">Its command.</param>
+    /// <param name="maxAnswerBytes">About what the keys of its results may take until they are sent; 0 if no client waits for them.</param>
+    /// <param name="isWhole">False if the results may lack keys.</param>
+    /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
+    public ApplyResult Apply(EntryId id, Command command, long maxAnswerBytes, out bool isWhole)
+    {
+        kv.AnswerRoom.Reset(maxAnswerBytes);
+        var result = Apply(id, command);
+        isWhole = !kv.AnswerRoom.IsExceeded;
+        kv.AnswerRoom.Reset();
+        return result;
+    }
+
+    /// <summary>Answers a transaction that only reads, or refuses it if its keys would take more memory than this.</summary>
+    /// <returns>The answer, or why there is none.</returns>
+    public (QueryResult? Result, Rejection? Rejection) Ask(TxnQuery query, long maxAnswerBytes)
+    {
+        kv.AnswerRoom.Reset(maxAnswerBytes);
+        try
+        {
+            var answer = Ask(query);
+            return kv.AnswerRoom.IsExceeded ? (null, KvRules.AnswerTooLarge(maxAnswerBytes)) : answer;
+        }
+        finally
+        {
+            kv.AnswerRoom.Reset();
+        }
     }
 
     /// <summary>Answers a question about the present state.</summary>

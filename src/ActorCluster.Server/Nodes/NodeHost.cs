@@ -28,7 +28,7 @@ internal static class NodeHost
         try
         {
             var node = ClusterNode.Start(config, name);
-            node.Checkup.Heap = HeapWatch.OfProcess();
+            node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
             stop.Line += new NodeLinks(node, settings).Take;
             await using var clients = await ClientListener.StartAsync(node);
             Log.Information("{Node} serves clients at {Client} and HTTP at {Http}", name, settings.Self.Client, settings.Self.Http);

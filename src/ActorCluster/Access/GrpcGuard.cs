@@ -99,7 +99,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
     private async ValueTask<IMessage> PeekAsync(HttpContext context, MessageParser parser)
     {
         var reader = context.Request.BodyReader;
-        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context.Request.Headers, maxRequestBytes, context.RequestAborted);
+        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context, maxRequestBytes, node.Uploads);
         var message = parser.ParseFrom(bytes);
         var frame = new ArrayBufferWriter<byte>((int)bytes.Length + GrpcClient.FrameHeaderSize);
         reader.AdvanceTo(end);

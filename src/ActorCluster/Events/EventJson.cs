@@ -62,4 +62,8 @@ internal static class EventJson
             writer.WriteString(name, value);
         }
     }
+
+    /// <summary>About what an event takes of the heap while it is sent: its JSON, in a buffer that may be twice as large.</summary>
+    public static long BytesInTransfer(Event each) => 2L * (100 + each.Data.Length + each.Type.Length + each.Key.Length
+        + each.MessageId.Length + (each.Headers.Count == 0 ? 0 : each.Headers.Sum(header => header.Key.Length + header.Value.Length)));
 }

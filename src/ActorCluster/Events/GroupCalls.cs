@@ -7,7 +7,8 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Events;
 
 /// <summary>Changes of topics and groups, and waiting for events. Failures are a <see cref="CommandFailedException"/>.</summary>
-internal sealed class GroupCalls(IReplica replica, Signals signals, EventSettings settings, TimeProvider time)
+internal sealed class GroupCalls(
+    IReplica replica, Signals signals, EventSettings settings, TimeProvider time, long webhookBytes = long.MaxValue)
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
@@ -16,6 +17,9 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
     public TimeProvider Time => time;
 
     public WebhookSecrets Secrets { get; } = new(settings.Secrets);
+
+    /// <summary>For the requests of all web hooks.</summary>
+    public MemoryBudget WebhookMemory { get; } = new(webhookBytes, time);
 
     public WaitingMembers Waiting { get; } = new(replica, time);
 

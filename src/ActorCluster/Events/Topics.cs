@@ -19,13 +19,13 @@ public sealed partial class Topics : ITopics
     private readonly EventSettings settings;
     private readonly TimeProvider time;
 
-    internal Topics(IReplica replica, Signals signals, EventSettings settings, TimeProvider time)
+    internal Topics(IReplica replica, Signals signals, EventSettings settings, TimeProvider time, long webhookBytes = long.MaxValue)
     {
         this.replica = replica;
         this.signals = signals;
         this.settings = settings;
         this.time = time;
-        Calls = new GroupCalls(replica, signals, settings, time);
+        Calls = new GroupCalls(replica, signals, settings, time, webhookBytes);
     }
 
     /// <summary>Appends events to a topic. The answer holds one result, <see cref="Wire.Published"/>, or a failure.</summary>
@@ -72,39 +72,57 @@ public sealed partial class Topics : ITopics
         }
     }
 
-    /// <summary>A subscription, page by page. With <paramref name="skipsRemoved"/> its first event may be a later one.</summary>
-    internal async IAsyncEnumerable<IReadOnlyList<Event>> PagesAsync(
-        string topic, Offset from, bool skipsRemoved, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>
+    /// A subscription, page by page. With <paramref name="skipsRemoved"/> its first event may be a later one. All pages are the same list,
+    /// which the caller may clear: one event keeps the whole chunk of its file in memory.
+    /// </summary>
+    internal async IAsyncEnumerable<List<Event>> PagesAsync(
+        string topic,
+        Offset from,
+        bool skipsRemoved,
+        [EnumeratorCancellation] CancellationToken cancellationToken,
+        SubscriberMemory? memory = null)
     {
+        List<Event> page = [];
         for (var next = from; ;)
         {
             using var news = signals.Next(topic);
-            var query = new EventsQuery(topic, next, settings.MaxFetchEvents, settings.MaxFetchBytes) { SkipsRemoved = true };
-            if (await ReadAsync(query, cancellationToken) is not { } answer)
+            var maxBytes = memory?.PageBytes(settings.MaxFetchBytes) ?? settings.MaxFetchBytes;
+            var query = new EventsQuery(topic, next, settings.MaxFetchEvents, maxBytes) { SkipsRemoved = true };
+            if (await FillAsync(page, query, skipsRemoved, cancellationToken) is not { } last)
             {
                 await news.WaitAsync(UnreadyPause, time, cancellationToken);
                 continue;
             }
 
-            if (answer.Rejection is { } rejection)
-                throw new ArgumentException(rejection.Message, nameof(topic));
-            var page = (EventsResult)answer.Result!;
-            if (next < page.First && !skipsRemoved)
+            var isAtEnd = page.Count == 0;
+            await (memory?.FitAsync(page, cancellationToken) ?? ValueTask.CompletedTask);
+            if (page.Count > 0)
             {
-                throw new EventsRemovedException(topic, next, page.First);
+                (next, skipsRemoved) = (page[^1].Offset.Next, false);
+                yield return page;
+                page.Clear();
             }
 
-            if (page.Events is [.., var last])
-            {
-                (next, skipsRemoved) = (last.Offset.Next, false);
-                yield return page.Events;
-            }
-
-            if (next > page.Last || page.Events.Count == 0)
+            if (isAtEnd || next > last)
             {
                 await news.WaitAsync(Timeout.InfiniteTimeSpan, time, cancellationToken);
             }
         }
+    }
+
+    /// <returns>The topic's last offset; null if this node cannot read yet.</returns>
+    private async Task<Offset?> FillAsync(List<Event> page, EventsQuery query, bool skipsRemoved, CancellationToken cancellation)
+    {
+        var (topic, from) = (query.Topic, query.From);
+        if (await ReadAsync(query, cancellation) is not { } answer)
+        {
+            return null;
+        }
+
+        var read = answer.Rejection is { } wrong ? throw new ArgumentException(wrong.Message) : (EventsResult)answer.Result!;
+        page.AddRange(from >= read.First || skipsRemoved ? read.Events : throw new EventsRemovedException(topic, from, read.First));
+        return read.Last;
     }
 
     /// <summary>

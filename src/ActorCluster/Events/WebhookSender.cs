@@ -29,6 +29,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     private readonly List<Task> _requests = [];
     private long _generation;
     private int _failuresInARow;
+    private int _largeRequests;
 
     public static string BreakerOf(WebhookGroup group) => $"webhook:{group.Topic}:{group.Group}";
 
@@ -41,6 +42,12 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             for (var group = first; group is not null;)
             {
                 await EndRequestsAsync(left: MaxRequests - 1);
+                while (calls.WebhookMemory.IsExhausted && Volatile.Read(ref _largeRequests) > 0)
+                {
+                    // A web hook that hangs holds up only its own events.
+                    await EndRequestsAsync(left: _requests.Count - 1);
+                }
+
                 group = await TakeAsync(group, ending.Token);
             }
         }
@@ -70,7 +77,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         var current = await calls.RepeatAsync(_ => CurrentAsync(cancellationToken), cancellationToken);
         if (current == group && !isOvertaking)
         {
-            _requests.AddRange(received.Events.Select(each => DeliverAsync(group, each, received.Generation, cancellationToken)));
+            _requests.AddRange(received.Events.Select(each => DeliverCountedAsync(group, each, received.Generation, cancellationToken)));
             return group;
         }
 
@@ -95,6 +102,22 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             var ended = await Task.WhenAny(_requests);
             _requests.Remove(ended);
             await ended;
+        }
+    }
+
+    private async Task DeliverCountedAsync(WebhookGroup group, DeliveredEvent each, long generation, CancellationToken cancellationToken)
+    {
+        var bytes = EventJson.BytesInTransfer(each.Event) + each.Event.Data.Length;
+        var large = bytes > MemoryBudget.SmallBytes ? 1 : 0;
+        using var claim = large > 0 ? calls.WebhookMemory.Take(bytes) : null;
+        Interlocked.Add(ref _largeRequests, large);
+        try
+        {
+            await DeliverAsync(group, each, generation, cancellationToken);
+        }
+        finally
+        {
+            Interlocked.Add(ref _largeRequests, -large);
         }
     }
 

@@ -7,13 +7,11 @@ using Microsoft.AspNetCore.Http.Features;
 namespace ActorCluster.Grpc;
 
 /// <summary>Refuses an answer with too many keys before it is encoded. Until then it only refers to the store's keys and values.</summary>
-internal static class AnswerLimit
+/// <param name="jsonBytes">The limit for the JSON gateway.</param>
+internal sealed class AnswerLimit(long jsonBytes)
 {
     /// <summary>A protobuf message ends at 2 GiB.</summary>
     public const long ProtobufBytes = 2000L << 20;
-
-    /// <summary>JSON takes about ten times as much memory while it is made.</summary>
-    public const long JsonBytes = 256L << 20;
 
     /// <summary>The revisions, version, lease and framing of a key take no more.</summary>
     public const int BytesBesideKey = 64;
@@ -30,7 +28,7 @@ internal static class AnswerLimit
     };
 
     /// <exception cref="GrpcException">The response is too large. Neither of its statuses makes a client repeat the call.</exception>
-    public static void Check(IMessage response, HttpContext context)
+    public void Check(IMessage response, HttpContext context)
     {
         if (Problem(SizeOf(response), LimitOf(context)) is not { } problem)
         {
@@ -43,7 +41,7 @@ internal static class AnswerLimit
     }
 
     /// <exception cref="GrpcException">The answer to a read is too large.</exception>
-    public static void CheckRead(long bytes, HttpContext context)
+    public void CheckRead(long bytes, HttpContext context)
     {
         if (Problem(bytes, LimitOf(context)) is { } problem)
         {
@@ -55,8 +53,8 @@ internal static class AnswerLimit
     public static string? Problem(long bytes, long maxBytes) =>
         bytes > maxBytes ? $"the answer would have {bytes} bytes of keys and values, and the limit is {maxBytes >> 20} MiB" : null;
 
-    private static long LimitOf(HttpContext context) =>
-        context.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall ? JsonBytes : ProtobufBytes;
+    private long LimitOf(HttpContext context) =>
+        context.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall ? jsonBytes : ProtobufBytes;
 
     private static GrpcException RefusalOfRead(string problem) =>
         new(GrpcStatusCode.InvalidArgument, $"{problem}: read the keys in pages, with a limit");

@@ -21,12 +21,16 @@ internal delegate ValueTask<IMessage?> GrpcRead(ReadOnlySequence<byte> request, 
 /// <param name="methods">The methods by path, for example "/etcdserverpb.KV/Put".</param>
 /// <param name="reads">Those that read.</param>
 /// <param name="maxRequestBytes">The largest request that is taken.</param>
+/// <param name="uploads">Gives large requests room.</param>
+/// <param name="answers">Refuses answers that are too large.</param>
 /// <param name="log">Told of mistakes of the node.</param>
 /// <param name="durations">Told how long each call took.</param>
 internal sealed class GrpcEndpoint(
     IReadOnlyDictionary<string, GrpcMethod> methods,
     IReadOnlyDictionary<string, GrpcRead> reads,
     int maxRequestBytes,
+    Uploads uploads,
+    AnswerLimit answers,
     ILoggingAdapter log,
     RequestDurations durations)
 {
@@ -53,12 +57,12 @@ internal sealed class GrpcEndpoint(
                 throw new GrpcException(GrpcStatusCode.Unimplemented, "gRPC needs HTTP/2 all the way: in nginx, use grpc_pass");
             span = RequestSpans.BeginGrpc(context, path);
             var reader = context.Request.BodyReader;
-            var (request, end) = await GrpcFrame.ReadAsync(reader, context.Request.Headers, maxRequestBytes, context.RequestAborted);
+            var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxRequestBytes, uploads);
             var call = read is not null ? read(request, context) : (ValueTask<IMessage?>)method!(request, context.RequestAborted)!;
             reader.AdvanceTo(end);
             if (await call is { } response)
             {
-                AnswerLimit.Check(response, context);
+                answers.Check(response, context);
                 GrpcFrame.Write(context.Response.BodyWriter, response);
             }
 

@@ -26,6 +26,7 @@ internal static class GrpcErrors
         Code.OutcomeUnknown => TimedOut(failure.Message),
         Code.TooLarge => new(GrpcStatusCode.InvalidArgument, GrpcException.TooLargeText) { Detail = failure.Message },
         Code.TooManyRequests => new(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests") { Detail = failure.Message },
+        Code.AnswerTooLarge => new(GrpcStatusCode.Internal, failure.Message),
         _ => new(GrpcStatusCode.Unknown, failure.Message),
     };
 

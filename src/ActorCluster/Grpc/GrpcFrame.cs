@@ -15,33 +15,45 @@ internal static class GrpcFrame
 
     /// <summary>Reads the single message of a unary call. The sequence lives until the reader advances.</summary>
     /// <param name="reader">The call's body.</param>
-    /// <param name="headers">They name the compression.</param>
+    /// <param name="context">The call. Its headers name the compression.</param>
     /// <param name="maxBytes">The largest message that is taken, before and after it is decompressed.</param>
+    /// <param name="uploads">Gives a large request room; null for a response, which is not compressed.</param>
     /// <returns>The message, and where the reader is to advance to.</returns>
     /// <exception cref="GrpcException">The message is too large, cut short, or cannot be decompressed.</exception>
     public static async ValueTask<(ReadOnlySequence<byte> Message, SequencePosition End)> ReadAsync(
-        PipeReader reader, IHeaderDictionary headers, int maxBytes, CancellationToken cancellation)
+        PipeReader reader, HttpContext context, int maxBytes, Uploads? uploads)
     {
-        while (true)
+        for (var isLarge = false; ;)
         {
             ReadResult read;
             try
             {
-                read = await reader.ReadAsync(cancellation);
+                read = await reader.ReadAsync(context.RequestAborted);
             }
             catch (IOException cause) when (cause is not BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge })
             {
                 throw new GrpcException(GrpcStatusCode.Cancelled, $"the request broke off: {cause.Message}");
             }
 
-            if (TryRead(read.Buffer, maxBytes, out var message, out var isCompressed))
+            if (TryRead(read.Buffer, maxBytes, out var message, out var isCompressed, out var length))
             {
-                return (isCompressed ? Decompress(message.ToArray(), headers.GrpcEncoding, maxBytes) : message, message.End);
+                if (isLarge)
+                {
+                    Uploads.Arrived(context);
+                }
+
+                var whole = isCompressed ? Decompress(message.ToArray(), context.Request.Headers.GrpcEncoding, maxBytes) : message;
+                return (whole, message.End);
             }
 
             if (read.IsCompleted)
                 throw new GrpcException(GrpcStatusCode.Internal, $"the message ended after {read.Buffer.Length} bytes, before its announced length");
+            isLarge = read.Buffer.Length > MemoryBudget.SmallBytes;
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            if (isLarge && uploads?.TryAdmit(context, length) == false)
+            {
+                throw GrpcErrors.Of(Uploads.Refusal);
+            }
         }
     }
 
@@ -93,14 +105,15 @@ internal static class GrpcFrame
             : throw new GrpcException(GrpcStatusCode.InvalidArgument, "the request is not valid gzip: it is cut short");
     }
 
-    private static bool TryRead(ReadOnlySequence<byte> buffer, int maxBytes, out ReadOnlySequence<byte> message, out bool isCompressed)
+    private static bool TryRead(
+        ReadOnlySequence<byte> buffer, int maxBytes, out ReadOnlySequence<byte> message, out bool isCompressed, out uint length)
     {
-        (message, isCompressed) = (default, false);
+        (message, isCompressed, length) = (default, false, 0);
         if (buffer.Length < HeaderSize) return false;
         Span<byte> header = stackalloc byte[HeaderSize];
         buffer.Slice(0, HeaderSize).CopyTo(header);
         isCompressed = header[0] != 0;
-        var length = BinaryPrimitives.ReadUInt32BigEndian(header[1..]);
+        length = BinaryPrimitives.ReadUInt32BigEndian(header[1..]);
         if (length > (uint)maxBytes) throw TooLarge(maxBytes);
         if (buffer.Length < HeaderSize + length) return false;
         message = buffer.Slice(HeaderSize, length);

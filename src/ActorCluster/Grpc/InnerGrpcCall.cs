@@ -49,6 +49,7 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
         }
         finally
         {
+            Uploads.End(_context);
             await _responses.Writer.CompleteAsync();
         }
 
@@ -85,7 +86,7 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
         }
 
         reader.AdvanceTo(read.Buffer.Start);
-        var (bytes, end) = await GrpcFrame.ReadAsync(reader, _context.Response.Headers, int.MaxValue, _context.RequestAborted);
+        var (bytes, end) = await GrpcFrame.ReadAsync(reader, _context, int.MaxValue, uploads: null);
         var response = parser.ParseFrom(bytes);
         reader.AdvanceTo(end);
         return response;

@@ -51,7 +51,7 @@ internal sealed class KvService
         var (range, header) = (((RangeQueryResult)answer.Result!).Range, Header(answer.Revision, answer.Term.Value));
         if (LargeRange.Is(range))
         {
-            await LargeRange.SendAsync(range, header, context);
+            await LargeRange.SendAsync(range, header, new AnswerLimit(node.Settings.Memory.JsonBytes), context);
             return null;
         }
 

@@ -22,12 +22,12 @@ internal static class LargeRange
         return bytes >= SmallestBytes;
     }
 
-    public static ValueTask SendAsync(RangeResult range, ResponseHeader header, HttpContext context)
+    public static ValueTask SendAsync(RangeResult range, ResponseHeader header, AnswerLimit limit, HttpContext context)
     {
         const int TagBytes = 1;
         var pairs = range.KeyValues.Select(KvTranslation.ToWire);
         var bytes = pairs.Sum(pair => (long)TagBytes + CodedOutputStream.ComputeMessageSize(pair));
-        AnswerLimit.CheckRead(bytes, context);
+        limit.CheckRead(bytes, context);
         var head = new RangeResponse { Header = header, More = range.More, Count = range.Count };
         return new BatchedWriter(context).WriteAsync(head, MessagePieces.OfRange(pairs), (int)bytes, context.RequestAborted);
     }

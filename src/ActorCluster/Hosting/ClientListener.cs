@@ -66,6 +66,9 @@ public sealed class ClientListener : IAsyncDisposable
         builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>().AddRoutingCore();
         GrpcServices.Add(builder.Services, node, largest);
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
+
+        // By default each connection reads a megabyte ahead, before its request is given room.
+        builder.Services.Configure<SocketTransportOptions>(options => options.MaxReadBufferSize = 2 * MemoryBudget.SmallBytes);
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedConnections(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), OpenFiles.ForClients ?? long.MaxValue));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
@@ -81,7 +84,9 @@ public sealed class ClientListener : IAsyncDisposable
             ClientPorts.Listen(kestrel, settings, node.System.Log);
         });
         var web = builder.Build();
-        var grpc = new GrpcEndpoint(KvService.Of(node), KvService.ReadsOf(node), largest, node.System.Log, node.Metrics.Grpc);
+        var answers = new AnswerLimit(settings.Memory.JsonBytes);
+        var grpc = new GrpcEndpoint(
+            KvService.Of(node), KvService.ReadsOf(node), largest, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
         web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
         web.Use(JsonGateway.AnswerAsync);
         web.Use(new GrpcGuard(node, largest).PassAsync);

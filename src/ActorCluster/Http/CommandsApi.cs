@@ -18,6 +18,7 @@ internal sealed class CommandsApi(ClusterNode node)
     {
         var command = Parse(await JsonBodies.TextAsync(context));
         if (command.Operations.Count == 0) throw new BadRequestException("\"operations\" must have at least one operation");
+        CommandCost.Check(command, node.Settings.Memory.AnswerBytes);
         foreach (var operation in command.Operations)
         {
             // Before the log: applying an entry must not depend on a node's settings.
@@ -42,7 +43,7 @@ internal sealed class CommandsApi(ClusterNode node)
 
         var bytes = answer.Results.Sum(result =>
             AnswerLimit.SizeOf(result.Put) + AnswerLimit.SizeOf(result.DeleteRange) + AnswerLimit.SizeOf(result.Txn));
-        if (AnswerLimit.Problem(bytes, AnswerLimit.JsonBytes) is { } problem)
+        if (AnswerLimit.Problem(bytes, node.Settings.Memory.JsonBytes) is { } problem)
         {
             var text = $"the command was applied, but {problem}";
             await HttpReplies.FailAsync(context, StatusCodes.Status500InternalServerError, "internal", text);

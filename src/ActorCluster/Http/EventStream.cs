@@ -17,10 +17,11 @@ internal static class EventStream
     /// <summary>Writes pages until the client goes or the node stops. The next page is read when the client has taken this one.</summary>
     /// <param name="context">The request.</param>
     /// <param name="pages">The events.</param>
+    /// <param name="memory">Has room for the page that was read last.</param>
     /// <param name="lastId">Where a client goes on that loses the connection before its first event; null: where it began.</param>
     /// <param name="view">Which of them go out, and how.</param>
     public static async Task WriteAsync(
-        HttpContext context, IAsyncEnumerable<IReadOnlyList<Event>> pages, long? lastId, EventSelection view)
+        HttpContext context, IAsyncEnumerable<List<Event>> pages, SubscriberMemory memory, long? lastId, EventSelection view)
     {
         var (gone, body) = (context.RequestAborted, context.Response.BodyWriter);
         context.Response.ContentType = MediaType;
@@ -38,25 +39,16 @@ internal static class EventStream
         }
 
         await body.FlushAsync(gone);
-        await using var json = new Utf8JsonWriter(body, EventJson.Writing);
         await using var reader = pages.GetAsyncEnumerator(gone);
         try
         {
             while (await KeepAliveUntilAsync(reader.MoveNextAsync().AsTask(), body))
             {
                 gone.ThrowIfCancellationRequested(); // The caller may have lost the permission for this page.
-                foreach (var each in view.Of(reader.Current))
-                {
-                    WriteFrame(body, json, each, view.IsNamed);
-                }
-
-                // This also shows a proxy that the stream lives while all events are left out.
-                if (reader.Current is [.., var last] && !view.Includes(last))
-                {
-                    Encoding.UTF8.GetBytes($"id: {last.Offset.Value}\n\n", body);
-                }
-
+                WritePage(body, reader.Current, view);
+                reader.Current.Clear();
                 await body.FlushAsync(gone);
+                memory.Release();
             }
         }
         catch (Exception cause) when (cause is EventsRemovedException or ReadUnavailableException { IsOfDisk: true })
@@ -75,6 +67,21 @@ internal static class EventStream
         json.Flush();
         json.Reset();
         body.Write("\n\n"u8);
+    }
+
+    private static void WritePage(IBufferWriter<byte> body, List<Event> page, EventSelection view)
+    {
+        using var json = new Utf8JsonWriter(body, EventJson.Writing);
+        foreach (var each in view.Of(page))
+        {
+            WriteFrame(body, json, each, view.IsNamed);
+        }
+
+        // This also shows a proxy that the stream lives while all events are left out.
+        if (page is [.., var last] && !view.Includes(last))
+        {
+            Encoding.UTF8.GetBytes($"id: {last.Offset.Value}\n\n", body);
+        }
     }
 
     private static async Task<bool> KeepAliveUntilAsync(Task<bool> next, System.IO.Pipelines.PipeWriter body)

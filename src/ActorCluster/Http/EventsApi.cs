@@ -139,11 +139,19 @@ internal sealed class EventsApi(ClusterNode node)
     }
 
     /// <summary>With the header <c>Idempotency-Key: ID</c>, events without an ID are named by their place: ID, ID#2, ID#3.</summary>
-    private static IReadOnlyList<Publish> WithIds(HttpRequest request, IReadOnlyList<Publish> batches)
+    private IReadOnlyList<Publish> WithIds(HttpRequest request, IReadOnlyList<Publish> batches)
     {
         if (request.Headers["Idempotency-Key"].ToString() is not { Length: > 0 } id)
         {
             return batches;
+        }
+
+        var (count, most) = (batches.Sum(batch => batch.Events.Count(each => each.MessageId.Length == 0)), node.Settings.Requests.MaxBytes);
+        if ((long)count * id.Length > most)
+        {
+            throw new BadRequestException(
+                $"the Idempotency-Key goes into each of {count} events; actorcluster.requests.max-bytes allows commands of {most} bytes",
+                StatusCodes.Status413PayloadTooLarge);
         }
 
         var place = 0;
@@ -157,8 +165,9 @@ internal sealed class EventsApi(ClusterNode node)
     private async Task StreamAsync(HttpContext context, Offset from, bool skipsRemoved, long? lastId, EventSelection view)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        var pages = node.Topics.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token);
-        var writing = EventStream.WriteAsync(context, pages, lastId, view);
+        using var memory = new SubscriberMemory(node.Subscribers, context.Abort);
+        var pages = node.Topics.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token, memory);
+        var writing = EventStream.WriteAsync(context, pages, memory, lastId, view);
         if (LeaderLoss.EndsCall(context.Request))
         {
             await Task.WhenAny(writing, LeaderLoss.WaitAsync(node, ended.Token));

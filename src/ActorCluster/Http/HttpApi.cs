@@ -15,9 +15,7 @@ internal static class HttpApi
     /// <summary>Maps every route of <paramref name="node"/>.</summary>
     public static void Map(WebApplication web, ClusterNode node)
     {
-        web.Use((context, next) => IsGrpc(context)
-            ? next(context)
-            : AnswerFailuresAsync(context, next, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http));
+        web.Use((context, next) => IsGrpc(context) ? next(context) : AnswerAsync(context, next, node));
         MapRoutes(web, node);
         OpenApiDocument.Map(web, hasGateway: true);
 
@@ -35,10 +33,15 @@ internal static class HttpApi
         ((IEndpointConventionBuilder)routes).Finally(endpoint =>
         {
             var answer = endpoint.RequestDelegate!;
-            endpoint.RequestDelegate = context =>
-                AnswerFailuresAsync(context, answer, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http);
+            endpoint.RequestDelegate = context => AnswerAsync(context, answer, node);
         });
         return routes;
+    }
+
+    private static Task AnswerAsync(HttpContext context, RequestDelegate next, ClusterNode node)
+    {
+        context.Features.Set(node.Uploads);
+        return AnswerFailuresAsync(context, next, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http);
     }
 
     private static void MapRoutes(IEndpointRouteBuilder web, ClusterNode node)
@@ -155,6 +158,8 @@ internal static class HttpApi
 
     private static (int Status, string Code, string Error) Explain(Exception failure, int maxBytes) => failure switch
     {
+        BadRequestException { Status: StatusCodes.Status429TooManyRequests } e => (e.Status, "too_many_requests", e.Message),
+        BadRequestException { Status: StatusCodes.Status413PayloadTooLarge } e => (e.Status, "too_large", e.Message),
         BadRequestException e => (e.Status, "invalid", e.Message),
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } e =>
             (e.StatusCode, "too_large", $"the body is too large; actorcluster.requests.max-bytes allows commands of {maxBytes} bytes"),

@@ -53,6 +53,7 @@ internal static class HttpReplies
             Failure.Types.Code.NoSpace => (StatusCodes.Status507InsufficientStorage, "no_space"),
             Failure.Types.Code.TooLarge => (StatusCodes.Status413PayloadTooLarge, "too_large"),
             Failure.Types.Code.TooManyRequests => (StatusCodes.Status429TooManyRequests, "too_many_requests"),
+            Failure.Types.Code.AnswerTooLarge => (StatusCodes.Status500InternalServerError, "internal"),
             _ => (StatusCodes.Status500InternalServerError, "unspecified"),
         };
         return FailAsync(context, status, code, failure.Message);

@@ -118,12 +118,11 @@ internal static class JsonBodies
     private static async Task<ReadOnlyMemory<byte>> BytesAsync(HttpContext context)
     {
         RefusePacked(context.Request);
-        using var body = new MemoryStream();
-        await context.Request.Body.CopyToAsync(body, context.RequestAborted);
+        var body = await RequestBodies.ReadAsync(context);
         var charset = MediaTypeHeaderValue.TryParse(context.Request.ContentType, out var type) ? type.Charset.Value : null;
         try
         {
-            return TextBytes.ToUtf8(body.GetBuffer().AsMemory(0, (int)body.Length), charset);
+            return TextBytes.ToUtf8(body, charset);
         }
         catch (EncodingException e)
         {

@@ -21,9 +21,7 @@ internal sealed class RegistersApi(ClusterNode node)
     {
         var (key, version) = (KeyOf(context), VersionOf(context));
         JsonBodies.RefusePacked(context.Request);
-        using var body = new MemoryStream();
-        await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-        var value = body.ToArray();
+        var value = (await RequestBodies.ReadAsync(context)).ToArray();
         await WriteAsync(
             context,
             key,

@@ -44,6 +44,7 @@ internal sealed class InFlightRequests
     public InFlightRequests(NodeSettings settings, NodeView view, IScheduler scheduler, Action<IActorRef>? wake = null)
     {
         _wake = wake ?? TellAtOnce;
+        MaxAnswerBytes = settings.Memory.AnswerBytes;
         _origin = StableId.Of([settings.Name.Name]);
         (_limits, _maxUncommittedBytes, _view, _scheduler) = (settings.Requests, settings.Raft.MaxUncommittedBytes, view, scheduler);
         _numbers = new RequestIds(scheduler.Now.ToUnixTimeMilliseconds());
@@ -57,6 +58,9 @@ internal sealed class InFlightRequests
 
     /// <summary>Reads that need a leader's word.</summary>
     public Inbox<ReadRequest> Reads { get; }
+
+    /// <summary>The memory that the answer to one request may take.</summary>
+    public long MaxAnswerBytes { get; }
 
     /// <summary>How many commands have waited for another leader, because theirs did not get them into the log.</summary>
     public int TakenBack => Volatile.Read(ref _takenBack);
@@ -154,6 +158,9 @@ internal sealed class InFlightRequests
             new MachineMessage.AnswerReads(latest.Index, [read], Known: latest),
         _ => null,
     };
+
+    /// <summary>Whether a client of this node waits for the command of this name.</summary>
+    public bool Awaits(RequestName name) => name.Origin == _origin && _commands.ContainsKey(name.Number);
 
     /// <summary>The state machine has applied a command of this name: the client that waits for it, where one does.</summary>
     public PendingCommand? Applied(RequestName name)

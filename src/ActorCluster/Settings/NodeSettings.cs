@@ -58,6 +58,9 @@ public sealed record NodeSettings(
     /// <summary>Logins. The defaults of reference.conf, for programs that make these settings themselves.</summary>
     internal AuthSettings Auth { get; init; } = new(TimeSpan.FromHours(1), 10, []);
 
+    /// <summary>What clients may take of the heap.</summary>
+    internal MemorySettings Memory { get; init; } = MemorySettings.Unlimited;
+
     /// <summary>Where this node listens; null: at its addresses among the members.</summary>
     internal System.Net.IPAddress? ListenHost { get; init; }
 

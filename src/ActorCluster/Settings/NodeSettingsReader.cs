@@ -53,6 +53,7 @@ internal static partial class NodeSettingsReader
             ReadLog(reader.Section("log")))
         {
             ListenHost = ReadListenHost(reader),
+            Memory = MemorySettings.Read(reader.Section("memory")),
             Keys = ReadKeys(reader.Section("keys")),
             Shared = ReadShared(reader.Section("shared")),
             ReadModelStore = ReadReadModelStore(reader.Section("read-model-store")),

@@ -24,7 +24,7 @@ internal sealed class StateMachineActor(
     NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) : UntypedActor
 {
     private readonly SnapshotPump _pump = new(settings, Context.System.Scheduler, Context.Self, files);
-    private readonly WaitingReads _reads = new(view);
+    private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes);
     private readonly LeaseExpiry _leases = new(view, requests, Context.System.Scheduler, Context.Self);
     private readonly BatchNotifier _news = new(Context.System.EventStream);
     private readonly Queue<object> _waiting = [];
@@ -167,14 +167,17 @@ internal sealed class StateMachineActor(
         switch (entry.Kind)
         {
             case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
-                var result = _state.Apply(entry.Id, command);
+                var maxAnswerBytes = requests.Awaits(command.Request) ? requests.MaxAnswerBytes : 0;
+                var result = _state.Apply(entry.Id, command, maxAnswerBytes, out var isWhole);
                 view.Auth.Show(_state.Auth);
                 _news.Note(result.Changes, entry.Id.Term);
                 _leases.Applied(result);
                 view.QuerySignals.Applied(command);
                 if (requests.Applied(command.Request) is { } pending)
                 {
-                    pending.TryComplete(AnswerTranslation.ToWire(entry.Id, _state.Revision, result));
+                    pending.TryComplete(isWhole
+                        ? AnswerTranslation.ToWire(entry.Id, _state.Revision, result)
+                        : Failures.AnswerTooLarge(entry.Id, _state.Revision, maxAnswerBytes));
                 }
 
                 break;

@@ -7,7 +7,8 @@ namespace ActorCluster.StateMachine;
 
 /// <summary>Reads that wait for an index or a revision, and their answers: each says what it rests on.</summary>
 /// <param name="view">Where the member and its clock show themselves.</param>
-internal sealed class WaitingReads(NodeView view)
+/// <param name="maxAnswerBytes">The memory that the answer to a transaction may take.</param>
+internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.MaxValue)
 {
     private const int CleanAtLeast = 256;
 
@@ -103,7 +104,12 @@ internal sealed class WaitingReads(NodeView view)
     {
         try
         {
-            return read.Query is null ? (null, null) : state.Ask(read.Query);
+            return read.Query switch
+            {
+                null => (null, null),
+                Core.Kv.TxnQuery txn => state.Ask(txn, maxAnswerBytes),
+                var query => state.Ask(query),
+            };
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

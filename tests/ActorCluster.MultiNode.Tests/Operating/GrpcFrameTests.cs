@@ -16,7 +16,7 @@ public sealed class GrpcFrameTests
         await pipe.Writer.CompleteAsync(new IOException("The client reset the request stream."));
 
         var end = await Assert.ThrowsAsync<GrpcException>(
-            async () => await GrpcFrame.ReadAsync(pipe.Reader, new HeaderDictionary(), 100, default));
+            async () => await GrpcFrame.ReadAsync(pipe.Reader, new DefaultHttpContext(), 100, uploads: null));
 
         Assert.Equal(RequestOutcome.Canceled, GrpcErrors.OutcomeOf(end.Code));
     }

@@ -16,6 +16,8 @@ public sealed class EventNode : IAsyncLifetime
     private LocalCluster _cluster = null!;
     private ClientListener _listener = null!;
 
+    public string MoreSettings { get; init; } = "";
+
     public ClusterNode Node => _cluster.Nodes[0];
 
     public ActorClusterClient Client { get; private set; } = null!;
@@ -24,7 +26,8 @@ public sealed class EventNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], Settings);
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        _cluster = await LocalCluster.OpenAsync(folder, [new("n1")], $"{Settings}\n{MoreSettings}");
         _listener = await ClientListener.StartAsync(Node);
         Http.BaseAddress = new Uri($"http://{Node.Settings.Self.Http}/v1/topics/");
         Client = new ActorClusterClient(Node.Settings.Self.Client.ToString());

@@ -1,0 +1,24 @@
+namespace ActorCluster.Core.Kv;
+
+/// <summary>
+/// The memory that is left for the keys in the results of one command. It differs between nodes, so it must never decide a change.
+/// </summary>
+internal sealed class AnswerRoom
+{
+    /// <summary>A copy without its value, the message made of it, and its framing.</summary>
+    private const int BytesBesideKey = 300;
+
+    private long _leftBytes = long.MaxValue;
+
+    /// <summary>Stands for a range that was not read.</summary>
+    public static RangeResult Omitted { get; } = new([], More: true, 0);
+
+    /// <summary>Whether results lack keys.</summary>
+    public bool IsExceeded => _leftBytes < 0;
+
+    /// <summary>With 0, ranges are not even read.</summary>
+    public void Reset(long bytes = long.MaxValue) => _leftBytes = bytes > 0 ? bytes : -1;
+
+    public bool TryTake(KeyValue pair, bool keysOnly = false) =>
+        !IsExceeded && (_leftBytes -= pair.Key.Length + (keysOnly ? 0 : pair.Value.Length) + BytesBesideKey) >= 0;
+}

@@ -1,0 +1,29 @@
+namespace ActorCluster.Settings;
+
+/// <summary>What clients may take of the heap: <c>actorcluster.memory</c> in reference.conf.</summary>
+/// <param name="TransferBytes">For each of the three kinds of large transfers.</param>
+/// <param name="AnswerBytes">For one answer that is built whole.</param>
+/// <param name="FullPercent">With so much of the heap in use, events and sagas are refused; 0: never.</param>
+internal sealed record MemorySettings(long TransferBytes, long AnswerBytes, int FullPercent)
+{
+    private const long MaxTextBytes = 256L << 20;
+
+    /// <summary>For programs that make their settings themselves.</summary>
+    public static MemorySettings Unlimited { get; } = new(long.MaxValue, long.MaxValue, 0);
+
+    /// <summary>Of keys and values in JSON, which takes about ten times as much memory while it is made.</summary>
+    public long JsonBytes => Math.Min(MaxTextBytes, AnswerBytes / 10);
+
+    /// <summary>Of the texts and blobs in an SQL query's rows, which are there as UTF-16 and then as JSON.</summary>
+    public long RowBytes => Math.Min(MaxTextBytes, AnswerBytes / 6);
+
+    public static MemorySettings Read(SettingsReader reader)
+    {
+        var settings = new MemorySettings(
+            reader.Size("transfer-bytes", 0, 1L << 40) is > 0 and var transfer ? transfer : HeapLimit.Bytes / 8,
+            reader.Size("answer-bytes", 0, 1L << 40) is > 0 and var answer ? answer : HeapLimit.Bytes / 4,
+            reader.Integer("full-percent", 0, 100));
+        reader.RefuseUnknown();
+        return settings;
+    }
+}
