@@ -31,7 +31,7 @@ public sealed class NodeRegisters
 
     /// <summary>Writes a register, whatever it holds.</summary>
     /// <param name="key">As in <see cref="GetAsync"/>.</param>
-    /// <param name="value">The value; must not change afterwards.</param>
+    /// <param name="value">The value, which is copied.</param>
     /// <param name="cancellationToken">Gives up waiting; the value may still be written.</param>
     public Task<RegisterAnswer> SetAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Set, value, null, cancellationToken);
@@ -39,7 +39,7 @@ public sealed class NodeRegisters
     /// <summary>Writes a register if it still has a version.</summary>
     /// <param name="key">As in <see cref="GetAsync"/>.</param>
     /// <param name="expectedVersion">That version; 0: the register must not exist.</param>
-    /// <param name="value">The value; must not change afterwards.</param>
+    /// <param name="value">The value, which is copied.</param>
     /// <param name="cancellationToken">Gives up waiting; the value may still be written.</param>
     /// <returns>Not <see cref="RegisterAnswer.Written"/>, and what is there, if the register has another version.</returns>
     public Task<RegisterAnswer> CompareAndSetAsync(
@@ -118,7 +118,7 @@ public sealed class NodeRegisters
             return Task.FromResult(RegisterAnswer.Of(refusal));
         }
 
-        var operation = new RegisterOperation(Interlocked.Increment(ref _ids), key, kind, value, expected);
+        var operation = new RegisterOperation(Interlocked.Increment(ref _ids), key, kind, value.ToArray(), expected);
         var waiting = new Waiting(operation);
         _waiting[operation.Id] = waiting;
         _actor.Tell(new RegisterNews.Requested(operation), ActorRefs.NoSender);
