@@ -40,9 +40,9 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
     /// <param name="current">The event at which the application left its loop, mostly by an exception: that is a failed attempt.</param>
     private async Task LeaveAsync(ReceivedEvent? current)
     {
-        using var patience = new CancellationTokenSource(BatchRules.LeaveWithin, calls.Time);
         try
         {
+            using var patience = new CancellationTokenSource(BatchRules.LeaveWithin, calls.Time);
             if (current is { Outcome: null })
             {
                 await current.RefuseAsync(BatchRules.EndedReason, null, patience.Token);
@@ -50,7 +50,7 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
 
             await calls.ChangeAsync(new LeaveGroup(topic, group, member), patience.Token);
         }
-        catch (Exception failure) when (failure is OperationCanceledException or CommandFailedException)
+        catch (Exception failure) when (failure is OperationCanceledException or CommandFailedException or Akka.Actor.SchedulerException)
         {
             // The group dismisses the member when its time is over.
         }
