@@ -116,7 +116,7 @@ public sealed partial class ClusterNode
     /// outcome is unknown. Takes a few seconds. If an actor is blocked, for example in a projection, it returns after half a minute at
     /// most, and the folder stays claimed.
     /// </summary>
-    public Task StopAsync() => LazyInitializer.EnsureInitialized(ref _stopping, StopOnceAsync);
+    public Task StopAsync() => LazyInitializer.EnsureInitialized(ref _stopping, () => Task.Run(StopOnceAsync));
 
     private async Task StopOnceAsync()
     {

@@ -47,7 +47,7 @@ internal sealed partial class NodeService(
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Also a host that is disposed of without a stop gives its addresses back.</summary>
-    public ValueTask DisposeAsync() => _clients?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => _clients is { } clients ? new(Task.Run(() => clients.DisposeAsync().AsTask())) : default;
 
     /// <summary>An application that sets no addresses has the usual ones, and may not know of them.</summary>
     private async Task<ClientListener> ListenAsync()
