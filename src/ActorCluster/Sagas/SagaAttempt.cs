@@ -61,7 +61,7 @@ internal sealed class SagaAttempt(
         }
         catch (Exception cause)
         {
-            span.Fail(cause.GetType().FullName!, cause.Message);
+            span.Fail(cause.GetType().FullName!, TextOf(cause));
             throw;
         }
     }
@@ -150,9 +150,12 @@ internal sealed class SagaAttempt(
     /// <summary>Libraries often name the cause only in an inner exception. Steps in JSON word their own messages.</summary>
     private string MessageOf(Exception cause) =>
         definition.Json.IsEmpty && cause is not SagaStepFailedException
-        && cause.GetBaseException() is var root && !cause.Message.Contains(root.Message, StringComparison.Ordinal)
-            ? $"{cause.Message} ({root.GetType().Name}: {root.Message})"
-            : cause.Message;
+        && cause.GetBaseException() is var root && !TextOf(cause).Contains(TextOf(root), StringComparison.Ordinal)
+            ? $"{TextOf(cause)} ({root.GetType().Name}: {root.Message})"
+            : TextOf(cause);
+
+    /// <summary>An application's exception may override its message with null.</summary>
+    private static string TextOf(Exception cause) => cause.Message ?? cause.GetType().Name;
 
     /// <summary>The end of a wait; the last time that there is where that is later.</summary>
     private static DateTimeOffset After(DateTimeOffset from, TimeSpan wait) =>
