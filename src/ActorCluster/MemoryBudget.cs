@@ -1,7 +1,7 @@
 namespace ActorCluster;
 
 /// <summary>
-/// Bounds the memory of all large transfers of one kind together. While room is missing, transfers that have had theirs for longer than
+/// Bounds the memory of all large transfers of one kind together. While room is missing, transfers that have not moved for
 /// <see cref="Patience"/> are aborted, so that peers that stand still cannot keep it. Safe for use by many threads at once.
 /// </summary>
 /// <param name="maxBytes">A single transfer may be larger.</param>
@@ -11,7 +11,10 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
     /// <summary>A transfer up to this size needs no claim: it takes no more than its connection does.</summary>
     public const int SmallBytes = 64 << 10;
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    /// <summary>A slow reader shows progress only each time it has emptied a third of its socket's buffer, which can have 4 MB.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Claim> _claims = [];
@@ -61,8 +64,8 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
                     released = (_released ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
                 }
 
-                AbortStalled();
-                await released.WaitAsync(Patience / 4, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                AbortStalledFor(bytes);
+                await released.WaitAsync(LookEvery, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellation.ThrowIfCancellationRequested();
             }
         }
@@ -72,15 +75,21 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
         }
     }
 
-    public void AbortStalled()
+    /// <summary>Aborts no more transfers than make so much room, those that have stood still longest first.</summary>
+    public void AbortStalledFor(long bytes)
     {
+        // Under the lock: once a claim is released, its connection may serve another request.
         lock (_gate)
         {
-            // Under the lock: once a claim is released, its connection may serve another request.
-            foreach (var claim in _claims.Where(claim => time.GetElapsedTime(claim.TakenAt) > Patience).ToList())
+            var missing = _bytes + bytes - maxBytes - _claims.Where(claim => claim.IsAborted).Sum(claim => claim.Bytes);
+            var stalled = _claims.Where(claim => !claim.IsAborted && time.GetElapsedTime(claim.MovedAt) > Patience);
+            foreach (var claim in stalled.OrderBy(claim => claim.MovedAt).ToList())
             {
-                claim.Abort?.Invoke();
-                claim.Abort = null;
+                if (missing > 0 && claim.Abort is { } abort)
+                {
+                    (claim.IsAborted, missing) = (true, missing - claim.Bytes);
+                    abort();
+                }
             }
         }
     }
@@ -89,10 +98,21 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
 
     private Claim Add(long bytes, Action? abort)
     {
-        var claim = new Claim(this, bytes, time.GetTimestamp()) { Abort = abort };
+        var claim = new Claim(this, time) { Bytes = bytes, Abort = abort };
         _claims.Add(claim);
         _bytes += bytes;
         return claim;
+    }
+
+    private bool TryGrow(Claim claim, long bytes)
+    {
+        lock (_gate)
+        {
+            var more = _claims.Contains(claim) ? Math.Max(0, bytes - claim.Bytes) : 0;
+            var fits = more == 0 || _claims.Count == 1 || Fits(more);
+            (claim.Bytes, _bytes) = fits ? (claim.Bytes + more, _bytes + more) : (claim.Bytes, _bytes);
+            return fits;
+        }
     }
 
     private void Release(Claim claim)
@@ -106,14 +126,21 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
     }
 
     /// <summary>Room for one transfer, until it is disposed.</summary>
-    internal sealed class Claim(MemoryBudget budget, long bytes, long takenAt) : IDisposable
+    internal sealed class Claim(MemoryBudget budget, TimeProvider time) : IDisposable
     {
-        public long Bytes => bytes;
+        public long Bytes { get; set; }
 
-        public long TakenAt => takenAt;
+        public long MovedAt { get; private set; } = time.GetTimestamp();
+
+        public bool IsAborted { get; set; }
 
         /// <summary>Ends the transfer; null if it does not wait for its peer.</summary>
         public Action? Abort { get; set; }
+
+        public void Moved() => MovedAt = time.GetTimestamp();
+
+        /// <summary>Makes it at least so large, if there is room.</summary>
+        public bool TryGrow(long bytes) => budget.TryGrow(this, bytes);
 
         public void Dispose() => budget.Release(this);
     }

@@ -10,7 +10,7 @@ namespace ActorCluster;
 internal sealed class Uploads(MemoryBudget budget)
 {
     /// <summary>The body, its parsed form, the command, and the command with its name.</summary>
-    public const int CopiesOfBody = 4;
+    private const int CopiesOfBody = 4;
 
     public static readonly Failure Refusal = new()
     {
@@ -24,25 +24,27 @@ internal sealed class Uploads(MemoryBudget budget)
     /// <summary>From now on the request does not wait for its client, and is not aborted.</summary>
     public static void Arrived(HttpContext context) => context.Features.Get<MemoryBudget.Claim>()?.Abort = null;
 
-    /// <summary>For a request that no server disposes of.</summary>
+    /// <summary>Gives the room back before the answer: the request waits for something else, or no server disposes of it.</summary>
     public static void End(HttpContext context) => context.Features.Get<MemoryBudget.Claim>()?.Dispose();
 
-    /// <summary>Claims room until the request is answered, unless it has some already.</summary>
+    /// <summary>More of a large request has arrived: it needs room for so many bytes, until it is answered.</summary>
     public bool TryAdmit(HttpContext context, long bytes)
     {
-        if (context.Features.Get<MemoryBudget.Claim>() is not null)
+        bytes *= CopiesOfBody;
+        var claim = context.Features.Get<MemoryBudget.Claim>();
+        if (claim is null && (claim = budget.TryTake(bytes, context.Abort)) is not null)
+        {
+            context.Features.Set(claim);
+            context.Response.RegisterForDispose(claim);
+        }
+
+        claim?.Moved();
+        if (claim?.TryGrow(bytes) == true)
         {
             return true;
         }
 
-        if (budget.TryTake(bytes * CopiesOfBody, context.Abort) is not { } claim)
-        {
-            budget.AbortStalled();
-            return false;
-        }
-
-        context.Features.Set(claim);
-        context.Response.RegisterForDispose(claim);
-        return true;
+        budget.AbortStalledFor(bytes);
+        return false;
     }
 }

@@ -39,17 +39,31 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void Only_a_transfer_that_has_long_waited_for_its_peer_is_aborted_and_only_once()
+    public void Only_as_many_transfers_as_needed_are_aborted_and_only_those_whose_peer_stands_still()
     {
-        _budget.TryTake(10, Abort);
-        _budget.TryTake(10, Abort)!.Abort = null;
+        var claims = Enumerable.Range(0, 4).Select(_ => _budget.TryTake(25, Abort)!).ToList();
+        claims[0].Abort = null;
         _clock.Now += MemoryBudget.Patience * 2;
-        _budget.TryTake(10, Abort);
+        claims[1].Moved();
 
-        _budget.AbortStalled();
-        _budget.AbortStalled();
-
+        _budget.AbortStalledFor(10);
+        _budget.AbortStalledFor(10);
         Assert.Equal(1, _aborts);
+
+        _budget.AbortStalledFor(100);
+        Assert.Equal([false, false, true, true], claims.Select(claim => claim.IsAborted));
+    }
+
+    [Fact]
+    public void A_claim_grows_while_there_is_room_or_it_is_the_only_one()
+    {
+        var (growing, other) = (_budget.Take(10), _budget.Take(10));
+        Assert.Equal((true, false), (growing.TryGrow(90), growing.TryGrow(91)));
+
+        other.Dispose();
+        Assert.True(growing.TryGrow(500));
+        growing.Dispose();
+        Assert.Equal((true, false), (_budget.HasRoomFor(500), _budget.IsExhausted));
     }
 
     private void Abort() => _aborts++;

@@ -34,6 +34,9 @@ internal sealed class SubscriberMemory(MemoryBudget budget, Action abort) : IDis
         }
     }
 
+    /// <summary>The subscriber has taken a part of the page.</summary>
+    public void Moved() => _claim?.Moved();
+
     /// <summary>The subscriber has taken the page.</summary>
     public void Release()
     {

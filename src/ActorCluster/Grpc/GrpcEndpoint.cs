@@ -6,6 +6,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Telemetry;
 using Akka.Event;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
@@ -89,7 +90,8 @@ internal sealed class GrpcEndpoint(
             outcome = RequestOutcome.Refused;
             Refuse(context, GrpcStatusCode.InvalidArgument, $"{context.Request.Path}: the request is not valid protobuf: {e.Message}");
         }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        catch (OperationCanceledException e)
+            when (context.RequestAborted.IsCancellationRequested || e.GetBaseException() is ConnectionAbortedException)
         {
             // The client has gone: nobody waits for an answer.
             outcome = RequestOutcome.Canceled;

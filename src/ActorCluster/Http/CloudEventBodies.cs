@@ -53,17 +53,16 @@ internal static class CloudEventBodies
         JsonBodies.RefusePacked(request);
         var attributes = request.Headers.Where(header => header.Key.StartsWith(CloudEventJson.Prefix, StringComparison.OrdinalIgnoreCase))
             .ToDictionary(each => each.Key[CloudEventJson.Prefix.Length..].ToLowerInvariant(), each => Decode(AsSent($"{each.Value}")));
-        using var body = new MemoryStream();
-        await request.Body.CopyToAsync(body, context.RequestAborted);
+        var body = (await RequestBodies.ReadAsync(context)).ToArray();
         if (request.ContentType is not { Length: > 0 } type)
         {
-            return EventOf(attributes, body.ToArray());
+            return EventOf(attributes, body);
         }
 
         var isJson = CloudEventJson.IsJson(type) && body.Length > 0;
         attributes["datacontenttype"] = isJson ? type.Split(';')[0].Trim() : type;
-        (request.Body, body.Position) = (body, 0);
-        return EventOf(attributes, isJson ? JsonMarshal.GetRawUtf8Value(await JsonBodies.ReadAsync(context)).ToArray() : body.ToArray());
+        request.Body = new MemoryStream(body);
+        return EventOf(attributes, isJson ? JsonMarshal.GetRawUtf8Value(await JsonBodies.ReadAsync(context)).ToArray() : body);
     }
 
     /// <summary>Reads a header as UTF-8 if its bytes are that.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Core.Events;
@@ -39,15 +40,16 @@ internal static class EventStream
         }
 
         await body.FlushAsync(gone);
+        var frames = new Pipe(new PipeOptions(pauseWriterThreshold: 0, minimumSegmentSize: 16 << 10, useSynchronizationContext: false));
         await using var reader = pages.GetAsyncEnumerator(gone);
         try
         {
             while (await KeepAliveUntilAsync(reader.MoveNextAsync().AsTask(), body))
             {
                 gone.ThrowIfCancellationRequested(); // The caller may have lost the permission for this page.
-                WritePage(body, reader.Current, view);
+                WritePage(frames.Writer, reader.Current, view);
                 reader.Current.Clear();
-                await body.FlushAsync(gone);
+                await SendAsync(frames, body, memory, gone);
                 memory.Release();
             }
         }
@@ -84,7 +86,25 @@ internal static class EventStream
         }
     }
 
-    private static async Task<bool> KeepAliveUntilAsync(Task<bool> next, System.IO.Pipelines.PipeWriter body)
+    /// <summary>In pieces, so that a slow client is not taken for one that stands still.</summary>
+    private static async ValueTask SendAsync(Pipe frames, PipeWriter body, SubscriberMemory memory, CancellationToken gone)
+    {
+        await frames.Writer.FlushAsync(gone);
+        while (frames.Reader.TryRead(out var read))
+        {
+            var piece = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, MemoryBudget.SmallBytes));
+            foreach (var segment in piece)
+            {
+                body.Write(segment.Span);
+            }
+
+            frames.Reader.AdvanceTo(piece.End);
+            await body.FlushAsync(gone);
+            memory.Moved();
+        }
+    }
+
+    private static async Task<bool> KeepAliveUntilAsync(Task<bool> next, PipeWriter body)
     {
         while (true)
         {

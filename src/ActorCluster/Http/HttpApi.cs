@@ -4,6 +4,7 @@ using ActorCluster.Telemetry;
 using Akka.Event;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
@@ -98,7 +99,7 @@ internal static class HttpApi
             await next(context);
             await TellOfNoRouteAsync(context);
         }
-        catch (Exception) when (context.RequestAborted.IsCancellationRequested)
+        catch (Exception e) when (context.RequestAborted.IsCancellationRequested || e.GetBaseException() is ConnectionAbortedException)
         {
             // The client has gone: nobody waits for an answer.
         }

@@ -1,33 +1,30 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Http;
 
 /// <summary>Reads the body of a request whole.</summary>
 internal static class RequestBodies
 {
-    /// <summary>What a body of unknown length counts for at most, because an application may allow very large ones.</summary>
-    private const long UsualLimitBytes = 2 << 20;
+    /// <summary>No more is allocated for bytes that are only announced.</summary>
+    private const long MaxAheadBytes = 2 << 20;
 
     /// <exception cref="BadRequestException">The node has no room for another large request.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
     {
-        var (announced, isLarge) = (context.Request.ContentLength, false);
+        var announced = context.Request.ContentLength;
         var body = new ArrayBufferWriter<byte>((int)Math.Min(announced ?? 1024, MemoryBudget.SmallBytes) + 1);
         while (await context.Request.Body.ReadAsync(body.GetMemory(), context.RequestAborted) is > 0 and var count)
         {
             body.Advance(count);
-            if (!isLarge && body.WrittenCount > MemoryBudget.SmallBytes)
+            if (body.WrittenCount > MemoryBudget.SmallBytes)
             {
-                isLarge = true;
-                var limit = context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? long.MaxValue;
-                Admit(context, announced ?? Math.Min(limit, UsualLimitBytes));
-                body.GetMemory((int)Math.Clamp((announced ?? 0) - body.WrittenCount + 1, 1, UsualLimitBytes));
+                Admit(context, announced ?? body.WrittenCount);
+                body.GetMemory((int)Math.Clamp((announced ?? 0) - body.WrittenCount + 1, 1, MaxAheadBytes));
             }
         }
 
-        if (isLarge)
+        if (body.WrittenCount > MemoryBudget.SmallBytes)
         {
             Uploads.Arrived(context);
         }

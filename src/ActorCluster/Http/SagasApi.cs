@@ -258,6 +258,7 @@ internal sealed class SagasApi(ClusterNode node)
     /// <summary>The saga once it has ended or the time is over; null where nobody can say: then it is as if nobody had waited.</summary>
     private async Task<ReadAnswer?> WaitAsync(HttpContext context, string id, TimeSpan wait, bool isHere = false)
     {
+        Uploads.End(context);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         over.CancelAfter(AskedWait.Note(context, wait));
         using var stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping

@@ -83,6 +83,31 @@ public sealed class SmallMemorySpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_binary_CloudEvent_needs_room_too()
+    {
+        const string Head = "POST /v1/topics/t/events HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1000000\r\n"
+            + "ce-specversion: 1.0\r\nce-id: 1\r\nce-source: s\r\nce-type: t\r\n\r\n";
+
+        using var stalled = await ConnectAsync(Head + Large[..100_000]);
+
+        await Eventually.HoldsAsync("the request has its room", () => _node.Node.Uploads.IsExhausted);
+    }
+
+    [Fact]
+    public async Task A_large_start_that_waits_for_its_saga_gives_its_room_back()
+    {
+        using var givingUp = new CancellationTokenSource();
+        var start = $$"""{"id":"s","input":"{{Large[1..70_000]}}","definition":{"name":"d","steps":[{"name":"a","signal":"go"}]} }""";
+
+        var waiting = _node.Http.PostAsync("/v1/sagas?wait=5m", new StringContent(start), givingUp.Token);
+
+        await Eventually.HoldsAsync("the saga has begun", () => _node.Node.View.Counts!.UnfinishedSagas == 1);
+        await Eventually.HoldsAsync("there is room", () => !_node.Node.Uploads.IsExhausted);
+        await givingUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+    }
+
+    [Fact]
     public async Task Large_requests_of_every_protocol_give_their_room_back()
     {
         var value = Convert.ToBase64String(new byte[500_000]);
@@ -123,7 +148,7 @@ public sealed class SmallMemorySpec : IAsyncLifetime
         await Eventually.HoldsAsync("the first subscriber has the room", () => _node.Node.Subscribers.IsExhausted);
         await using var ids = IdsAsync().GetAsyncEnumerator();
 
-        Assert.Equal([1], await NextAsync(ids, 1));
+        Assert.Equal(Enumerable.Range(1, Events), await NextAsync(ids, Events));
     }
 
     [Fact]
