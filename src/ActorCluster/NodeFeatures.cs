@@ -69,6 +69,7 @@ internal sealed class NodeFeatures
         var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
         {
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
+            End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };
         sagas = new SagaClient(replica, registry, sagaNews, time) { Calls = calls };
         system.RegisterOnTermination(topicNews.Close);

@@ -31,7 +31,7 @@ internal sealed class HostedNode : IAsyncDisposable
         (var settings, NodeId node) = HostSettings.Complete(options.Settings(host), name);
         options.ServesClients &= HostSettings.ServesClients(options.Configuration ?? host);
         var loggers = services.GetService<ILoggerFactory>();
-        Setup[] setups = loggers is null ? [] : [new HostLoggerSetup(loggers)];
+        Setup[] setups = loggers is null ? [new ApplicationEnd(services)] : [new ApplicationEnd(services), new HostLoggerSetup(loggers)];
         setups = services.GetService<IHostApplicationLifetime>() is { } lifetime ? [.. setups, new ApplicationStart(lifetime)] : setups;
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
@@ -41,5 +41,5 @@ internal sealed class HostedNode : IAsyncDisposable
 
     public ClusterNode Node { get; }
 
-    public async ValueTask DisposeAsync() => await Node.StopAsync();
+    public ValueTask DisposeAsync() => new(Node.StopAsync());
 }

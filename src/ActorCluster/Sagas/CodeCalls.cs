@@ -14,18 +14,27 @@ internal sealed class CodeCalls(ILoggingAdapter log)
     /// <summary>Null without a host.</summary>
     public ApplicationStart? Start { get; init; }
 
+    /// <summary>Null without a host.</summary>
+    public ApplicationEnd? End { get; init; }
+
     /// <summary>The calls that have not returned, also those that their sagas no longer wait for.</summary>
     public ICollection<Task> Running => _running.Keys;
 
     public async Task<string> RunAsync(SagaStepAction action, SagaStepContext step, CancellationToken cancellation)
     {
-        using var own = new CancellationTokenSource();
-        using var link = cancellation.Register(Cancel);
+        var own = new CancellationTokenSource();
+        using var link = cancellation.Register(() => _ = CancelAsync());
         var call = CallAsync();
         _running[call] = true;
         try
         {
             return await call ?? "";
+        }
+        catch (Exception cause) when (End?.Explains(cause) == true)
+        {
+            // The node is about to cancel the step, and the next leader repeats it.
+            await Task.Delay(Timeout.Infinite, cancellation);
+            throw;
         }
         catch (Exception cause) when (
             step.Attempt == 1 && cause is not (SagaStepFailedException or BreakerOpenException) && !cancellation.IsCancellationRequested)
@@ -47,12 +56,19 @@ internal sealed class CodeCalls(ILoggingAdapter log)
             return await action(step, own.Token);
         }
 
-        // The step's callbacks run on the thread that cancels. On a timer's thread their exception would end the process.
-        void Cancel()
+        // The step's callbacks may block or throw, so they stay off the thread that cancels, except in the context of a seeded run.
+        async Task CancelAsync()
         {
             try
             {
-                own.Cancel();
+                if (SynchronizationContext.Current is null)
+                {
+                    await own.CancelAsync();
+                }
+                else
+                {
+                    own.Cancel();
+                }
             }
             catch (AggregateException cause)
             {
