@@ -5,8 +5,8 @@ using Akka.Event;
 namespace ActorCluster;
 
 /// <summary>
-/// Watches what can go wrong around a running node without an error: its folder, disk, heap, clock and certificates. Requests read the
-/// last findings, so that a disk that hangs does not hold them up.
+/// Watches what can go wrong around a running node without an error: its folder, disk, heap, clock, certificates and projections.
+/// Requests read the last findings, so that a disk that hangs does not hold them up.
 /// </summary>
 internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 {
@@ -24,7 +24,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
     /// <summary>Null in an application, whose heap is not the node's to judge.</summary>
     public HeapWatch? Heap { get; set; }
 
-    public Func<IEnumerable<string>> ClockWarnings { get; init; } = () => [];
+    public Func<IEnumerable<string>> OtherWarnings { get; init; } = () => [];
 
     /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
     public async Task RunAsync(Task ended)
@@ -66,7 +66,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
             warnings.Add(full);
         }
 
-        warnings.AddRange(ClockWarnings());
+        warnings.AddRange(OtherWarnings());
         var free = FreeBytes();
         if (free < LowDiskMiB << 20)
         {

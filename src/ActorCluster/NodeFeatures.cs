@@ -21,6 +21,7 @@ internal sealed class NodeFeatures
     private readonly SagaRegistry registry;
     private readonly IReadOnlyList<IReadModel> models;
     private readonly Signals topicNews = new();
+    private BlockedProjections? _blocked;
     private readonly Signals sagaNews = new();
     private Topics? topics;
     private SagaClient? sagas;
@@ -91,6 +92,7 @@ internal sealed class NodeFeatures
 
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, time);
         Projections = progress;
+        _blocked = new BlockedProjections(models);
         var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)
         {
             WatchKeys = replica.View.KeyFeed.WakeOnce,
@@ -108,6 +110,9 @@ internal sealed class NodeFeatures
         // The actors subscribe themselves when they start, which may be after the first news.
         void Subscribe<T>(IActorRef actor) => system.EventStream.Subscribe(actor, typeof(T));
     }
+
+    /// <summary>For the node's regular checkup.</summary>
+    public IEnumerable<string> Check() => _blocked?.Check() ?? [];
 
     public IEnumerable<string> Warnings() =>
         _sharedParts is { HasFailed: true } ? ["shared data cannot be used at this node: its log says why"] : [];

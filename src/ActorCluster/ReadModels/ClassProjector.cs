@@ -52,8 +52,21 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
 
         return new ProjectedChanges(() => database.Lend(mayCreate: false, Write), skipped);
 
-        void Write(ProjectionTables tables) =>
-            calls.ForEach(each => Attempt(database, each.Index, changes[each.Index], () => each.Call(tables)));
+        void Write(ProjectionTables tables)
+        {
+            try
+            {
+                foreach (var (index, call) in calls)
+                {
+                    model.Progress.Applying = changes[index];
+                    Attempt(database, index, changes[index], () => call(tables));
+                }
+            }
+            finally
+            {
+                model.Progress.Applying = null;
+            }
+        }
 
         string? Add(int index, Event source, bool retracts)
         {

@@ -1,0 +1,232 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Hosting;
+using ActorCluster.ReadModels;
+using ActorCluster.Sagas;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace ActorCluster.Tests.Hosting;
+
+/// <summary>Applications that block, reuse buffers, or end without a stop.</summary>
+public sealed class CarelessHostSpec : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-host-").FullName;
+    private readonly TaskCompletionSource _began = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _mayGoOn = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_step_that_fails_because_the_services_are_disposed_of_is_repeated_by_the_next_host()
+    {
+        IHost? first = null;
+        first = await StartAsync(options => options.AddSaga(Saga(async _ =>
+        {
+            _began.SetResult();
+            await _mayGoOn.Task;
+            first!.Services.GetRequiredService<IHostApplicationLifetime>();
+        })));
+        first.Services.GetRequiredService<Disposal>().Work = LetStepFailAsync(NodeOf(first));
+        await BeginSagaAsync(first);
+
+        await ((IAsyncDisposable)first).DisposeAsync();
+
+        await AssertRepeatedAsync();
+    }
+
+    [Fact]
+    public async Task A_step_that_ends_with_the_application_is_repeated_by_the_next_host()
+    {
+        IHost? first = null;
+        first = await StartAsync(options => options.AddSaga(Saga(async _ =>
+        {
+            _began.SetResult();
+            await _mayGoOn.Task;
+            first!.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.ThrowIfCancellationRequested();
+        })));
+        await BeginSagaAsync(first);
+
+        first.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await LetStepFailAsync(NodeOf(first))();
+        await first.StopAsync();
+        first.Dispose();
+
+        await AssertRepeatedAsync();
+    }
+
+    [Fact]
+    public async Task A_step_that_blocks_when_it_is_canceled_does_not_keep_the_node_running()
+    {
+        using var host = await StartAsync(options => options.AddSaga(Saga(async cancellation =>
+        {
+            using var blocking = cancellation.Register(_mayGoOn.Task.Wait);
+            _began.SetResult();
+            await _mayGoOn.Task;
+        })));
+        await BeginSagaAsync(host);
+
+        await NodeOf(host).StopAsync();
+        var hasEnded = NodeOf(host).WhenTerminated.IsCompleted;
+        _mayGoOn.SetResult();
+
+        Assert.True(hasEnded);
+    }
+
+    [Fact]
+    public async Task An_exception_without_a_message_uses_an_attempt()
+    {
+        using var host = await StartAsync(options => options.AddSaga(Saga(_ => throw new SilentException())));
+
+        (await NodeOf(host).Sagas.StartAsync("s", "one", "{}")).EnsureSuccess();
+
+        var ended = await NodeOf(host).Sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience);
+        Assert.Contains(ended!.History, entry => entry.Error.Contains(nameof(SilentException)));
+    }
+
+    [Fact]
+    public async Task A_host_can_be_disposed_of_on_a_thread_whose_context_runs_nothing_meanwhile()
+    {
+        var host = await StartAsync();
+        var node = NodeOf(host);
+        var disposing = new Thread(() =>
+        {
+            SynchronizationContext.SetSynchronizationContext(new BlockedContext());
+            host.Dispose();
+        });
+        disposing.IsBackground = true;
+
+        disposing.Start();
+
+        await Eventually.HoldsAsync("the host is disposed of", () => !disposing.IsAlive);
+        Assert.True(node.WhenTerminated.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_register_keeps_its_value_when_the_buffer_is_used_again()
+    {
+        using var host = await StartAsync();
+        var buffer = "1111"u8.ToArray();
+
+        await NodeOf(host).Registers.SetAsync("a", buffer);
+        "9999"u8.CopyTo(buffer);
+
+        Assert.Equal("1111"u8.ToArray(), (await NodeOf(host).Registers.GetAsync("a")).Value?.ToArray());
+    }
+
+    [Fact]
+    public async Task A_key_with_half_of_a_surrogate_pair_is_refused_instead_of_taken_for_another()
+    {
+        using var host = await StartAsync();
+        var (keys, half) = (NodeOf(host).Keys, "u😀"[..2]);
+
+        await Assert.ThrowsAnyAsync<ArgumentException>(() => keys.PutAsync(half, "1"));
+        await Assert.ThrowsAnyAsync<ArgumentException>(() => keys.DeleteAsync(half));
+    }
+
+    [Fact]
+    public async Task A_member_of_a_group_is_told_that_its_node_has_stopped()
+    {
+        using var host = await StartAsync();
+        await host.StopAsync();
+
+        await Assert.ThrowsAsync<ReadUnavailableException>(async () => await NodeOf(host).Topics.ReceiveAsync("t", "g").FirstAsync());
+    }
+
+    [Fact]
+    public async Task The_status_names_a_projection_that_blocks()
+    {
+        using var host = await StartAsync(options => options.AddProjection<Blocking>());
+
+        await NodeOf(host).Topics.PublishAsync("t", [new NewEvent("", "", "1"u8.ToArray())]);
+
+        try
+        {
+            await Eventually.HoldsAsync("the node warns", HasWarning);
+        }
+        finally
+        {
+            _mayGoOn.SetResult();
+        }
+
+        await Eventually.HoldsAsync("the warning ends", () => !HasWarning());
+
+        bool HasWarning() => NodeOf(host).Status().Warnings.Any(warning => warning.Contains("read model blocking"));
+    }
+
+    private static ClusterNode NodeOf(IHost host) => host.Services.GetRequiredService<ClusterNode>();
+
+    private static SagaDefinition Saga(Func<CancellationToken, Task> work) => SagaDefinition.Named("one")
+        .Step("only", async (_, cancellation) =>
+        {
+            await work(cancellation);
+            return "";
+        })
+        .WithMaxAttempts(1);
+
+    /// <summary>The write gives the node time to record the failure, if it takes it for one.</summary>
+    private Func<Task> LetStepFailAsync(ClusterNode node) => async () =>
+    {
+        _mayGoOn.SetResult();
+        await Eventually.HoldsAsync("the step has ended", () => node.Sagas.Calls.Running.All(call => call.IsCompleted));
+        await node.Keys.PutAsync("a", "1");
+    };
+
+    private async Task BeginSagaAsync(IHost host)
+    {
+        (await NodeOf(host).Sagas.StartAsync("s", "one", "{}")).EnsureSuccess();
+        await _began.Task.WaitAsync(LocalCluster.Patience);
+    }
+
+    private async Task AssertRepeatedAsync()
+    {
+        using var next = await StartAsync(options => options.AddSaga(Saga(_ => Task.CompletedTask)));
+        Assert.Equal(SagaStatus.Completed, (await NodeOf(next).Sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
+    }
+
+    private async Task<IHost> StartAsync(Action<ActorClusterOptions>? configure = null)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<Disposal>().AddSingleton(_mayGoOn.Task).AddActorCluster(options =>
+        {
+            options.Hocon = $$"""
+                actorcluster.data-directory = "{{_folder}}"
+                actorcluster.members.host { client = "127.0.0.1:0", http = "127.0.0.1:0", remoting = "127.0.0.1:0" }
+                """;
+            configure?.Invoke(options);
+        });
+        var host = builder.Build();
+        await host.StartAsync();
+        await NodeOf(host).WhenServing;
+        return host;
+    }
+
+    /// <summary>Made after the node, and so disposed of before it.</summary>
+    private sealed class Disposal : IAsyncDisposable
+    {
+        public Func<Task> Work { get; set; } = () => Task.CompletedTask;
+
+        public async ValueTask DisposeAsync() => await Work();
+    }
+
+    private sealed class SilentException : Exception
+    {
+        public override string Message => null!;
+    }
+
+    private sealed class BlockedContext : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+        }
+    }
+
+    [Projection("blocking", topic: "t")]
+    private sealed class Blocking(Task mayGoOn) : Projection<int>
+    {
+        protected override void Create(ProjectionTables tables) => tables.Execute("CREATE TABLE blocking (id INTEGER PRIMARY KEY)");
+
+        protected override void Apply(ProjectedEvent<int> next, ProjectionTables tables) => mayGoOn.Wait();
+    }
+}
