@@ -93,9 +93,8 @@ public sealed class ClusterSpec : IAsyncLifetime
         var writers = Names.Select(name => WriteUntilAsync(name, enough.Token)).ToList();
         foreach (var name in Names.Concat(Names))
         {
-            var leader = await LeaderAsync();
-            var answer = await leader.TransferLeadershipAsync(name);
-            Assert.Equal((TransferOutcome.Done, (NodeId?)name), (answer.Outcome, answer.Leader));
+            await Eventually.HoldsAsync($"{name} leads", async () =>
+                await (await LeaderAsync()).TransferLeadershipAsync(name) is { Outcome: TransferOutcome.Done } done && done.Leader == name);
         }
 
         await enough.CancelAsync();

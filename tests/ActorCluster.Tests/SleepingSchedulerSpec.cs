@@ -32,9 +32,9 @@ public sealed class SleepingSchedulerSpec() : TestKit(ConfigurationFactory.Parse
     {
         var begun = Sys.Scheduler.HighResMonotonicClock;
         Sys.Scheduler.ScheduleTellOnce(Never, TestActor, "never", TestActor);
-        Sys.Scheduler.ScheduleTellOnce(Later, TestActor, "later", TestActor);
-        Sys.Scheduler.ScheduleTellOnce(Soon, TestActor, "soon", TestActor);
         Sys.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => TestActor.Tell("now"));
+        Sys.Scheduler.ScheduleTellOnce(Soon, TestActor, "soon", TestActor);
+        Sys.Scheduler.ScheduleTellOnce(Later, TestActor, "later", TestActor);
 
         ExpectMsg("now");
         ExpectMsg("soon");

@@ -51,7 +51,8 @@ public sealed class LeaseTests(PluginNode node) : IClassFixture<PluginNode>, IDi
         Assert.True(await behind.Lease("a").Acquire(_lost.SetResult));
         _relay.LoseAll();
         await Eventually.HoldsAsync("the lease runs out", _app.Lease("b").Acquire);
-        Assert.Equal((true, false, true), (_lost.Task.IsCompleted, behind.Lease("a").CheckLease(), steady.Lease("a").CheckLease()));
+        Assert.Equal((false, true), (behind.Lease("a").CheckLease(), steady.Lease("a").CheckLease()));
+        await _lost.Task.WaitAsync(App.Patience);
         Assert.False(await behind.Lease("a").Release());
         _relay.Mend();
         Assert.False(await behind.Lease("a").Acquire());

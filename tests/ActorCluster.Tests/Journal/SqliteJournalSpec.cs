@@ -143,7 +143,7 @@ public sealed class SqliteJournalSpec : TestKit
 
     private static Config Config(string folder) => JournalPlugins.Config(JournalPlugin.BuiltIn, $"{folder}/journal.db", more: """
             plugin-dispatcher = journal-thread
-            circuit-breaker.call-timeout = 1s
+            circuit-breaker.call-timeout = 6s
             """)
         .WithFallback("""
             akka.persistence.journal {

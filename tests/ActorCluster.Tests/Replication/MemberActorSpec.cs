@@ -35,6 +35,7 @@ public sealed class MemberActorSpec : TestKit
     [Fact]
     public async Task A_follower_hands_all_that_waits_to_the_leader_in_one_message_and_what_is_refused_again()
     {
+        _member.Change = raft => raft with { ElectionTimeoutTicksMin = 3000, ElectionTimeoutTicksMax = 6000 };
         _member.Start(N1, N2, N3);
         var answers = new[] { _member.Execute("a"), _member.Execute("b"), _member.Execute("c") };
 
@@ -54,6 +55,7 @@ public sealed class MemberActorSpec : TestKit
     [Fact]
     public void Reads_ask_for_their_index_together_and_go_to_the_state_machine_with_it()
     {
+        _member.Change = raft => raft with { ElectionTimeoutTicksMin = 3000, ElectionTimeoutTicksMax = 6000 };
         _member.Start(N1, N2, N3);
         ReadRequest[] reads = [new(null, Consistency.Linearizable), new(null, Consistency.Linearizable)];
         _ = _member.Requests.ReadAsync(reads[0], CancellationToken.None);

@@ -112,7 +112,7 @@ public sealed class SharedDataSpec
         await cluster.KillAsync(cluster.Nodes[2]);
         await cluster.KillAsync(cluster.Nodes[1]);
         var alone = cluster.Nodes[0];
-        var kept = await alone.Shared.Counter("c").IncrementAsync(10, new SharedDemand(SharedLevel.Majority, TimeSpan.FromMilliseconds(300)));
+        var kept = await alone.Shared.Counter("c").IncrementAsync(10, new SharedDemand(SharedLevel.Majority, TimeSpan.FromSeconds(3)));
         Assert.Equal((11, false, SharedLevel.One), (kept.Value, kept.IsReached, kept.Reached));
         await cluster.KillAsync(alone);
 

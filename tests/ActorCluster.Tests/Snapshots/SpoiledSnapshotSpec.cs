@@ -19,7 +19,8 @@ public sealed class SpoiledSnapshotSpec
         await cluster.KillAsync(behind);
         await Eventually.HoldsAsync("the log is cut", async () =>
         {
-            await PutAsync(leader);
+            // More entries would make a second snapshot due.
+            await (leader.View.Member.Last.Value < 85 ? PutAsync(leader) : Task.CompletedTask);
             return leader.View.Member.Base.Value > 20;
         });
         await PutAsync(leader);

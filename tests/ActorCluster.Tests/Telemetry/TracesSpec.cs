@@ -61,6 +61,7 @@ public sealed class TracesSpec : IAsyncLifetime, IDisposable
         await PostAsync("/v1/sagas", Saga("/pay?code=500&first=1", "/ship?code=400"));
         Assert.Equal(SagaStatus.Compensated, (await _node.Sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
 
+        await Eventually.HoldsAsync("the request's span ends", () => Of("POST /v1/sagas").Count == 1);
         var request = Span("POST /v1/sagas");
         var start = Span("start order");
         Assert.Equal((_caller, ActivityKind.Server, 201), (request.ParentSpanId, request.Kind, request.GetTagItem("http.response.status_code")));
