@@ -216,6 +216,19 @@ internal sealed class InFlightRequests
         }
     }
 
+    /// <summary>This node's removal is committed. The leader's reply to a client that asked for it here may come too late.</summary>
+    public void Removed(NodeId self, Configuration last)
+    {
+        foreach (var change in _changes.Where(each => each.Change == new ConfigurationChange.Remove(self)))
+        {
+            change.Complete(new MembershipAnswer(ChangeOutcome.Done, null, "", new(Others(last.Voters), null, Others(last.Learners))));
+        }
+
+        Close(Failures.Removed(self));
+
+        IEnumerable<MemberInfo> Others(IEnumerable<NodeId> names) => names.Where(name => name != self).Select(name => last.Find(name)!);
+    }
+
     /// <summary>The node has stopped, or must not serve any more: nothing is answered from now on.</summary>
     /// <param name="late">What clients that come now are told; where that was said before, it holds.</param>
     public void Close(Answer late)

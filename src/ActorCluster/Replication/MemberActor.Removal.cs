@@ -36,7 +36,7 @@ internal sealed partial class MemberActor
     private void Removed(string how)
     {
         _isRemoved = true;
-        _parts.Requests.Close(Failures.Removed(_self));
+        _parts.Requests.Removed(_self, _parts.View.Member.Configuration);
         _parts.Fault.Report(
             $"{_self} was removed from the cluster, {how}; "
             + $"its data in {_parts.Settings.DataDirectory} is of no use any more and can be deleted",

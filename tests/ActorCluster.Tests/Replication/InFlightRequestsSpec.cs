@@ -189,6 +189,19 @@ public sealed class InFlightRequestsSpec : TestKit
     }
 
     [Fact]
+    public async Task A_node_that_is_removed_says_so_to_the_client_that_asked_for_it()
+    {
+        ChangeRequest own = new(new ConfigurationChange.Remove(N1)), other = new(new ConfigurationChange.Remove(N2));
+        _requests.Watch(own);
+        _requests.Watch(other);
+
+        _requests.Removed(N1, new Configuration([N1, N2, N3]));
+
+        Assert.Equal((ChangeOutcome.Done, ChangeOutcome.Unknown), ((await own.Task).Outcome, (await other.Task).Outcome));
+        Assert.Equal([N2, N3], (await own.Task).Configuration.Voters);
+    }
+
+    [Fact]
     public void An_answered_read_is_not_kept_behind_one_that_waits()
     {
         var waiting = Read(Consistency.Linearizable);
