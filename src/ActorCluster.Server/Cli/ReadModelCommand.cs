@@ -64,7 +64,7 @@ internal static class ReadModelCommand
         var name = parsed.GetValue(Name)!;
         var all = await models.RebuildAsync(name, parsed.GetValue(Force), cancellation);
         var (missed, shown) = (all.Unreachable, "");
-        while (!parsed.GetValue(NoWait) && all.ReadModels.Any(model => model.State == "rebuilding"))
+        while (!parsed.GetValue(NoWait) && IsUnderWay(all.ReadModels))
         {
             var progress = string.Join(", ", all.ReadModels.Select(model => $"{model.Node} {StateOf(model)}"));
             if (progress != shown)
@@ -78,6 +78,10 @@ internal static class ReadModelCommand
 
         return all with { Unreachable = [.. missed.Union(all.Unreachable)] };
     }
+
+    /// <summary>A read model without tables is starting at all nodes until one has made them, or has failed.</summary>
+    private static bool IsUnderWay(IReadOnlyList<ReadModelReport> models) => models.Any(model => model.State == "rebuilding")
+        || (models.Count > 0 && models.All(model => model.State == "starting"));
 
     private static string StateOf(ReadModelReport model) => model.Rebuild is { } built ? $"{model.State} {built.Percent}%" : model.State;
 
