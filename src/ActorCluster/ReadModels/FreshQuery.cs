@@ -55,6 +55,9 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
     private static bool IsOutdated(ModelState state) => state is { Next.Problem: null, Control: { IsPaused: false } control }
         && state.Live.Record is { } live && live.Declaration.Hash != control.Declaration.Hash;
 
+    private static bool IsInItsWay(List<string> foreignTables, ModelState state) =>
+        state.Model is Settings.ReadModelSettings declared && foreignTables.Contains(declared.Table, StringComparer.OrdinalIgnoreCase);
+
     /// <summary>A read model that has reached its database, and cannot make its tables there, must not hold up queries of others.</summary>
     private string? WhyStarting(ModelState state) => state switch
     {
@@ -98,6 +101,12 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
         if (parts.Store.IsShared && !rights.IsRoot && general.Except(ModelRecord.OwnTables).FirstOrDefault() is { } other)
         {
             throw new QueryDeniedException($"{other} is no table of a read model, so this query needs the role root");
+        }
+
+        if (_progress.Models.FirstOrDefault(state => IsInItsWay(general, state)) is { } unbuilt)
+        {
+            var cause = rights.IsRoot && unbuilt.Problem is { } problem ? $": {problem.Text}" : "";
+            throw new ReadUnavailableException($"read model {unbuilt.Model.Name} has not made the table of that name{cause}");
         }
 
         _stale.Clear();
