@@ -40,8 +40,8 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
         await ConnectAsync(async connection =>
         {
             await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, request.Cancellation);
-            return await RowsAsync(
-                $"SET TRANSACTION READ ONLY; SET LOCAL statement_timeout = {(long)Math.Ceiling(request.Timeout.TotalMilliseconds)}");
+            var ms = (long)Math.Ceiling(request.Timeout.TotalMilliseconds);
+            return await RowsAsync($"SET TRANSACTION READ ONLY; SET LOCAL statement_timeout = {ms}; SET LOCAL lock_timeout = {ms * 4 / 5}");
         });
         _query = CommandOf(text);
         await (await _query.ExecuteReaderAsync(CommandBehavior.SchemaOnly, request.Cancellation)).DisposeAsync();
@@ -189,6 +189,10 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
         try
         {
             return await work();
+        }
+        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.LockNotAvailable)
+        {
+            throw new ReadUnavailableException($"{PostgresStore.Locked}; repeat the query later");
         }
         catch (PostgresException failure) when (_connection?.State == ConnectionState.Open && !failure.IsTransient)
         {

@@ -11,6 +11,8 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 internal sealed class PostgresStore : IModelStore
 {
+    public const string Locked = "another session of PostgreSQL has locked a table of a read model: see pg_locks";
+
     private const int QueryConnections = 10;
     private const int ControlConnections = 2;
     private const int ConnectSeconds = 4;
@@ -39,7 +41,7 @@ internal sealed class PostgresStore : IModelStore
 
         // A commit that a crash loses takes its position with it, so it need not wait for the disk. Plans that were made while a table
         // was empty must not scan it later.
-        _lanes = Source(0, "-c default_transaction_read_only=on -c synchronous_commit=off -c enable_seqscan=off");
+        _lanes = Source(0, "-c default_transaction_read_only=on -c synchronous_commit=off -c enable_seqscan=off -c lock_timeout=5s");
 
         Lazy<NpgsqlDataSource> Source(int pooled, string options) => new(() =>
         {
@@ -65,6 +67,10 @@ internal sealed class PostgresStore : IModelStore
     public bool IsShared => true;
 
     private string Schema => ModelDatabase.Quote(_settings.Schema);
+
+    /// <summary>PostgreSQL's own text for a lock's time limit names neither a table nor another session.</summary>
+    public static string Explain(Exception cause) =>
+        cause is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } ? Locked : cause.Message;
 
     public T Use<T>(Func<ModelDatabase, T> work)
     {

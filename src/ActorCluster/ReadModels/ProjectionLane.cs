@@ -297,7 +297,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             : suspects.Count > 1 ? $"it cannot take the transaction of {suspects.Count} keys at revision {change.Event.Offset}: "
             : source?.Kind == SourceKind.Topic ? $"it cannot take the event at offset {change.Event.Offset} of {source}: "
             : $"it cannot take the change of '{ColumnType.Shorten(change.Event.Key)}': ";
-        var text = PlainText.OneLine($"{(lane == Lane.Next ? "in its rebuild " : "")}{what}{cause.Message}");
+        var text = PlainText.OneLine($"{(lane == Lane.Next ? "in its rebuild " : "")}{what}{PostgresStore.Explain(cause)}");
         if (text != State.Problem?.Text)
         {
             log.Error(cause, "Read model {0} stands still: {1}", _name, text);

@@ -186,6 +186,34 @@ public sealed class RebuildTests(PostgresServer server)
     }
 
     [FactNeeding("postgres")]
+    public async Task A_table_that_is_in_the_way_of_a_read_model_does_not_answer_for_it()
+    {
+        using var bench = server.Bench();
+        var node = bench.Start(Plain);
+        node.Execute("CREATE TABLE m (id text PRIMARY KEY)");
+        await node.StepUntilAsync(() => node.State.Word == "failed");
+
+        Assert.Contains("read model m has not made", await node.WhyUnavailableAsync("select * from m"));
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_query_that_waits_for_a_lock_may_be_repeated_and_the_writer_names_the_lock()
+    {
+        using var bench = server.Bench();
+        var node = bench.Start(Plain);
+        await node.SettleAsync();
+        await using var other = new Npgsql.NpgsqlConnection(server.OfModels());
+        await other.OpenAsync();
+        await new Npgsql.NpgsqlCommand($"BEGIN; LOCK TABLE {bench.Schema}.m", other).ExecuteNonQueryAsync();
+        node.QueryTimeout = TimeSpan.FromSeconds(4);
+        bench.Publish("x", "1");
+
+        Assert.Contains("has locked", await node.WhyUnavailableAsync("select * from m"));
+        await node.StepUntilAsync(() => node.State.Word == "failed");
+        Assert.Contains("has locked", node.State.Problem!.Text);
+    }
+
+    [FactNeeding("postgres")]
     public async Task A_dropped_table_is_not_mistaken_for_a_public_one_of_its_name()
     {
         using var bench = server.Bench();
