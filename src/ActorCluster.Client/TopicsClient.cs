@@ -34,6 +34,9 @@ public sealed partial class TopicsClient
     /// <exception cref="ActorClusterException">They were not published.</exception>
     public async Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default)
     {
+        // A collection that changes between two looks would move the offsets of other callers.
+        events = events as NewEvent[] ?? events.ToArray();
+
         // A request belongs to one trace.
         var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity));
         return isAlone
