@@ -41,17 +41,17 @@ public sealed class HeldLock : IAsyncDisposable
     /// <summary>Deleting the key breaks the lock, although its lease lives on.</summary>
     private async Task WatchKeyAsync()
     {
-        while (!Lost.IsCancellationRequested)
+        while (!_lease.Ended.IsCancellationRequested)
         {
             try
             {
-                await _keys.WhenGoneAsync(Key, Token, Lost).ConfigureAwait(false);
-                await _lease.GiveUpAsync().ConfigureAwait(false);
+                await _keys.WhenGoneAsync(Key, Token, _lease.Ended).ConfigureAwait(false);
+                _lease.GiveUp();
             }
             catch (Exception cause) when (cause is ActorClusterException or OperationCanceledException or ObjectDisposedException)
             {
                 // If the cluster stays away, the lease is lost, which ends this loop.
-                await Task.Delay(TimeSpan.FromSeconds(1), Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(TimeSpan.FromSeconds(1), _lease.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

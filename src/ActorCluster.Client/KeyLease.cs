@@ -14,6 +14,9 @@ public sealed class KeyLease : IAsyncDisposable
 
     private readonly ClusterCalls _calls;
     private readonly CancellationTokenSource _lost = new();
+
+    /// <summary>Canceled with <see cref="Lost"/>, but without the application's callbacks, which may block.</summary>
+    private readonly CancellationTokenSource _ended = new();
     private readonly Task _keeping;
 
     /// <summary>The time counts from the request, not from the answer: the lease is lost here before it ends in the cluster.</summary>
@@ -22,7 +25,8 @@ public sealed class KeyLease : IAsyncDisposable
     internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
     {
         (_calls, Id, TimeToLive, _askedAt) = (calls, id, timeToLive, askedAt);
-        _keeping = KeepAsync(keepAlive);
+        LeaseClock.Add(this);
+        _keeping = keepAlive ? KeepAsync() : Task.CompletedTask;
     }
 
     /// <summary>Its ID. Command lines show it in hexadecimal.</summary>
@@ -39,7 +43,9 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>Why the last renewal failed; null if a node answered it.</summary>
     internal string? LastFailure { get; private set; }
 
-    private TimeSpan Left => TimeToLive - Stopwatch.GetElapsedTime(_askedAt);
+    internal CancellationToken Ended => _ended.Token;
+
+    internal TimeSpan Left => TimeToLive - Stopwatch.GetElapsedTime(Volatile.Read(ref _askedAt));
 
     /// <summary>Writes a key that is deleted when this lease ends.</summary>
     /// <inheritdoc cref="KeysClient.PutAsync" />
@@ -50,7 +56,11 @@ public sealed class KeyLease : IAsyncDisposable
     /// <exception cref="ActorClusterException">No node can answer. The lease runs out by itself.</exception>
     public async Task RevokeAsync(CancellationToken cancellationToken = default)
     {
-        await _lost.CancelAsync().ConfigureAwait(false);
+        End();
+
+        // The work that the callbacks stop ends before another process can take over.
+        var callbacks = _lost.CancelAsync();
+        await callbacks.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             var request = new LeaseRequest { Id = Id };
@@ -62,6 +72,8 @@ public sealed class KeyLease : IAsyncDisposable
         {
             // That is what the caller wants.
         }
+
+        await callbacks.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Revokes the lease. If no node answers, it runs out by itself.</summary>
@@ -81,25 +93,40 @@ public sealed class KeyLease : IAsyncDisposable
     }
 
     /// <summary>Ends the renewals and cancels <see cref="Lost"/>.</summary>
-    internal Task GiveUpAsync() => _lost.CancelAsync();
+    internal void GiveUp()
+    {
+        if (End())
+        {
+            // The thread pool may be starved. A callback's exception stays with the task, as nobody is there to take it.
+            _ = Task.Factory.StartNew(_lost.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+    }
+
+    /// <returns>False if it had ended before.</returns>
+    private bool End()
+    {
+        var isFirst = LeaseClock.Remove(this);
+        _ = _ended.CancelAsync();
+        return isFirst;
+    }
 
     private TimeSpan AtMostLeft(TimeSpan wanted) => new(Math.Clamp(Math.Min(wanted.Ticks, Left.Ticks), 0, LongestWait.Ticks));
 
-    private async Task KeepAsync(bool keepAlive)
+    private async Task KeepAsync()
     {
         var third = TimeToLive / 3;
-        while (Left > TimeSpan.Zero && !_lost.IsCancellationRequested)
+        while (Left > TimeSpan.Zero && !Ended.IsCancellationRequested)
         {
-            var untilDue = keepAlive ? Left - (2 * third) : Left;
-            await Task.Delay(AtMostLeft(untilDue > RetryAfter ? untilDue : RetryAfter), Lost)
+            var untilDue = Left - (2 * third);
+            await Task.Delay(AtMostLeft(untilDue > RetryAfter ? untilDue : RetryAfter), Ended)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (keepAlive && !_lost.IsCancellationRequested && !await TryRenewAsync(AtMostLeft(third / 2)).ConfigureAwait(false))
+            if (!Ended.IsCancellationRequested && !await TryRenewAsync(AtMostLeft(third / 2)).ConfigureAwait(false))
             {
                 break;
             }
         }
 
-        await _lost.CancelAsync().ConfigureAwait(false);
+        GiveUp();
     }
 
     /// <param name="within">A node that takes longer is given up, so that there is time to ask the others.</param>
@@ -107,7 +134,7 @@ public sealed class KeyLease : IAsyncDisposable
     private async Task<bool> TryRenewAsync(TimeSpan within)
     {
         var (turn, asked, request) = (_calls.Turn, Stopwatch.GetTimestamp(), new LeaseRequest { Id = Id });
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Lost);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ended);
         patience.CancelAfter(within);
         try
         {

@@ -16,7 +16,10 @@ public sealed class ReceivedEvent : Event
     internal ReceivedEvent(JsonElement json, GroupReceiver.Batch batch)
         : base(json) => (Delivery, _batch) = (json.GetProperty("delivery").GetInt32(), batch);
 
-    /// <summary>How often the group was handed it, from 1.</summary>
+    /// <summary>
+    /// How often the group was handed it, from 1. That counts batches in which a loop never reached it, so leave the limit of attempts to
+    /// the group.
+    /// </summary>
     public int Delivery { get; }
 
     internal bool IsSettled => _outcome is not null;

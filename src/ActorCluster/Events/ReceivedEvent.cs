@@ -42,7 +42,10 @@ public sealed class ReceivedEvent
     /// <inheritdoc cref="ConsumedEvent.TraceContext"/>
     public ActivityContext TraceContext => _event.TraceContext;
 
-    /// <summary>How often the group was handed it, from 1.</summary>
+    /// <summary>
+    /// How often the group was handed it, from 1. That counts batches in which a loop never reached it, so leave the limit of attempts to
+    /// the group.
+    /// </summary>
     public int Delivery { get; }
 
     /// <summary>What the application has said of it; null while it has not.</summary>

@@ -1,0 +1,73 @@
+using System.Collections;
+using ActorCluster.Client;
+using ActorCluster.Tests.Events;
+using Xunit;
+
+namespace ActorCluster.Tests.Client;
+
+/// <summary>Applications whose callbacks block or throw, and whose collections change.</summary>
+public sealed class CarelessCallerSpec(EventNode node) : IClassFixture<EventNode>
+{
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(10);
+
+    [Fact]
+    public async Task A_lease_that_runs_out_is_lost_without_the_thread_pool()
+    {
+        var isOnPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var lease = await node.Client.Leases.GrantAsync(TimeSpan.FromSeconds(2), keepAlive: false);
+
+        // On a very slow machine it is lost already, and the callback runs at once.
+        var isRegistered = false;
+        lease.Lost.Register(() => isOnPool.SetResult(Volatile.Read(ref isRegistered) && Thread.CurrentThread.IsThreadPoolThread));
+        Volatile.Write(ref isRegistered, true);
+
+        Assert.False(await isOnPool.Task.WaitAsync(LocalCluster.Patience));
+    }
+
+    [Fact]
+    public async Task A_callback_of_a_lost_lock_can_wait_for_its_disposal()
+    {
+        var disposed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var held = await node.Client.Locks.AcquireAsync("waits", Long);
+        held.Lost.Register(DisposeOfIt);
+
+        await node.Client.Keys.DeleteAsync(held.Key);
+
+        Assert.Null(await Record.ExceptionAsync(() => disposed.Task.WaitAsync(LocalCluster.Patience)));
+
+        void DisposeOfIt()
+        {
+            held.DisposeAsync().AsTask().Wait();
+            disposed.SetResult();
+        }
+    }
+
+    [Fact]
+    public async Task A_lock_is_released_although_its_callback_throws()
+    {
+        var held = await node.Client.Locks.AcquireAsync("throws", Long);
+        held.Lost.Register(() => throw new ArithmeticException());
+
+        await Assert.ThrowsAnyAsync<Exception>(async () => await held.DisposeAsync());
+
+        Assert.Null(await node.Client.Keys.GetAsync(held.Key));
+    }
+
+    [Fact]
+    public async Task A_collection_that_changes_moves_no_offset()
+    {
+        var calls = Enumerable.Range(0, 20).Select(_ => node.Client.Topics.PublishAsync("changing", new Growing())).ToList();
+
+        Assert.Equal(Enumerable.Range(1, 20).Select(call => 3L * call), (await Task.WhenAll(calls)).Order());
+    }
+
+    /// <summary>Has more events than it had when it was counted.</summary>
+    private sealed class Growing : IReadOnlyCollection<NewEvent>
+    {
+        public int Count => 1;
+
+        public IEnumerator<NewEvent> GetEnumerator() => Enumerable.Repeat(new NewEvent("", "", "1"), 3).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+}
