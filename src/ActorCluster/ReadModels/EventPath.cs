@@ -12,6 +12,9 @@ internal sealed class EventPath(string text)
 {
     private readonly JsonPath _path = JsonPath.Parse(text.IndexOfAny(['.', '[']) is > 0 and var steps ? text[steps..] : "");
 
+    /// <summary>Whether it is the same for all elements of an event's list.</summary>
+    public bool IsOfEvent { get; } = text is ['$', ..] or "@data";
+
     /// <summary>A long, a string or a <see cref="JsonElement"/>; null if the event has nothing there.</summary>
     /// <exception cref="UnfitValueException">The event's data cannot be read.</exception>
     public object? Find(ParsedEvent view, bool wantsText = false) => text switch
@@ -46,6 +49,9 @@ internal sealed class ParsedEvent(Event source) : IDisposable
     public JsonElement Item { get; set; }
 
     public long Index { get; set; }
+
+    /// <summary>By column, the values that all rows of the event share.</summary>
+    public object?[]? SharedValues { get; set; }
 
     public ReadOnlyMemory<byte> Text =>
         Utf8.IsValid(source.Data.Span) ? WithoutMark(source.Data) : throw new UnfitValueException("its data is not UTF-8");

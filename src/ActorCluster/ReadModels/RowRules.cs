@@ -155,16 +155,27 @@ internal sealed class RowRules
         return new RowEdit(kind, values);
     }
 
+    private object? Converted(ParsedEvent view, int i) =>
+        _columns[i].Path.Find(view, Shape.Columns[i].Type == "TEXT") is { } found ? Types[i].Of(found) : RowEdit.Absent;
+
     private object? ValueOf(ParsedEvent view, int i)
     {
         var (path, filter, subtract) = _columns[i];
         var subtracts = subtract?.Takes(view) == true;
-        if ((!subtracts && filter?.Takes(view) == false) || path.Find(view, Shape.Columns[i].Type == "TEXT") is not { } found)
+        if (!subtracts && filter?.Takes(view) == false)
         {
             return RowEdit.Absent;
         }
 
-        var value = Types[i].Of(found);
+        // A large text would otherwise be copied for each element of the list.
+        var value = _each is not null && path.IsOfEvent
+            ? (view.SharedValues ??= new object?[_columns.Length])[i] ??= Converted(view, i)
+            : Converted(view, i);
+        if (value == RowEdit.Absent)
+        {
+            return value;
+        }
+
         return !_model.Columns[i].Rules.Adds ? value : value is null ? RowEdit.Absent : new Addend(value, subtracts ? -1 : 1);
     }
 }

@@ -9,6 +9,8 @@ namespace ActorCluster.ReadModels;
 internal sealed class SeenVersions(string model, ModelDatabase database)
 {
     private const int LongestId = 200;
+    private const int MeasuredAtOnce = 32;
+    private const int MaxPreviousBytes = 16 << 20;
 
     private readonly TableShape _table = new(
         $"_seen_{Digest.Short(model)}",
@@ -37,6 +39,23 @@ internal sealed class SeenVersions(string model, ModelDatabase database)
         }
 
         return linked.FindAll(change => !change.IsDeletion || change.Previous is not null);
+    }
+
+    /// <summary>How many of these changes fit into memory: a deletion is small, but brings its previous version.</summary>
+    public int CountFitting(IReadOnlyList<Change> changes)
+    {
+        var bytes = 0L;
+        foreach (var some in changes.Index().Where(each => each.Item.IsDeletion).Chunk(MeasuredAtOnce).SkipLast(1))
+        {
+            List<object?[]> ids = [.. some.Select(each => new object?[] { IdOf(each.Item.Event.Key) })];
+            bytes += database.Read(() => database.Find(_table, ids)).Sum(row => (long)(((byte[]?)row[6])?.Length ?? 0));
+            if (bytes > MaxPreviousBytes)
+            {
+                return some[^1].Index + 1;
+            }
+        }
+
+        return changes.Count;
     }
 
     public void Write(IReadOnlyList<Change> changes)

@@ -12,6 +12,37 @@ public sealed class RulesTests(PostgresServer server)
 {
     private const string ById = """table = m, key = id, columns.id { path = "$.id", type = TEXT }""";
 
+    [Fact]
+    public void The_rows_of_a_list_share_one_copy_of_the_text_of_their_event()
+    {
+        var model = ModelBench.Declare("""
+            m { topic = t, table = m, key = n, each = "$" }
+            m.columns { n { path = "@index", type = INTEGER }, all { path = "@data", type = TEXT } }
+            """);
+        List<RowEdit> edits = [];
+
+        new RowRules((ReadModelSettings)model[0], isPostgres: false).Read(new(new(1), 0, "", "", "[7,8]"u8.ToArray()), default, edits);
+
+        Assert.Same(edits[0].Values.OfType<string>().Single(), edits[1].Values.OfType<string>().Single());
+    }
+
+    [Fact]
+    public async Task Deletions_of_large_values_are_taken_in_several_batches()
+    {
+        const int Keys = 100;
+        using var bench = server.Bench("sqlite");
+        var node = bench.Start("""m { keys = "k/", table = m, key = id, columns.id { path = "@key", type = TEXT } }""");
+        Enumerable.Range(100, Keys).ToList().ForEach(key => bench.Put($"k/{key}", new string('1', 300_000)));
+        await node.SettleAsync();
+        var before = node.State.Live.Record!.At.Position;
+        Enumerable.Range(100, Keys).ToList().ForEach(key => bench.Delete($"k/{key}"));
+
+        await node.StepUntilAsync(() => node.State.Live.Record!.At.Position > before);
+
+        Assert.InRange(node.State.Live.Record!.At.Position - before, 1, Keys - 1);
+        Assert.Equal("0", await node.SettledAsync("select count(*) from m"));
+    }
+
     [Theory]
     [InlineData("$.n >= 10", "b; c")]
     [InlineData("$.n<10.5", "a; b")]
