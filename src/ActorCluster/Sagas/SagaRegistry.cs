@@ -10,7 +10,7 @@ namespace ActorCluster.Sagas;
 public sealed class SagaRegistry
 {
     private const int MaxParsed = 256;
-    private const int MaxParsedBytes = 64 << 10;
+    private const int MaxParsedBytes = 4 << 20;
 
     private readonly ConcurrentDictionary<(string Name, int Version), SagaDefinition> definitions = new();
     private readonly ConcurrentDictionary<string, SagaDefinition> newest = new();
@@ -133,10 +133,9 @@ public sealed class SagaRegistry
             return known.Definition;
         var copy = json.ToArray();
         var definition = isNew ? JsonSagaDefinition.Parse(copy, http) : JsonSagaDefinition.ParseRunning(copy, http);
-        if (parsed.Count >= MaxParsed)
+        if (parsed.Count >= MaxParsed || parsed.Sum(each => each.Value.Json.Length) >= MaxParsedBytes)
             parsed.Clear();
-        if (copy.Length <= MaxParsedBytes)
-            parsed[key] = (copy, definition);
+        parsed[key] = (copy, definition);
         return definition;
     }
 }
