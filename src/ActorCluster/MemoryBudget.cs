@@ -24,21 +24,14 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
 
     public bool IsExhausted => Volatile.Read(ref _bytes) >= maxBytes;
 
+    public bool IsHalfUsed => Volatile.Read(ref _bytes) >= maxBytes / 2;
+
     public bool IsAwaited => _firstInLine.CurrentCount == 0;
 
     public bool HasRoomFor(long bytes) => !IsAwaited && Fits(bytes);
 
-    /// <summary>Counts memory that is already in use, whether there is room or not.</summary>
-    public Claim Take(long bytes)
-    {
-        lock (_gate)
-        {
-            return Add(bytes, null);
-        }
-    }
-
     /// <summary>Null if there is no room, or others wait for some.</summary>
-    public Claim? TryTake(long bytes, Action abort)
+    public Claim? TryTake(long bytes, Action? abort)
     {
         lock (_gate)
         {
@@ -46,7 +39,7 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
         }
     }
 
-    public async Task<Claim> TakeAsync(long bytes, Action abort, CancellationToken cancellation)
+    public async Task<Claim> TakeAsync(long bytes, Action? abort, CancellationToken cancellation)
     {
         await _firstInLine.WaitAsync(cancellation);
         try
@@ -64,8 +57,14 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
                     released = (_released ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
                 }
 
-                AbortStalledFor(bytes);
-                await released.WaitAsync(LookEvery, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (abort is not null)
+                {
+                    AbortStalledFor(bytes);
+                    released = Task.WhenAny(released, Task.Delay(LookEvery, time, cancellation));
+                }
+
+                await released.WaitAsync(cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                 cancellation.ThrowIfCancellationRequested();
             }
         }
@@ -134,7 +133,7 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
 
         public bool IsAborted { get; set; }
 
-        /// <summary>Ends the transfer; null if it does not wait for its peer.</summary>
+        /// <summary>Ends the transfer; null if it does not wait for its peer, or has a time limit of its own.</summary>
         public Action? Abort { get; set; }
 
         public void Moved() => MovedAt = time.GetTimestamp();

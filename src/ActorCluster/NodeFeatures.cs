@@ -72,7 +72,11 @@ internal sealed class NodeFeatures
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };
-        sagas = new SagaClient(replica, registry, sagaNews, time) { Calls = calls };
+        sagas = new SagaClient(replica, registry, sagaNews, time)
+        {
+            Calls = calls,
+            Memory = new MemoryBudget(settings.Memory.TransferBytes, time),
+        };
         system.RegisterOnTermination(topicNews.Close);
         system.RegisterOnTermination(sagaNews.Close);
         system.RegisterOnTermination(http.Dispose);

@@ -27,7 +27,7 @@ public sealed class MemoryBudgetTests
     public async Task A_waiting_transfer_is_not_overtaken_unless_it_gives_up()
     {
         using var givingUp = new CancellationTokenSource();
-        var held = _budget.Take(60);
+        var held = _budget.TryTake(60, null)!;
         var (first, second) = (_budget.TakeAsync(70, Abort, givingUp.Token), _budget.TakeAsync(50, Abort, default));
         Assert.Null(_budget.TryTake(1, Abort));
 
@@ -57,7 +57,7 @@ public sealed class MemoryBudgetTests
     [Fact]
     public void A_claim_grows_while_there_is_room_or_it_is_the_only_one()
     {
-        var (growing, other) = (_budget.Take(10), _budget.Take(10));
+        var (growing, other) = (_budget.TryTake(10, null)!, _budget.TryTake(10, null)!);
         Assert.Equal((true, false), (growing.TryGrow(90), growing.TryGrow(91)));
 
         other.Dispose();

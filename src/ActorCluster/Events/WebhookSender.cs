@@ -29,7 +29,11 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     private readonly List<Task> _requests = [];
     private long _generation;
     private int _failuresInARow;
-    private int _largeRequests;
+    private int _largeBatches;
+
+    /// <summary>What events that were given back for lack of memory need, and then that memory.</summary>
+    private long _missingBytes;
+    private MemoryBudget.Claim? _room;
 
     public static string BreakerOf(WebhookGroup group) => $"webhook:{group.Topic}:{group.Group}";
 
@@ -42,20 +46,29 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             for (var group = first; group is not null;)
             {
                 await EndRequestsAsync(left: MaxRequests - 1);
-                while (calls.WebhookMemory.IsExhausted && Volatile.Read(ref _largeRequests) > 0)
-                {
-                    // A web hook that hangs holds up only its own events.
-                    await EndRequestsAsync(left: _requests.Count - 1);
-                }
-
+                await WaitForRoomAsync(ending.Token);
                 group = await TakeAsync(group, ending.Token);
             }
         }
         finally
         {
+            _room?.Dispose();
             await ending.CancelAsync();
             await LeaveAsync();
         }
+    }
+
+    /// <summary>A web hook that hangs leaves half of the memory to the others.</summary>
+    private async Task WaitForRoomAsync(CancellationToken cancellationToken)
+    {
+        _room?.Dispose();
+        while (calls.WebhookMemory.IsHalfUsed && Volatile.Read(ref _largeBatches) > 0 && _requests.Count > 0)
+        {
+            await EndRequestsAsync(left: _requests.Count - 1);
+        }
+
+        _room = _missingBytes > 0 ? await calls.WebhookMemory.TakeAsync(_missingBytes, abort: null, cancellationToken) : null;
+        _missingBytes = 0;
     }
 
     /// <summary>Waits for events and begins their requests.</summary>
@@ -69,15 +82,15 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             Rejoin = _generation == 0,
             CreateAt = null,
         };
-        var received = await calls.RepeatAsync(_ => calls.ReceiveAsync(receive, Wait, cancellationToken), cancellationToken);
+        var wait = _room is null ? Wait : TimeSpan.Zero;
+        var received = await calls.RepeatAsync(_ => calls.ReceiveAsync(receive, wait, cancellationToken), cancellationToken);
         var isOvertaking = received.Generation != _generation && _requests.Count > 0;
         _generation = received.Generation;
 
         // This node has applied the delivery, and so every change of the group that came before these events.
         var current = await calls.RepeatAsync(_ => CurrentAsync(cancellationToken), cancellationToken);
-        if (current == group && !isOvertaking)
+        if (current == group && !isOvertaking && TryBegin(group, received, cancellationToken))
         {
-            _requests.AddRange(received.Events.Select(each => DeliverCountedAsync(group, each, received.Generation, cancellationToken)));
             return group;
         }
 
@@ -105,20 +118,35 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         }
     }
 
-    private async Task DeliverCountedAsync(WebhookGroup group, DeliveredEvent each, long generation, CancellationToken cancellationToken)
+    /// <returns>False if the events have no room in memory.</returns>
+    private bool TryBegin(WebhookGroup group, Received received, CancellationToken cancellationToken)
     {
-        var bytes = EventJson.BytesInTransfer(each.Event) + each.Event.Data.Length;
-        var large = bytes > MemoryBudget.SmallBytes ? 1 : 0;
-        using var claim = large > 0 ? calls.WebhookMemory.Take(bytes) : null;
-        Interlocked.Add(ref _largeRequests, large);
-        try
+        var bytes = received.Events.Sum(each => EventJson.BytesInTransfer(each.Event) + each.Event.Data.Length);
+        var isLarge = bytes > MemoryBudget.SmallBytes;
+        if (isLarge && (_room ??= calls.WebhookMemory.TryTake(bytes, abort: null))?.TryGrow(bytes) != true)
         {
-            await DeliverAsync(group, each, generation, cancellationToken);
+            _missingBytes = bytes;
+            return false;
         }
-        finally
+
+        List<Task> requests = [.. received.Events.Select(each => DeliverAsync(group, each, received.Generation, cancellationToken))];
+        _requests.AddRange(requests);
+        if (isLarge)
         {
-            Interlocked.Add(ref _largeRequests, -large);
+            _ = ReleaseAfterAsync(_room!, requests);
+            _room = null;
         }
+
+        return true;
+    }
+
+    /// <summary>The failures of the requests are seen where they are awaited one by one.</summary>
+    private async Task ReleaseAfterAsync(MemoryBudget.Claim room, List<Task> requests)
+    {
+        Interlocked.Increment(ref _largeBatches);
+        await Task.WhenAll(requests.Select(request => Task.WhenAny(request)));
+        room.Dispose();
+        Interlocked.Decrement(ref _largeBatches);
     }
 
     private async Task DeliverAsync(WebhookGroup group, DeliveredEvent each, long generation, CancellationToken cancellationToken)

@@ -21,7 +21,8 @@ internal sealed class SagaActor(
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly SagaRun _run = new(leader, doubts);
+    private SagaRun _run = null!;
+    private CallRoom _room = null!;
 
     /// <summary>A commit or a read is under way, or the pause before a read.</summary>
     private bool _isBusy;
@@ -46,7 +47,12 @@ internal sealed class SagaActor(
     public static TimeSpan TimeUntil(long unixMs, SagaLeader leader) =>
         TimeSpan.FromMilliseconds(Math.Clamp(unixMs - leader.NowUnixMs, 1, 60_000));
 
-    protected override void PreStart() => Take(first);
+    protected override void PreStart()
+    {
+        _room = new CallRoom(leader.Memory, Self, _stopping.Token);
+        _run = new SagaRun(leader, doubts) { TryReserve = _room.TryReserve };
+        Take(first);
+    }
 
     protected override void PostStop()
     {
@@ -74,9 +80,11 @@ internal sealed class SagaActor(
                 ReadLater(failure.Cause.Message);
                 break;
             case CallSucceeded ended:
+                ended.Room?.Dispose();
                 _run.Succeeded(ended.Call, ended.Outcome);
                 break;
             case CallFailed ended:
+                ended.Room?.Dispose();
                 _run.Failed(ended.Call, ended.Cause);
 
                 // The news that the breaker is closed may have overtaken its refusal.
@@ -85,6 +93,9 @@ internal sealed class SagaActor(
                     _run.BreakerClosed(open.Dependency);
                 }
 
+                break;
+            case CallRoom.Granted granted:
+                _room.Take(granted);
                 break;
             case BreakerStateChanged closed:
                 _breakerClosings++;
@@ -126,12 +137,12 @@ internal sealed class SagaActor(
             switch (_run.Next())
             {
                 case SagaTask.Call call:
-                    var closings = _breakerClosings;
+                    var (closings, room) = (_breakerClosings, _room.Use());
                     call.Attempt.RunAsync(_stopping.Token).PipeTo(
                         Self,
                         useConfigureAwait: true,
-                        success: outcome => new CallSucceeded(call, outcome),
-                        failure: cause => new CallFailed(call, cause, closings));
+                        success: outcome => new CallSucceeded(call, outcome, room),
+                        failure: cause => new CallFailed(call, cause, closings, room));
                     break;
                 case SagaTask.Commit commit:
                     _isBusy = true;
@@ -151,6 +162,7 @@ internal sealed class SagaActor(
 
     private void Wait(long untilUnixMs)
     {
+        _room.Use()?.Dispose();
         if (_run.CanRest && _run.Saga.IsEnded)
         {
             Rest(null);
@@ -159,7 +171,7 @@ internal sealed class SagaActor(
         {
             Read(Consistency.Local);
         }
-        else if (_run.CanRest && untilUnixMs - leader.NowUnixMs > RestAfterMs)
+        else if (_run.CanRest && !_room.IsAwaited && untilUnixMs - leader.NowUnixMs > RestAfterMs)
         {
             Rest(untilUnixMs);
         }
@@ -222,9 +234,9 @@ internal sealed class SagaActor(
     /// <summary>To the parent: there is nothing to do before this time. Without a time: this run is over.</summary>
     internal sealed record Resting(string Id, long? UntilUnixMs, OpenStep[] Doubts);
 
-    private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome);
+    private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome, IDisposable? Room);
 
-    private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings);
+    private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings, IDisposable? Room);
 
     private sealed record Committed(SagaTask.Commit Commit, SagaState After, Answer Answer);
 }

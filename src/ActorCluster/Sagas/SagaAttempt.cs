@@ -33,6 +33,9 @@ internal sealed class SagaAttempt(
 
     private readonly SagaStep step = definition.Steps[saga.Step];
 
+    /// <summary>False for the compensation of a step that has none.</summary>
+    public bool MakesCall => (compensating ? step.Compensation : step.Action) is not null;
+
     /// <summary>A call before this attempt may have taken effect.</summary>
     public bool IsInDoubt => isRepeated || MayHaveHappenedBefore();
 

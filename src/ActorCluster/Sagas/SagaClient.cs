@@ -29,6 +29,9 @@ public sealed class SagaClient : ISagas
 
     internal CodeCalls Calls { get; init; } = new(Akka.Event.NoLogger.Instance);
 
+    /// <summary>For the calls of all sagas while this node leads.</summary>
+    internal MemoryBudget? Memory { get; init; }
+
     internal StrandedSagas Stranded { get; } = new();
 
     /// <summary>

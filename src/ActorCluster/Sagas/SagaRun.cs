@@ -16,6 +16,9 @@ internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, 
 
     public StrandedSagas? Stranded { get; init; }
 
+    /// <summary>For the calls of all sagas; null: no limit.</summary>
+    public MemoryBudget? Memory { get; init; }
+
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }
 
@@ -61,6 +64,9 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 
     /// <summary>What an action gave after a saga without a plan had been canceled: its compensation may need it.</summary>
     private (int Step, ReadOnlyMemory<byte> Output)? _lateOutput;
+
+    /// <summary>Asked last before each call. If it refuses, the runner asks for the next task again when there is room.</summary>
+    public Func<SagaState, bool> TryReserve { get; init; } = _ => true;
 
     public SagaState Saga { get; private set; } = null!;
 
@@ -123,11 +129,16 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
             var task = EarlierCallOverAt(step) is var over && over > leader.NowUnixMs
                 ? new SagaTask.Wait(over)
                 : Decide(step).Next(_children, _refusals.Find(refusal => refusal.Step == step).UntilUnixMs);
-            if (task is SagaTask.Call)
+            if (task is SagaTask.Call call)
             {
                 if (EarlierCalls.NeedsConfirmation(step, _ledAtUnixMs))
                 {
                     return new SagaTask.Confirm();
+                }
+
+                if (call.Attempt.MakesCall && !TryReserve(Saga))
+                {
+                    continue;
                 }
 
                 _refusals.RemoveAll(refusal => refusal.Step == step);

@@ -18,7 +18,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client, CircuitBreakers? breakers)
     {
         (_replica, _leader) = (replica, new SagaLeader(registry, settings, new SchedulerTime(Context.System.Scheduler), Term: 0));
-        _leader = _leader with { Calls = client?.Calls, Stranded = client?.Stranded };
+        _leader = _leader with { Calls = client?.Calls, Stranded = client?.Stranded, Memory = client?.Memory };
         Receive<SagaTouched>(touched =>
         {
             if (touched.IsOver)

@@ -1,7 +1,7 @@
 namespace ActorCluster.Settings;
 
 /// <summary>What clients may take of the heap: <c>actorcluster.memory</c> in reference.conf.</summary>
-/// <param name="TransferBytes">For each of the three kinds of large transfers.</param>
+/// <param name="TransferBytes">For each kind of large transfers.</param>
 /// <param name="AnswerBytes">For one answer that is built whole.</param>
 /// <param name="FullPercent">With so much of the heap in use, events and sagas are refused; 0: never.</param>
 internal sealed record MemorySettings(long TransferBytes, long AnswerBytes, int FullPercent)

@@ -16,7 +16,9 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
     private Topics Topics => _cluster.Nodes[0].Topics;
 
     public async Task InitializeAsync() => _cluster = await LocalCluster.OpenAsync(
-        Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], "breakers.default.reset-after = 200ms");
+        Directory.CreateTempSubdirectory("actorcluster-").FullName,
+        [new("n1")],
+        "breakers.default.reset-after = 200ms, memory.transfer-bytes = 10000000");
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
@@ -82,13 +84,54 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         await Eventually.HoldsAsync("the last event is acknowledged", async () => (await GroupAsync()).Lag == Failing);
     }
 
+    [Fact]
+    public async Task A_web_hook_that_hangs_gets_no_more_large_events_and_another_gets_all()
+    {
+        await using var hanging = await HookAsync(_ => _mayAnswer.Task);
+        await using var quick = await HookAsync(_ => Task.CompletedTask);
+        await PublishLargeAsync(6);
+        await ConfigureAsync(hanging);
+        await Eventually.HoldsAsync("half of the memory is used", () => hanging.Calls.Count >= 2);
+
+        await ConfigureAsync(quick, "quick");
+        await Eventually.HoldsAsync("the quick hook has all", () => quick.Calls.Count == 6);
+        var posted = hanging.Calls.Count;
+        _mayAnswer.SetResult();
+
+        Assert.Equal((2, 0), (posted, (await DoneAsync()).DeadLetters));
+    }
+
+    [Fact]
+    public async Task Many_web_hooks_take_turns_with_a_large_event_at_no_cost_of_attempts()
+    {
+        const int Hooks = 8;
+        await using var hook = await HookAsync(_ => _mayAnswer.Task);
+        await Task.WhenAll(Enumerable.Range(0, Hooks).Select(group => ConfigureAsync(hook, $"g{group}")));
+
+        await PublishLargeAsync(1);
+        await Eventually.HoldsAsync("hooks wait for memory", () => Topics.Calls.WebhookMemory.IsAwaited && hook.Calls.Count == 3);
+        _mayAnswer.SetResult();
+
+        await Eventually.HoldsAsync("all are done", async () => (await Topics.ListGroupsAsync("t")).All(group => group.Lag == 0));
+        Assert.Equal((Hooks, 0), (hook.Calls.Count, (await Topics.ListGroupsAsync("t")).Sum(group => group.DeadLetters)));
+    }
+
     private static Task<ScriptedNode> HookAsync(Func<HttpContext, Task> answer) => ScriptedNode.StartAsync(HttpProtocols.Http1, answer);
 
-    private Task ConfigureAsync(ScriptedNode hook) =>
-        Topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 1, Webhook = new($"http://{hook.Address}", "s") });
+    private Task ConfigureAsync(ScriptedNode hook, string group = "g") =>
+        Topics.ConfigureGroupAsync("t", group, new() { MaxAttempts = 1, Webhook = new($"http://{hook.Address}", "s") });
 
     private Task PublishAsync(params string[] keys) =>
         Topics.PublishAllAsync([new("t", [.. keys.Select(key => new NewEvent("", key, "1"u8.ToArray()))])]);
+
+    private async Task PublishLargeAsync(int count)
+    {
+        var data = System.Text.Encoding.UTF8.GetBytes($"\"{new string('x', 1_000_000)}\"");
+        for (var key = 0; key < count; key++)
+        {
+            await Topics.PublishAllAsync([new("t", [new NewEvent("", $"{key}", data)])]);
+        }
+    }
 
     private async Task PushOneAsync(ScriptedNode hook)
     {

@@ -3,9 +3,7 @@ using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Text;
 using ActorCluster.Core.Events;
-using ActorCluster.Tests.Client;
 using ActorCluster.Tests.Events;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
 
 namespace ActorCluster.Tests.Http;
@@ -125,7 +123,7 @@ public sealed class SmallMemorySpec : IAsyncLifetime
     {
         await PublishAsync([.. Enumerable.Repeat($"\"{new string('x', 1000)}\"", 300)]);
         await PublishAsync(Large, "1");
-        var others = _node.Node.Subscribers.Take(TransferBytes);
+        var others = _node.Node.Subscribers.TryTake(TransferBytes, null)!;
         await using var ids = IdsAsync().GetAsyncEnumerator();
 
         Assert.Equal(Enumerable.Range(1, 300), await NextAsync(ids, 300));
@@ -149,27 +147,6 @@ public sealed class SmallMemorySpec : IAsyncLifetime
         await using var ids = IdsAsync().GetAsyncEnumerator();
 
         Assert.Equal(Enumerable.Range(1, Events), await NextAsync(ids, Events));
-    }
-
-    [Fact]
-    public async Task A_web_hook_that_hangs_gets_no_more_large_events_and_another_gets_all()
-    {
-        var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var hanging = await ScriptedNode.StartAsync(HttpProtocols.Http1, _ => mayAnswer.Task);
-        await using var quick = await ScriptedNode.StartAsync(HttpProtocols.Http1, _ => Task.CompletedTask);
-        await _node.Node.Topics.ConfigureGroupAsync("t", "hanging", new() { Webhook = new($"http://{hanging.Address}", "s") });
-        for (var i = 0; i < 6; i++)
-        {
-            await _node.Node.Topics.PublishAllAsync([new("t", [new NewEvent("", $"{i}", Encoding.UTF8.GetBytes(Large))])]);
-        }
-
-        await _node.Node.Topics.ConfigureGroupAsync("t", "quick", new() { Webhook = new($"http://{quick.Address}", "s") });
-        await Eventually.HoldsAsync("the quick hook has all", () => quick.Calls.Count == 6 && !hanging.Calls.IsEmpty);
-        var posted = hanging.Calls.Count;
-        mayAnswer.SetResult();
-
-        Assert.InRange(posted, 1, 2);
-        await Eventually.HoldsAsync("the other hook has all", () => hanging.Calls.Count >= 6);
     }
 
     private static async Task<List<int>> NextAsync(IAsyncEnumerator<int> ids, int count)
