@@ -27,6 +27,9 @@ internal sealed class SagaActor(
     /// <summary>A commit or a read is under way, or the pause before a read.</summary>
     private bool _isBusy;
     private bool _mayHaveMoved;
+
+    /// <summary>Another leader may have undone the saga meanwhile, and does not expect a call that begins so late.</summary>
+    private bool _hasWaitedForRoom;
     private int _breakerClosings;
     private int? _refusedAt;
 
@@ -96,6 +99,7 @@ internal sealed class SagaActor(
                 break;
             case CallRoom.Granted granted:
                 _room.Take(granted);
+                _hasWaitedForRoom = true;
                 break;
             case BreakerStateChanged closed:
                 _breakerClosings++;
@@ -132,6 +136,12 @@ internal sealed class SagaActor(
 
     private void Work()
     {
+        if (_hasWaitedForRoom && !_isBusy)
+        {
+            _hasWaitedForRoom = false;
+            Read(Consistency.Linearizable);
+        }
+
         while (!_isBusy)
         {
             switch (_run.Next())

@@ -51,6 +51,7 @@ public sealed class CallRoomSpec : IAsyncLifetime
     {
         await StartAsync("1", "2");
         await StartAsync("waits");
+        await Eventually.HoldsAsync("it waits", () => Sagas.Memory!.IsAwaited);
 
         (await Sagas.CancelAsync("waits")).EnsureSuccess();
         await Sagas.WhenEndedAsync("waits").WaitAsync(LocalCluster.Patience);
