@@ -21,6 +21,7 @@ public sealed class KeyLease : IAsyncDisposable
 
     /// <summary>The time counts from the request, not from the answer: the lease is lost here before it ends in the cluster.</summary>
     private long _askedAt;
+    private volatile bool _isObserved;
 
     internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
     {
@@ -38,7 +39,14 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>
     /// Canceled when the lease may have ended: no renewal was confirmed in time, a renewal has found it revoked, or it was disposed.
     /// </summary>
-    public CancellationToken Lost => _lost.Token;
+    public CancellationToken Lost
+    {
+        get
+        {
+            _isObserved = true;
+            return _lost.Token;
+        }
+    }
 
     /// <summary>Why the last renewal failed; null if a node answered it.</summary>
     internal string? LastFailure { get; private set; }
@@ -95,10 +103,22 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>Ends the renewals and cancels <see cref="Lost"/>.</summary>
     internal void GiveUp()
     {
-        if (End())
+        if (!End())
         {
-            // The thread pool may be starved. A callback's exception stays with the task, as nobody is there to take it.
-            _ = Task.Factory.StartNew(_lost.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return;
+        }
+
+        // The thread pool may be starved. A callback's exception stays with the task, as no caller is there to take it.
+        try
+        {
+            _ = _isObserved
+                ? Task.Factory.StartNew(_lost.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                : _lost.CancelAsync();
+        }
+        catch (TaskSchedulerException)
+        {
+            // The process may start no more threads.
+            _ = _lost.CancelAsync();
         }
     }
 

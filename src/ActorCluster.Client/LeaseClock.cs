@@ -12,7 +12,7 @@ internal static class LeaseClock
     private static readonly Stopwatch Time = Stopwatch.StartNew();
     private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
 
-    /// <summary>With many leases, looks at all of them would otherwise follow each other without a pause.</summary>
+    /// <summary>Leaves time to cancel, and lets one look at all leases serve those that end at about the same time.</summary>
     private static readonly TimeSpan LostEarlyBy = TimeSpan.FromMilliseconds(20);
 
     private static Thread? _thread;
@@ -28,7 +28,7 @@ internal static class LeaseClock
                 _thread = new Thread(Run) { IsBackground = true, Name = "ActorCluster leases" };
                 _thread.UnsafeStart();
             }
-            else if (lease.Left < _nextLook - Time.Elapsed)
+            else if (lease.Left - LostEarlyBy < _nextLook - Time.Elapsed)
             {
                 Monitor.Pulse(Gate);
             }
@@ -45,15 +45,20 @@ internal static class LeaseClock
 
     private static void Run()
     {
+        while (true)
+        {
+            WaitForDue().ForEach(lease => lease.GiveUp());
+        }
+    }
+
+    private static List<KeyLease> WaitForDue()
+    {
         lock (Gate)
         {
-            while (true)
-            {
-                Leases.Where(lease => lease.Left <= LostEarlyBy).ToList().ForEach(lease => lease.GiveUp());
-                var wait = Leases.Select(lease => lease.Left).Append(LongestWait).Min();
-                _nextLook = Time.Elapsed + wait;
-                Monitor.Wait(Gate, wait > TimeSpan.Zero ? wait : TimeSpan.Zero);
-            }
+            var wait = Leases.Select(lease => lease.Left - LostEarlyBy).Append(LongestWait).Min();
+            _nextLook = Time.Elapsed + wait;
+            Monitor.Wait(Gate, wait > TimeSpan.Zero ? wait : TimeSpan.Zero);
+            return [.. Leases.Where(lease => lease.Left <= 2 * LostEarlyBy)];
         }
     }
 }

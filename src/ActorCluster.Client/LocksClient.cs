@@ -24,7 +24,7 @@ public sealed class LocksClient
     {
         var lease = await new LeasesClient(_calls).GrantAsync(timeToLive ?? DefaultTimeToLive, keepAlive: true, cancellationToken)
             .ConfigureAwait(false);
-        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Ended);
         try
         {
             var request = new CampaignRequest { Name = KeysClient.Wire(name), Value = KeysClient.Wire(value), Lease = lease.Id };
