@@ -36,6 +36,9 @@ internal sealed record ChangeBatch(IReadOnlyList<Change> Changes, Checkpoint Aft
     /// <summary>How many keys or sagas must follow before the position can move.</summary>
     public int Left { get; init; }
 
+    /// <summary>The source has cut it by the size of the previous versions too.</summary>
+    public bool CountsPrevious { get; init; }
+
     /// <summary>The shortest beginning that may be committed; null if that is the whole batch.</summary>
     public ChangeBatch? FirstTransaction() =>
         Changes.TakeWhile(change => change.After is null).Count() + 1 is var count && count < Changes.Count ? Before(count) : null;

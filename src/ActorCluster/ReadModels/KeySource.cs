@@ -63,7 +63,7 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
         var (at, view) = (table.Record.At, await ViewAsync());
         if (!NeedsComparison(at, view) && !(table.IsMirror && at.Position == 0))
         {
-            return Follow(view, at, maxChanges);
+            return Follow(view, at, maxChanges) with { CountsPrevious = true };
         }
 
         var (left, after) = _comparison ??= await CompareAsync(table);

@@ -216,7 +216,8 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             throw new TablesMovedException();
         }
 
-        var fitting = _table!.Seen?.CountFitting(batch.Changes) is { } count && count < batch.Changes.Count ? batch.Before(count) : null;
+        var count = batch.CountsPrevious ? null : _table!.Seen?.CountFitting(batch.Changes);
+        var fitting = count < batch.Changes.Count ? batch.Before(count.Value) : null;
         var isWhole = Commit(fitting ?? batch) && fitting is null;
         State.Record = _table!.Record;
         var compared = (State.Compared?.Position ?? 0) + batch.Changes.Count;

@@ -27,20 +27,22 @@ public sealed class RulesTests(PostgresServer server)
     }
 
     [Fact]
-    public async Task Deletions_of_large_values_are_taken_in_several_batches()
+    public async Task Deletions_of_large_sagas_are_taken_in_several_batches()
     {
-        const int Keys = 100;
         using var bench = server.Bench("sqlite");
-        var node = bench.Start("""m { keys = "k/", table = m, key = id, columns.id { path = "@key", type = TEXT } }""");
-        Enumerable.Range(100, Keys).ToList().ForEach(key => bench.Put($"k/{key}", new string('1', 300_000)));
+        var node = bench.Start("""m { sagas = d, table = m, key = id, columns.id { path = "@key", type = TEXT } }""");
+        List<string> ids = [.. Enumerable.Range(0, 100).Select(id => $"s{id}")];
+        ids.ForEach(id => bench.StartSaga(id, "d", $"'{new string('x', 300_000)}'"));
+        ids.ForEach(bench.CompleteSaga);
         await node.SettleAsync();
-        var before = node.State.Live.Record!.At.Position;
-        Enumerable.Range(100, Keys).ToList().ForEach(key => bench.Delete($"k/{key}"));
+        ids.ForEach(id => bench.Apply(new Core.Sagas.DeleteSaga(id)));
 
-        await node.StepUntilAsync(() => node.State.Live.Record!.At.Position > before);
+        await node.StepUntilAsync(() => Rows() < ids.Count);
 
-        Assert.InRange(node.State.Live.Record!.At.Position - before, 1, Keys - 1);
+        Assert.InRange(Rows(), 1, ids.Count - 1);
         Assert.Equal("0", await node.SettledAsync("select count(*) from m"));
+
+        long Rows() => (long)node.Parts.Store.Use(database => database.Ask("SELECT count(*) FROM m"))!;
     }
 
     [Theory]
