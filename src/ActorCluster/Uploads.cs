@@ -44,7 +44,7 @@ internal sealed class Uploads(MemoryBudget budget)
             return true;
         }
 
-        budget.AbortStalledFor(bytes);
+        budget.AbortStalledFor(bytes - (claim?.Bytes ?? 0));
         return false;
     }
 }

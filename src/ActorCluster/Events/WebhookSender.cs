@@ -121,9 +121,9 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     /// <returns>False if the events have no room in memory.</returns>
     private bool TryBegin(WebhookGroup group, Received received, CancellationToken cancellationToken)
     {
-        var bytes = received.Events.Sum(each => EventJson.BytesInTransfer(each.Event) + each.Event.Data.Length);
-        var isLarge = bytes > MemoryBudget.SmallBytes;
-        if (isLarge && (_room ??= calls.WebhookMemory.TryTake(bytes, abort: null))?.TryGrow(bytes) != true)
+        var bytes = received.Events.Select(each => EventJson.BytesInTransfer(each.Event) + each.Event.Data.Length)
+            .Where(size => size > MemoryBudget.SmallBytes).Sum();
+        if (bytes > 0 && (_room ??= calls.WebhookMemory.TryTake(bytes, abort: null))?.TryGrow(bytes) != true)
         {
             _missingBytes = bytes;
             return false;
@@ -131,10 +131,10 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
 
         List<Task> requests = [.. received.Events.Select(each => DeliverAsync(group, each, received.Generation, cancellationToken))];
         _requests.AddRange(requests);
-        if (isLarge)
+        if (_room is { } room)
         {
-            _ = ReleaseAfterAsync(_room!, requests);
             _room = null;
+            _ = ReleaseAfterAsync(room, bytes > 0 ? requests : []);
         }
 
         return true;
