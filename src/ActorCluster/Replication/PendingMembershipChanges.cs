@@ -90,13 +90,13 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
     /// <summary>Answers those whose time is over.</summary>
     public void Sweep(TimeSpan now, Configuration configuration)
     {
-        foreach (var pending in _waiting.Where(pending => pending.Deadline <= now))
+        foreach (var pending in _waiting.Where(pending => HasWaitedEnough(pending, now)))
         {
             pending.Request.Complete(pending.Refused ?? new MembershipAnswer(
                 ChangeOutcome.NotLeader, null, $"no leader was known for {patience.TotalSeconds:0.###} s: nothing was begun; repeat it once a majority of the members runs", configuration));
         }
 
-        _waiting.RemoveAll(pending => pending.Deadline <= now);
+        _waiting.RemoveAll(pending => HasWaitedEnough(pending, now));
         foreach (var (id, pending) in _asked.Where(one => one.Value.Deadline <= now).ToList())
         {
             _asked.Remove(id);
@@ -109,7 +109,12 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
 
     /// <summary>Not begun, and soon possible: it waits.</summary>
     private static bool IsForNow(MembershipAnswer answer) => answer.Outcome == ChangeOutcome.NotLeader
-        || answer.Refusal is ChangeRefusal.AnotherUnderWay or ChangeRefusal.TermNotOpen or ChangeRefusal.HandingOver;
+        || answer.Refusal is ChangeRefusal.AnotherUnderWay or ChangeRefusal.TermNotOpen or ChangeRefusal.HandingOver
+            or ChangeRefusal.QuorumAtRisk;
+
+    /// <summary>A member may be silent for a moment only. If it is not, the refusal must come before etcdctl stops waiting.</summary>
+    private bool HasWaitedEnough(Pending pending, TimeSpan now) =>
+        pending.Deadline <= (pending.Refused?.Refusal == ChangeRefusal.QuorumAtRisk ? now + (patience / 2) : now);
 
     private Input.ConfigurationProposed Ask(Pending pending, NodeId of)
     {

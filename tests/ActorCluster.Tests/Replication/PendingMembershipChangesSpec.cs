@@ -32,6 +32,7 @@ public sealed class PendingMembershipChangesSpec
     [InlineData(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay)]
     [InlineData(ChangeOutcome.Refused, ChangeRefusal.TermNotOpen)]
     [InlineData(ChangeOutcome.Refused, ChangeRefusal.HandingOver)]
+    [InlineData(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk)]
     public void What_was_not_begun_and_may_soon_be_goes_out_again_under_another_name(ChangeOutcome outcome, ChangeRefusal? refusal)
     {
         _desk.Take(_request, TimeSpan.Zero);
@@ -98,5 +99,21 @@ public sealed class PendingMembershipChangesSpec
 
         Assert.Equal((N2, new ConfigurationReply(N1, 77, new MembershipAnswer(ChangeOutcome.Done, null, "", Members))), (to, reply));
         Assert.True(_desk.IsEmpty);
+    }
+
+    [Fact]
+    public async Task A_removal_waits_half_its_time_for_a_member_that_is_silent()
+    {
+        var silent = new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, "n2 cannot be reached", Members);
+        _desk.Take(_request, TimeSpan.Zero);
+        _desk.Answered(new ConfigurationReply(N2, Assert.Single(_desk.Forward(N2)).Id, silent));
+        _desk.Sweep((Patience / 2) - TimeSpan.FromMilliseconds(1), Members);
+        Assert.False(_request.Task.IsCompleted);
+
+        _desk.Answered(new ConfigurationReply(N2, Assert.Single(_desk.Forward(N2)).Id, silent));
+        _desk.Sweep(Patience / 2, Members);
+
+        Assert.True(_desk.IsEmpty);
+        Assert.Equal(silent, await _request.Task);
     }
 }
