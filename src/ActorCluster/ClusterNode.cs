@@ -117,6 +117,9 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>What its actors show of themselves.</summary>
     internal NodeView View => _view;
 
+    /// <summary>Why new sagas are refused; null if they are taken.</summary>
+    internal string? SagasProblem => _capacity.SagasProblem;
+
     /// <summary>Where the other members are.</summary>
     internal PeerDirectory Peers { get; }
 

@@ -46,6 +46,9 @@ internal sealed class NodeCapacity(
 
     public KeyRoom KeyRoom { get; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 
+    /// <summary>Why a new saga is refused; null if it is taken.</summary>
+    public string? SagasProblem => _sagas.Problem(view.Counts, 1) ?? (HeapProblem() is null ? null : "no room in the leader's heap");
+
     private string? KeysProblem => view.KeySpace.Problem(KeyRoom);
 
     /// <summary>One text for each limit that is reached.</summary>

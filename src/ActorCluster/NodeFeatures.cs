@@ -76,6 +76,7 @@ internal sealed class NodeFeatures
         {
             Calls = calls,
             Memory = new MemoryBudget(settings.Memory.TransferBytes, time),
+            CapacityProblem = () => replica.SagasProblem,
         };
         system.RegisterOnTermination(topicNews.Close);
         system.RegisterOnTermination(sagaNews.Close);

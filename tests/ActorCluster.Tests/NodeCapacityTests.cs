@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas;
 using Xunit;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -139,6 +140,21 @@ public sealed class NodeCapacityTests
         (await StartAsync("second", Waiting)).EnsureSuccess();
 
         Task<Answer> StartAsync(string id, string definition) => sagas.StartAsync(id, Encoding.UTF8.GetBytes(definition), "{}");
+    }
+
+    [Fact]
+    public async Task At_the_limit_a_definition_that_starts_itself_fails()
+    {
+        await using var cluster = await StartOneAsync("sagas.max-unfinished = 3");
+        var sagas = cluster.Nodes[0].Sagas;
+        sagas.Registry.Register(SagaDefinition.Named("ping").Child("next", "pong"));
+        sagas.Registry.Register(SagaDefinition.Named("pong").Child("next", "ping"));
+
+        (await sagas.StartAsync("s", "ping", "{}")).EnsureSuccess();
+
+        Assert.Equal(SagaStatus.Compensated, (await sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
+        var last = await sagas.WhenEndedAsync("s:next:next");
+        Assert.Contains("definition 'pong' starts itself, and there is no room for more unfinished sagas", SagaJson.ErrorOf(last!));
     }
 
     [Fact]

@@ -32,6 +32,9 @@ public sealed class SagaClient : ISagas
     /// <summary>For the calls of all sagas while this node leads.</summary>
     internal MemoryBudget? Memory { get; init; }
 
+    /// <summary>Why the node refuses new sagas; null if it takes them.</summary>
+    internal Func<string?> CapacityProblem { get; init; } = () => null;
+
     internal StrandedSagas Stranded { get; } = new();
 
     /// <summary>

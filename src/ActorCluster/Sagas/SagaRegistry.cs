@@ -115,16 +115,19 @@ public sealed class SagaRegistry
     }
 
     /// <summary>The first definition that a saga or one of its children would start, and that this node lacks; null for none.</summary>
-    internal string? MissingChildOf(SagaDefinition definition) => MissingChildOf(definition, seen: []);
+    internal string? MissingChildOf(SagaDefinition definition) => DescendantsOf(definition, []).FirstOrDefault(name => Find(name) is null);
 
-    private string? MissingChildOf(SagaDefinition definition, HashSet<string> seen) => definition.Steps
-        .Select(step => step.Child switch
+    /// <summary>Whether a saga of this definition, or one of its children, would start another one of it.</summary>
+    internal bool StartsItself(SagaDefinition definition) => DescendantsOf(definition, []).Contains(definition.Name);
+
+    /// <summary>The names of the definitions that it refers to, directly or through others.</summary>
+    private IEnumerable<string> DescendantsOf(SagaDefinition definition, HashSet<string> seen) =>
+        definition.Steps.SelectMany(step => step.Child switch
         {
-            { Inline: { } inline } => MissingChildOf(inline, seen),
-            { Definition: var name } when seen.Add(name) => Find(name) is { } child ? MissingChildOf(child, seen) : name,
-            _ => null,
-        })
-        .FirstOrDefault(name => name is not null);
+            { Inline: { } inline } => DescendantsOf(inline, seen),
+            { Definition: var name } when seen.Add(name) => Find(name) is { } child ? DescendantsOf(child, seen).Prepend(name) : [name],
+            _ => [],
+        });
 
     private SagaDefinition Parse(ReadOnlyMemory<byte> json, bool isNew)
     {

@@ -19,6 +19,9 @@ internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, 
     /// <summary>For the calls of all sagas; null: no limit.</summary>
     public MemoryBudget? Memory { get; init; }
 
+    /// <summary>Why the node refuses new sagas; null if it takes them.</summary>
+    public Func<string?> CapacityProblem { get; init; } = () => null;
+
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }
 

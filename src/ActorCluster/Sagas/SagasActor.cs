@@ -18,7 +18,17 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client, CircuitBreakers? breakers)
     {
         (_replica, _leader) = (replica, new SagaLeader(registry, settings, new SchedulerTime(Context.System.Scheduler), Term: 0));
-        _leader = _leader with { Calls = client?.Calls, Stranded = client?.Stranded, Memory = client?.Memory };
+        if (client is not null)
+        {
+            _leader = _leader with
+            {
+                Calls = client.Calls,
+                Stranded = client.Stranded,
+                Memory = client.Memory,
+                CapacityProblem = client.CapacityProblem,
+            };
+        }
+
         Receive<SagaTouched>(touched =>
         {
             if (touched.IsOver)

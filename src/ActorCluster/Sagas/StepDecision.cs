@@ -125,6 +125,12 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
             return new SagaTask.Wait();
         }
 
+        // Other children are started at any limit: their definitions bound their number.
+        if (wanted.Inline is null && leader.CapacityProblem() is { } full && leader.Registry.StartsItself(its))
+        {
+            return Fail($"definition '{its.Name}' starts itself, and there is {full}", null);
+        }
+
         var origin = new SagaPlan { Parent = saga.Id, Depth = saga.Flow.Plan.Depth + 1 };
         var (start, problem) = SagaStarter.Prepare(id, its, Evaluate(context => Encoding.UTF8.GetBytes(wanted.Input(context))), origin);
         return problem is null
