@@ -51,7 +51,7 @@ internal sealed class AnswerLimit(long jsonBytes)
 
     /// <summary>Null if the size is within the limit.</summary>
     public static string? Problem(long bytes, long maxBytes) =>
-        bytes > maxBytes ? $"the answer would have {bytes} bytes of keys and values, and the limit is {maxBytes >> 20} MiB" : null;
+        bytes > maxBytes ? $"the answer would have {bytes} bytes of keys and values, and the limit is {SizeText.Of(maxBytes)}" : null;
 
     private long LimitOf(HttpContext context) =>
         context.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall ? jsonBytes : ProtobufBytes;

@@ -36,7 +36,7 @@ internal sealed record SqlRequest(
         new(string.Create(CultureInfo.InvariantCulture, $"the query was stopped: it took longer than {Timeout.TotalSeconds} s"));
 
     public QueryRefusedException TooLarge() =>
-        new($"the answer has more than {MaxBytes >> 20} MiB: narrow the query, or page with limit and offset");
+        new($"the answer has more than {SizeText.Of(MaxBytes)}: narrow the query, or page with limit and offset");
 }
 
 /// <summary>A parameter that was a number in JSON. Unlike a decimal, SQLite never gets it as text.</summary>

@@ -40,7 +40,9 @@ public sealed class SmallMemorySpec : IAsyncLifetime
     {
         await _node.Client.Keys.PutAsync("a", new string('v', 5000));
 
-        Assert.Contains("in pages", (await _node.CallAsync(400, "POST /v3/kv/range", """{"key":"YQ=="}""")).ToString());
+        var refusal = await _node.CallAsync(400, "POST /v3/kv/range", """{"key":"YQ=="}""");
+
+        Assert.Contains("the limit is 2000 bytes: read the keys in pages", refusal.ToString());
         Assert.NotNull(await _node.Client.Keys.GetAsync("a"));
     }
 
