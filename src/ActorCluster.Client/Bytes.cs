@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
@@ -9,8 +10,6 @@ namespace ActorCluster.Client;
 /// <param name="memory">The bytes.</param>
 public readonly struct Bytes(ReadOnlyMemory<byte> memory) : IEquatable<Bytes>
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>The bytes.</summary>
     public ReadOnlyMemory<byte> Memory => memory;
 
@@ -19,7 +18,7 @@ public readonly struct Bytes(ReadOnlyMemory<byte> memory) : IEquatable<Bytes>
 
     /// <summary>A text in UTF-8.</summary>
     /// <exception cref="ArgumentException">The text has half of a surrogate pair.</exception>
-    public static implicit operator Bytes(string text) => new(Strict.GetBytes(text));
+    public static implicit operator Bytes(string text) => new(StrictUtf8.Encoding.GetBytes(text));
 
     /// <summary>An array, which is not copied.</summary>
     public static implicit operator Bytes(byte[] bytes) => new(bytes);

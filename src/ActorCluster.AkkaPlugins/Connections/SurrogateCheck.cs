@@ -1,19 +1,18 @@
 using System.Text;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.AkkaPlugins;
 
 /// <summary>Names are stored as UTF-8, which turns every lone surrogate into U+FFFD: two names would become one.</summary>
 internal static class SurrogateCheck
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <exception cref="ActorClusterException">UTF-8 cannot hold the name.</exception>
     public static string Checked(string name)
     {
         try
         {
-            _ = Strict.GetByteCount(name);
+            _ = StrictUtf8.Encoding.GetByteCount(name);
             return name;
         }
         catch (EncoderFallbackException half)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ActorCluster.Client.Wire;
 using ActorCluster.Registers;
 using Microsoft.AspNetCore.Http;
 
@@ -8,8 +9,6 @@ namespace ActorCluster.Http;
 /// <summary><c>/v1/registers/{key}</c>: single keys without a leader. A value travels as the body, as it is.</summary>
 internal sealed class RegistersApi(ClusterNode node)
 {
-    private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
-
     public async Task GetAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context);
@@ -88,7 +87,7 @@ internal sealed class RegistersApi(ClusterNode node)
 
         try
         {
-            return (Strict.GetString(bytes.Span), null);
+            return (StrictUtf8.Encoding.GetString(bytes.Span), null);
         }
         catch (DecoderFallbackException)
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
@@ -14,17 +15,14 @@ namespace ActorCluster.Kv;
 /// <inheritdoc cref="IKeyValueStore"/>
 internal sealed class KeyValueStore(IReplica replica) : IKeyValueStore
 {
-    /// <summary>Refuses half of a surrogate pair, whose replacement would make different keys the same.</summary>
-    private static readonly UTF8Encoding KeyEncoding = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     public async Task<KeyValue?> GetAsync(string key, ReadDemand level, CancellationToken cancellationToken)
     {
-        var found = await ReadAsync(new KeyRange(KeyEncoding.GetBytes(key), default), level, cancellationToken);
+        var found = await ReadAsync(new KeyRange(StrictUtf8.Encoding.GetBytes(key), default), level, cancellationToken);
         return found.Count == 0 ? null : found[0];
     }
 
     public Task<IReadOnlyList<KeyValue>> ListAsync(string prefix, ReadDemand level, CancellationToken cancellationToken) =>
-        ReadAsync(KeyRange.Prefix(KeyEncoding.GetBytes(prefix)), level, cancellationToken);
+        ReadAsync(KeyRange.Prefix(StrictUtf8.Encoding.GetBytes(prefix)), level, cancellationToken);
 
     public Task<long> PutAsync(string key, string value, CancellationToken cancellationToken) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
@@ -51,12 +49,12 @@ internal sealed class KeyValueStore(IReplica replica) : IKeyValueStore
 
     public async Task<bool> DeleteAsync(string key, CancellationToken cancellationToken)
     {
-        var delete = new DeleteRangeRequest { Key = ByteString.CopyFrom(key, KeyEncoding) };
+        var delete = new DeleteRangeRequest { Key = ByteString.CopyFrom(key, StrictUtf8.Encoding) };
         return (await ExecuteAsync("delete", new Operation { DeleteRange = delete }, cancellationToken)).Results[0].DeleteRange.Deleted > 0;
     }
 
     private static PutRequest Put(string key, ReadOnlyMemory<byte> value) =>
-        new() { Key = ByteString.CopyFrom(key, KeyEncoding), Value = UnsafeByteOperations.UnsafeWrap(value) };
+        new() { Key = ByteString.CopyFrom(key, StrictUtf8.Encoding), Value = UnsafeByteOperations.UnsafeWrap(value) };
 
     private static Activity? BeginSpan(string operation) =>
         Traces.Begin(ActivityKind.Client, operation)?.SetTag("db.system.name", "actorcluster").SetTag("db.operation.name", operation);

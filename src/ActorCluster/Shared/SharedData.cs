@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Shared;
 using ActorCluster.Settings;
@@ -19,8 +20,6 @@ public sealed class SharedData
 
     /// <summary>The longest value in a map, in bytes of UTF-8.</summary>
     public const int MaxValueBytes = 64 * 1024;
-
-    private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
 
     private readonly NodeSettings _settings;
     private readonly TimeProvider _time;
@@ -142,7 +141,7 @@ public sealed class SharedData
     {
         try
         {
-            return Strict.GetByteCount(text);
+            return StrictUtf8.Encoding.GetByteCount(text);
         }
         catch (EncoderFallbackException)
         {
