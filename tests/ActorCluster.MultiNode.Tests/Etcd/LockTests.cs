@@ -13,7 +13,7 @@ public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluste
     [Fact]
     public async Task The_lock_goes_to_the_next_when_the_lease_of_its_holder_runs_out()
     {
-        var lease = await _one.GrantAsync(2);
+        var lease = await _one.GrantAsync(5);
         await _one.Locks.LockAsync(new() { Name = Bytes("expiry"), Lease = lease });
         await _other.Locks.LockAsync(new() { Name = Bytes("expiry") }, deadline: Deadline);
         Assert.Equal(0, (await _one.RenewAsync(lease)).TTL);

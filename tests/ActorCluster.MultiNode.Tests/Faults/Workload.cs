@@ -13,7 +13,6 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 /// </summary>
 internal sealed class Workload
 {
-    private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReaderPatience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
     private static int made;
@@ -23,15 +22,17 @@ internal sealed class Workload
     private readonly CancellationTokenSource stopping = new();
     private readonly FaultCluster cluster;
     private readonly int run = Interlocked.Increment(ref made);
+    private readonly TimeSpan callPatience;
     private readonly string[] keys;
     private readonly Task[] clients;
     private long asked;
     private long writes;
     private int readers;
 
-    private Workload(FaultCluster cluster, int clients, int keys)
+    private Workload(FaultCluster cluster, int clients, int keys, TimeSpan callPatience)
     {
         this.cluster = cluster;
+        this.callPatience = callPatience;
         this.keys = [.. Enumerable.Range(1, keys).Select(i => $"run{run}/{i}")];
         this.clients = [.. Enumerable.Range(0, clients).Select(i => Task.Run(() => ClientAsync(i)))];
     }
@@ -45,7 +46,8 @@ internal sealed class Workload
     public int CountAnswered(ReadLevel level) => operations.Count(operation => operation is { Outcome: OperationOutcome.Ok, Kind: OperationKind.Get } && operation.Answered == level);
 
     /// <summary>Begins at once, on keys that nobody has used.</summary>
-    public static Workload Start(FaultCluster cluster, int clients = 8, int keys = 12) => new(cluster, clients, keys);
+    public static Workload Start(FaultCluster cluster, int clients = 8, int keys = 12, int patienceSeconds = 2) =>
+        new(cluster, clients, keys, TimeSpan.FromSeconds(patienceSeconds));
 
     /// <summary>Waits until so many writes more than now are acknowledged.</summary>
     public Task WhenWritingAsync(int more = 50)
@@ -125,7 +127,7 @@ internal sealed class Workload
     private async Task<bool> OneAsync(RecordedCalls calls, GrpcClient channel, string key, Random random)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
-        patience.CancelAfter(CallPatience);
+        patience.CancelAfter(callPatience);
         try
         {
             var result = await calls.AnyAsync(channel, key, random, patience.Token);

@@ -22,7 +22,8 @@ public sealed class BreakersSpec
         var saga = (await ToolAsync(0, "saga", "start", file, "--endpoints", all)).Output.Trim();
         await Eventually.HoldsAsync("the saga's call is refused", async () => (await ListAsync()).Sum(breaker => breaker.GetProperty("refused").GetInt32()) > 1);
         Assert.Contains("running", (await ToolAsync(0, "saga", "show", saga, "--endpoints", all)).Output);
-        Assert.Contains("n1, n2, n3 warn: the breaker of bank/eu is isolated", (await ToolAsync(0, "status", "--endpoints", all)).Output);
+        await Eventually.HoldsAsync("all nodes warn", async () => (await ToolAsync(null, "status", "--endpoints", all)).Output
+            .Contains("n1, n2, n3 warn: the breaker of bank/eu is isolated", StringComparison.Ordinal));
 
         await ToolAsync(0, "breaker", "reset", "bank/eu", "--endpoints", all);
         await Eventually.HoldsAsync("the saga goes on", async () => (await ToolAsync(0, "saga", "show", saga, "--endpoints", all)).Output.Contains("completed", StringComparison.Ordinal));

@@ -103,11 +103,12 @@ public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<Shared
         Assert.Equal("blue", (await RunAsync("kv", "get", "colour", "--endpoints", all)).Output.Trim());
         Assert.Equal("1", (await RunAsync("kv", "del", "colour", "--endpoints", all)).Output.Trim());
         Assert.Equal(1, (await RunAsync("kv", "get", "colour", "--endpoints", all)).ExitCode);
-        var status = await RunAsync("status", "--endpoints", all, "--output", "json");
-        using var json = JsonDocument.Parse(status.Output);
-        var members = json.RootElement.GetProperty("members").EnumerateArray().ToList();
-        Assert.Equal(3, members.Count);
-        Assert.Single(members, member => member.GetProperty("role").GetString() == "leader");
+        await Eventually.HoldsAsync("the status shows three members, of which one leads", async () =>
+        {
+            using var json = JsonDocument.Parse((await RunAsync("status", "--endpoints", all, "--output", "json")).Output);
+            var members = json.RootElement.GetProperty("members").EnumerateArray().ToList();
+            return members.Count == 3 && members.Count(member => member.TryGetProperty("role", out var role) && $"{role}" == "leader") == 1;
+        });
     }
 
     /// <summary>Values need not be text: what was written comes out, byte for byte.</summary>

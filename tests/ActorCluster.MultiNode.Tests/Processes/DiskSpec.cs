@@ -51,11 +51,12 @@ public sealed class DiskSpec
         Assert.True(broken is null, $"{broken}\n\n{cluster.Log}");
     }
 
-    private static async Task LeadAsync(FaultCluster cluster, FaultNode node)
+    private static Task LeadAsync(FaultCluster cluster, FaultNode node) => Eventually.HoldsAsync($"{node.Name} leads", async () =>
     {
-        await Tool.RunAsync(Server.Nodes.OwnProcess.Command("leader", "move", node.Name, "--endpoints", string.Join(',', cluster.Nodes.Select(each => each.Client))));
-        await Eventually.HoldsAsync($"{node.Name} leads", async () => await cluster.LeaderAsync() == node);
-    }
+        var all = string.Join(',', cluster.Nodes.Select(each => each.Client));
+        await Tool.RunAsync(Server.Nodes.OwnProcess.Command("leader", "move", node.Name, "--endpoints", all));
+        return await cluster.LeaderAsync() == node;
+    });
 
     /// <summary>Writes keys, each until it is acknowledged: a repeated one is the same.</summary>
     private static async Task<int> PutSomeAsync(List<FaultNode> nodes, int from, int count)

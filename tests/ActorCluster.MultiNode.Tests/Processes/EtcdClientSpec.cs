@@ -8,7 +8,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Processes;
 
 /// <summary>A .NET program that uses an etcd client, against every node.</summary>
-public sealed class EtcdClientSpec(SharedCluster shared) : IClassFixture<SharedCluster>
+public sealed class EtcdClientSpec(SteadyCluster shared) : IClassFixture<SteadyCluster>
 {
     [Fact]
     public async Task PutGetDeleteAndTransactionsWorkAtEveryNode()
@@ -67,8 +67,10 @@ public sealed class EtcdClientSpec(SharedCluster shared) : IClassFixture<SharedC
         using var client = Connect(shared.Cluster.Nodes[0].Client);
 
         var added = await client.MemberAddAsync(new MemberAddRequest { IsLearner = true, PeerURLs = { remoting } });
+        await client.GetValAsync("any"); // Members are listed by a local read.
         var found = (await client.MemberListAsync(new MemberListRequest())).Members.Single(member => member.ID == added.Member.ID);
         await client.MemberRemoveAsync(new MemberRemoveRequest { ID = added.Member.ID });
+        await client.GetValAsync("any");
 
         Assert.Equal((remoting, true, ""), (Assert.Single(found.PeerURLs), found.IsLearner, found.Name));
         Assert.Equal(3, (await client.MemberListAsync(new MemberListRequest())).Members.Count);

@@ -7,7 +7,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Processes;
 
 /// <summary>etcd's own command-line client against every node.</summary>
-public sealed class EtcdctlSpec(SharedCluster shared) : IClassFixture<SharedCluster>
+public sealed class EtcdctlSpec(SteadyCluster shared) : IClassFixture<SteadyCluster>
 {
     [FactNeeding("etcdctl")]
     public async Task PutGetDelAndTxnWorkAtEveryNode()

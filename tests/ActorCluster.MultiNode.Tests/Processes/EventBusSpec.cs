@@ -60,10 +60,14 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
         hook.IsAway = true;
         await RunAsync("group", "create", "away", "hook", "--webhook", hook.Url, "--secret", Hook.Secret, "--backoff", "1ms");
         await _client.Topics.PublishAsync("away", [new("", "k", "1"), new("", "k", "2")]);
-        using var leader = shared.Cluster.Client((await shared.Cluster.LeaderAsync()).Name);
-        await Eventually.HoldsAsync("the breaker opens", async () =>
-            $"{await leader.CallAsync(HttpMethod.Get, "/status", null, default)}"
-                .Contains("webhook:away:hook is open", StringComparison.Ordinal));
+        var name = await Eventually.GetAsync("the leader's breaker opens", async () =>
+        {
+            var leading = (await shared.Cluster.LeaderAsync()).Name;
+            using var client = shared.Cluster.Client(leading);
+            var status = $"{await client.CallAsync(HttpMethod.Get, "/status", null, default)}";
+            return status.Contains("webhook:away:hook is open", StringComparison.Ordinal) ? leading : null;
+        });
+        using var leader = shared.Cluster.Client(name);
         hook.IsAway = false;
         await leader.CallAsync(HttpMethod.Post, "/v1/breakers/webhook:away:hook/reset", null, default);
         await WhenAsync("away", group => group is { Lag: 0, DeadLetters: 0, Options.Webhook.Secret: "" });

@@ -23,6 +23,10 @@ public sealed class LimitsSpec
         await using var cluster = await FaultCluster.StartAsync(settings: Small);
         var leader = await cluster.LeaderAsync();
         using var client = cluster.Channel(leader.Client);
+
+        // The first requests are slow.
+        await PutAsync(client, "first", 1);
+        (await Http.PostAsJsonAsync($"http://{leader.Http}/v1/topics/t/events", new { data = 1 })).EnsureSuccessStatusCode();
         var followers = cluster.Nodes.Where(node => node != leader).ToList();
         foreach (var follower in followers) follower.Pause();
 

@@ -11,7 +11,7 @@ public sealed class MembershipSpec
     [Fact]
     public async Task AMemberIsAddedCatchesUpVotesIsRemovedAndComesBackAsNew()
     {
-        await using var cluster = await LocalCluster.StartAsync();
+        await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings);
         var all = string.Join(',', cluster.Nodes.Select(node => node.Client));
         await PutAsync(cluster.Nodes[0].Client, "before", "1");
         await using var n4 = new MemberProcess(NewFolder(), "n4");
@@ -57,7 +57,7 @@ public sealed class MembershipSpec
     [Fact]
     public async Task ALeaderThatIsRemovedAnswersAndStops()
     {
-        await using var cluster = await LocalCluster.StartAsync();
+        await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings);
         var leader = await cluster.LeaderAsync();
         var others = string.Join(',', cluster.Nodes.Where(node => node.Name != leader.Name).Select(node => node.Client));
 

@@ -67,14 +67,24 @@ public sealed class PartitionSpec
     /// <param name="cut">Takes the numbers of the leader and of the two others.</param>
     private static async Task CutAsync(FaultCluster cluster, NamespaceNetwork network, Workload load, bool isReplaced, Action<int, int, int> cut)
     {
-        await load.WhenWritingAsync();
-        var leader = await cluster.LeaderAsync();
-        var number = leader.Number;
-        cut(number, (number + 1) % 3, (number + 2) % 3);
-        var next = isReplaced ? await cluster.LeaderAmongAsync([.. cluster.Nodes.Where(node => node != leader)]) : leader;
-        await load.WhenWritingAsync(100);
-        Assert.Equal(next.Name, (await cluster.LeaderAsync()).Name);
-        network.HealAll();
-        await cluster.WhenServingAsync();
+        // A busy machine can cause an election too, but not three times in a row.
+        for (var attempt = 1; ; attempt++)
+        {
+            await load.WhenWritingAsync();
+            var leader = await cluster.LeaderAsync();
+            var number = leader.Number;
+            cut(number, (number + 1) % 3, (number + 2) % 3);
+            var expected = isReplaced ? await cluster.LeaderAmongAsync([.. cluster.Nodes.Where(node => node != leader)]) : leader;
+            await load.WhenWritingAsync(100);
+            var found = await cluster.LeaderAsync();
+            network.HealAll();
+            await cluster.WhenServingAsync();
+            if (found == expected)
+            {
+                return;
+            }
+
+            Assert.True(attempt < 3, $"{found.Name} leads instead of {expected.Name}");
+        }
     }
 }

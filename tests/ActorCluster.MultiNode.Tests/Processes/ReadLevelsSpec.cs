@@ -17,7 +17,7 @@ public sealed class ReadLevelsSpec
     [Fact]
     public async Task Every_node_serves_every_level_and_says_what_the_answer_rests_on()
     {
-        await using var cluster = await LocalCluster.StartAsync();
+        await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings);
         using var client = cluster.Client();
         var leader = (await cluster.LeaderAsync()).Name;
         var put = await client.PutAsync(new PutRequest { Key = Key, Value = ByteString.CopyFromUtf8("1") }, CancellationToken.None);

@@ -46,7 +46,7 @@ public sealed class RegistersSpec
         n4.Start(all);
         await VotesAsync(all, "n4");
         var (gone, left) = (cluster.Nodes[0], string.Join(',', cluster.Nodes.Skip(1).Select(node => node.Client).Append(n4.Client)));
-        await ToolAsync(0, "member", "remove", gone.Name, "--endpoints", left);
+        await RemoveAsync(gone.Name, left);
 
         for (var i = 1; i < 20; i++) Assert.Equal($"v{i}", await ValueAsync($"r{i}", n4.Client));
         Assert.Equal(1, (await ToolAsync(null, "register", "get", "r0", "--endpoints", n4.Client)).ExitCode);

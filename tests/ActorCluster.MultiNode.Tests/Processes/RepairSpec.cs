@@ -80,7 +80,7 @@ public sealed class RepairSpec
     [Fact]
     public async Task WithoutAMajorityNothingIsChanged()
     {
-        await using var cluster = await FaultCluster.StartAsync(settings: "actorcluster.requests.timeout = 1s");
+        await using var cluster = await FaultCluster.StartAsync();
         var node = cluster.Nodes[0];
         await PutAllAsync(cluster);
         await node.StopAsync();

@@ -81,7 +81,8 @@ public sealed class SharedDataSpec
         await RunAsync(2, one, "counter", "get", "c", "--within", "soon");
 
         await LocalCluster.KillAsync(cluster.Nodes[2]);
-        var kept = await ToolAsync(1, "shared", "counter", "increment", "c", "--level", "all", "--within", "3s", "--endpoints", one, "--output", "json");
+        var kept = await ToolAsync(
+            1, "shared", "counter", "increment", "c", "--level", "all", "--within", "3s", "--endpoints", one, "--output", "json");
         Assert.Contains("do not repeat it", kept.Error);
         var proof = JsonDocument.Parse(kept.Output).RootElement.GetProperty("proof");
         Assert.Equal(("majority", 2, 3), (proof.GetProperty("reached").GetString(), proof.GetProperty("nodes").GetArrayLength(), proof.GetProperty("members").GetInt32()));

@@ -75,7 +75,7 @@ public sealed class UpSpec : IDisposable
         var n4 = new MemberProcess(_data, "n4");
         await using (await UpProcess.ServingAsync(_data))
         {
-            await ToolAsync(0, "member", "remove", "n3", "--endpoints", _nodes[0].Client);
+            await RemoveAsync("n3", _nodes[0].Client);
             await AddAsync(n4, _nodes[0].Client);
             await VotesAsync(_nodes[0].Client, "n4");
             await n4.StopAsync();

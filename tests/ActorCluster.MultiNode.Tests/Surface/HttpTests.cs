@@ -93,7 +93,7 @@ public sealed class HttpTests
     [Fact]
     public async Task Every_route_takes_what_it_took_and_answers_what_it_answered()
     {
-        await using var cluster = await LocalCluster.StartAsync(ReadModel);
+        await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings + ReadModel);
         var node = (await cluster.LeaderAsync()).Http; // Sagas and their breakers are there.
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         List<string> lines = [];
