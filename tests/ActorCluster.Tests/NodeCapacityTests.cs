@@ -46,6 +46,30 @@ public sealed class NodeCapacityTests
     }
 
     [Fact]
+    public async Task A_compaction_that_has_waited_for_a_backup_lets_puts_in_without_a_further_write()
+    {
+        await using var cluster = await StartOneAsync("keys.quota-bytes = 1MiB");
+        var node = cluster.Nodes[0];
+        await node.Keys.PutAsync("a", new byte[600_000]);
+        var revision = await node.Keys.PutAsync("a", new byte[600_000]);
+        TaskCompletionSource begun = new(), resumed = new();
+        var backup = Backups.BackupWriter.WriteAsync(node, _ =>
+        {
+            begun.TrySetResult();
+            return resumed.Task;
+        });
+        await begun.Task;
+        (await node.Sagas.ExecuteAsync([new() { Compact = new() { Revision = revision } }])).EnsureSuccess();
+        var refusal = await Assert.ThrowsAsync<CommandFailedException>(() => node.Keys.PutAsync("b", "1"));
+
+        resumed.SetResult();
+        await backup;
+
+        await node.Keys.PutAsync("b", "1");
+        Assert.Contains("when the backup or snapshot", refusal.Message);
+    }
+
+    [Fact]
     public async Task A_node_catches_up_before_it_refuses_a_put_for_the_quota()
     {
         var settings = Replication.Given.Settings(Replication.Given.N1);

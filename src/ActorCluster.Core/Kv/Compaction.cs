@@ -14,6 +14,8 @@ internal sealed class Compaction(bool isWalkDue)
     private bool _isWalkDue = isWalkDue;
     private Revision? _due;
 
+    public bool IsPlanned => _due is not null;
+
     /// <summary>Notes what the next <see cref="Forget"/> has to look at.</summary>
     /// <param name="changes">The store's changes, still with the revision of the last compaction.</param>
     /// <param name="revision">The revision of this one.</param>

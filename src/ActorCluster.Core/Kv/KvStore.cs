@@ -38,6 +38,9 @@ public sealed class KvStore
     /// <summary>The oldest revision that can still be read is this one; 0: all can.</summary>
     public Revision CompactedRevision { get; private set; }
 
+    /// <summary>Whether compacted versions are still kept, because a snapshot or a backup is being written.</summary>
+    public bool IsCompactionWaiting => _compaction.IsPlanned;
+
     /// <summary>About what all kept versions take in memory.</summary>
     public long Bytes { get; private set; }
 

@@ -11,6 +11,12 @@ namespace ActorCluster.Kv;
 /// <param name="Alarms">The alarms that clients have raised.</param>
 internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
 {
+    /// <summary>Whether <see cref="Bytes"/> includes compacted versions.</summary>
+    public bool IsCompactionWaiting { get; init; }
+
+    private string Remedy =>
+        IsCompactionWaiting ? "a compaction frees its room when the backup or snapshot that is under way ends" : "delete keys and compact";
+
     /// <summary>Whether an operation may need more room.</summary>
     public static bool IsNeededBy(Operation operation) =>
         operation is GrantLease || (operation is KvOperation ofKeys && KvRules.PutsOf(ofKeys).Any());
@@ -22,7 +28,7 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
 
     /// <summary>Why puts are refused, and what to do; null if they are taken.</summary>
     public string? Problem(KeyRoom room) =>
-        Exceeds(room) ? $"puts are refused: the keys take {Bytes} bytes and {NameOf(room)}; delete keys and compact"
+        Exceeds(room) ? $"puts are refused: the keys take {Bytes} bytes and {NameOf(room)}; {Remedy}"
         : Alarms.Count > 0 ? "puts are refused: a client has raised an alarm; 'etcdctl alarm disarm' clears it"
         : null;
 

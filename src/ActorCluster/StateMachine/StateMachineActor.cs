@@ -71,6 +71,12 @@ internal sealed class StateMachineActor(
                 Unhandled(message);
                 break;
         }
+
+        // The end of a backup or snapshot frees room without an entry, and puts that are refused make none.
+        if (view.KeySpace.IsCompactionWaiting && !_state.Keys.IsCompactionWaiting)
+        {
+            ShowKeySpace();
+        }
     }
 
     private void Receive(SnapshotMessage message)
@@ -149,11 +155,14 @@ internal sealed class StateMachineActor(
     private void SayWhatIsApplied()
     {
         view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas) { UnixMs = _state.NowUnixMs };
-        view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms);
+        ShowKeySpace();
         view.KeyFeed.Publish(_state.Keys.Changes);
         _news.Publish(_state);
         _reads.Applied(_state);
     }
+
+    private void ShowKeySpace() =>
+        view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms) { IsCompactionWaiting = _state.Keys.IsCompactionWaiting };
 
     private void Apply(Entry entry)
     {
