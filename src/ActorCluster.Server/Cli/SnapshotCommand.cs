@@ -49,11 +49,12 @@ internal static class SnapshotCommand
                 throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
             }
 
-            PrintoutOf(new BackupFile(source.FullName)).Print();
+            var backup = new BackupFile(source.FullName);
             OwnerOnly.CreateFolder(folder.FullName);
             await using var bytes = source.OpenRead();
             var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
             await Interruption.AllowCleanupAsync(stop => WriteAsync(target, file => bytes.CopyToAsync(file, stop)));
+            PrintoutOf(backup).Print();
             Console.WriteLine("A backup holds no registers and no shared data. On several machines, restore this same file on each.");
             Console.WriteLine($"Now start the new cluster's nodes with --data {folder}");
             return ExitCodes.Ok;
@@ -103,7 +104,7 @@ internal static class SnapshotCommand
     /// </summary>
     private static async Task<BackupFile> WriteAsync(string path, Func<Stream, Task> write)
     {
-        var part = $"{path}.part";
+        var part = path + BackupFile.PartSuffix;
         var file = OwnerOnly.OpenFile(part, FileMode.Create);
         try
         {

@@ -15,6 +15,9 @@ public sealed class BackupFile
     /// <summary>The name of the backup in a data directory. A cluster that is founded there begins with its content.</summary>
     public const string RestoreName = "restore.backup";
 
+    /// <summary>Ends the name of a backup until it is whole.</summary>
+    internal const string PartSuffix = ".part";
+
     private const int SectorBytes = 512;
     private const int ChecksumBytes = SHA256.HashSizeInBytes;
 
@@ -26,7 +29,8 @@ public sealed class BackupFile
     /// <exception cref="IOException">It cannot be read.</exception>
     public BackupFile(string path)
     {
-        using var file = File.OpenRead(_path = path);
+        _path = Directory.Exists(path) ? throw new FormatException($"{path} is a folder: a backup is one file") : path;
+        using var file = File.OpenRead(path);
         Bytes = file.CanSeek ? file.Length : throw new FormatException($"{path} is a pipe: save the backup as a file first");
         var first = Read(0, Bytes).FirstOrDefault();
         if (first.Span is [0x1f, 0x8b, ..] or [0x28, 0xb5, 0x2f, 0xfd, ..] or [0xfd, 0x37, 0x7a, ..] or [0x50, 0x4b, 3, 4, ..])

@@ -26,11 +26,14 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
     }
 
     /// <summary>Null if the data directory has no backup.</summary>
-    /// <exception cref="FormatException">It is damaged.</exception>
-    public static BackupRestore? Find(NodeSettings settings) =>
-        Path.Combine(Path.GetDirectoryName(settings.DataDirectory)!, BackupFile.RestoreName) is var path && File.Exists(path)
-            ? new BackupRestore(settings, new BackupFile(path))
+    /// <exception cref="FormatException">It is damaged, or only a part of it was restored.</exception>
+    public static BackupRestore? Find(NodeSettings settings)
+    {
+        var path = Path.Combine(Path.GetDirectoryName(settings.DataDirectory)!, BackupFile.RestoreName);
+        return File.Exists(path) ? new BackupRestore(settings, new BackupFile(path))
+            : File.Exists(path + BackupFile.PartSuffix) ? throw new FormatException($"the restore of {path} has not finished")
             : null;
+    }
 
     /// <summary>
     /// A founder's log begins after the backup, so it cannot tell that its members are the first ones. The cluster's ID proves it.

@@ -42,6 +42,23 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_that_was_killed_founds_no_empty_cluster()
+    {
+        var data = Directory.CreateTempSubdirectory("actorcluster-restore-").FullName;
+        await File.WriteAllTextAsync(Path.Combine(data, "restore.backup.part"), "ACSTATE");
+        var ports = FreePorts.Take(3).Select(port => $"\"127.0.0.1:{port}\"").ToArray();
+        await File.WriteAllTextAsync(
+            _file, $$"""actorcluster.members.n1 { client = {{ports[0]}}, http = {{ports[1]}}, remoting = {{ports[2]}} }""");
+
+        var node = await Tool.RunAsync(OwnProcess.Command("node", "--config", _file, "--name", "n1", "--data", data));
+
+        Assert.Equal(2, node.ExitCode);
+        Assert.Contains("restore.backup has not finished", node.Output + node.Error);
+        Assert.Contains("is a folder", await RunAsync(2, "status", data));
+        Directory.Delete(data, recursive: true);
+    }
+
+    [Fact]
     public async Task Root_alone_saves_a_node_that_has_lost_its_majority()
     {
         var members = ServedNode.Member("n1") + ServedNode.Member("n2") + "actorcluster.auth.bcrypt-cost = 4";
