@@ -41,6 +41,9 @@ public sealed class Acceptor
     /// <summary>How many registers it knows, deleted ones too.</summary>
     public int Count => _registers.Count;
 
+    /// <summary>How many of them have a value.</summary>
+    public int ValueCount { get; private set; }
+
     /// <summary>The registers whose deletion is not forgotten yet.</summary>
     public IReadOnlyList<string> Deleted => [.. _names.Where(name => _registers[name].Last is { State.Exists: false })];
 
@@ -54,7 +57,8 @@ public sealed class Acceptor
                 Hear(promised.Ballot);
                 break;
             case PaxosEvent.Stored stored:
-                (Of(stored.Key).Promised, Of(stored.Key).Last) = (stored.Lowest, stored.Last);
+                Of(stored.Key).Promised = stored.Lowest;
+                SetLast(Of(stored.Key), stored.Last);
                 Hear(stored.Lowest);
                 break;
             case PaxosEvent.Forgotten forgotten:
@@ -179,8 +183,18 @@ public sealed class Acceptor
 
     private void Remove(string key)
     {
-        _registers.Remove(key);
+        if (_registers.Remove(key, out var register))
+        {
+            SetLast(register, null);
+        }
+
         _names.Remove(key);
+    }
+
+    private void SetLast(Register register, AcceptedState? last)
+    {
+        ValueCount += (last is { State.Exists: true } ? 1 : 0) - (register.Last is { State.Exists: true } ? 1 : 0);
+        register.Last = last;
     }
 
     private void Promise(Prepare prepare)
@@ -231,10 +245,11 @@ public sealed class Acceptor
             throw Broken(2, $"{accept.Ballot} is accepted for {accept.Key} after {before.Ballot}");
         }
 
-        register.Last = new AcceptedState(accept.Ballot, accept.State);
+        var accepted = new AcceptedState(accept.Ballot, accept.State);
+        SetLast(register, accepted);
         register.Promised = accept.Next > accept.Ballot ? accept.Next : accept.Ballot;
         Hear(register.Promised);
-        _persist.Add(new PaxosEvent.Stored(accept.Key, register.Promised, register.Last));
+        _persist.Add(new PaxosEvent.Stored(accept.Key, register.Promised, accepted));
         _send.Add(new Accepted(Eras.Index, accept.Key, accept.Ballot));
     }
 

@@ -56,7 +56,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
             }
 
             _rows.Written(LastSequenceNr, events);
-            _view.HasRegisters = _rules.Count > 0;
+            _view.HasRegisters = _rules.ValueCount > 0;
         }
         else if (message is RecoveryCompleted && _rules.Deleted is { Count: > 0 } deleted)
         {
@@ -138,7 +138,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
     private void Go()
     {
-        _view.HasRegisters = _rules.Count > 0;
+        _view.HasRegisters = _rules.ValueCount > 0;
         WriteWaiting();
         if (_turns.IsWaiting && !Timers.IsTimerActive(TurnDue.Instance))
         {

@@ -32,6 +32,19 @@ public sealed class AcceptorTests
     }
 
     [Fact]
+    public void Promises_and_deleted_registers_count_as_no_values()
+    {
+        Step(new Prepare(One, "other", Ballot(1, "n1")));
+        Step(Accept(Ballot(1, "n1"), 1));
+        Restart();
+        Assert.Equal(1, acceptor.ValueCount);
+
+        Step(Accept(Ballot(3, "n1"), 2) with { State = new RegisterState(2, null, [], Core.Paxos.Ballot.Zero) });
+
+        Assert.Equal((2, 0), (acceptor.Count, acceptor.ValueCount));
+    }
+
+    [Fact]
     public void A_late_message_does_not_bring_a_forgotten_register_back()
     {
         Step(Accept(Ballot(1, "n1"), 1));
