@@ -1,4 +1,6 @@
 using ActorCluster.Breakers;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 using ActorCluster.ReadModels;
 using ActorCluster.Replication;
@@ -43,8 +45,8 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>The names of the read models that an operator has paused.</summary>
     public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);
 
-    /// <summary>All metrics as they are now, in Prometheus' text format.</summary>
-    public string ToPrometheus() => PrometheusText.Of(_metrics.Value, _tag);
+    /// <summary>All metrics as they are now, as pieces of a text in Prometheus' format.</summary>
+    public IEnumerable<string> ToPrometheus() => PrometheusText.Of(_metrics.Value, _tag);
 
     /// <summary>
     /// Offers the metrics to all who listen to meters. That takes some milliseconds, which a node does not have at its start.
@@ -153,22 +155,14 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> StepFailures() =>
         FailingSteps.Select(step => new Sample(step.Failures, new("definition", step.Definition), new("step", step.Step)));
 
-    private IEnumerable<Sample> DeadLetters() => (_view.Counts?.GroupPositions() ?? [])
-        .Select(group => new Sample(group.DeadLetters, new("topic", group.Topic), new("group", group.Group)));
+    private IEnumerable<Sample> DeadLetters() => OfGroups((_, group) => group.DeadLetters);
 
-    private IEnumerable<Sample> GroupLags()
-    {
-        if (_view.Counts is not { } counts)
-        {
-            return [];
-        }
+    private IEnumerable<Sample> GroupLags() =>
+        OfGroups((counts, group) => Lag(counts.LastOffsetOf(group.Topic).Value, group.Position.Value));
 
-        // The groups first: a topic is older than its groups.
-        var groups = counts.GroupPositions().ToList();
-        var last = counts.LastOffsets();
-        return groups.Select(group => new Sample(
-            Lag(last.GetValueOrDefault(group.Topic).Value, group.Position.Value), new("topic", group.Topic), new("group", group.Group)));
-    }
+    private IEnumerable<Sample> OfGroups(Func<StateCounts, GroupPosition, double> valueOf) => _view.Counts is { } counts
+        ? counts.GroupPositions().Select(group => new Sample(valueOf(counts, group), new("topic", group.Topic), new("group", group.Group)))
+        : [];
 
     private IReadOnlyList<ModelState> Models => _features.Projections?.Models ?? [];
 

@@ -29,6 +29,9 @@ public sealed class StateCounts
     /// <summary>The last offset of each topic.</summary>
     public IReadOnlyDictionary<string, Offset> LastOffsets() => events.LastOffsets();
 
+    /// <summary>The last offset of a topic; 0 if it does not exist.</summary>
+    public Offset LastOffsetOf(string topic) => events.LastOf(topic);
+
     /// <summary>Where each consumer group stands.</summary>
     public IEnumerable<GroupPosition> GroupPositions() => events.GroupPositions();
 

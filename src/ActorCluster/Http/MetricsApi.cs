@@ -7,9 +7,15 @@ namespace ActorCluster.Http;
 internal sealed class MetricsApi(ClusterNode node)
 {
     /// <summary><c>GET /metrics</c>: this node's metrics in Prometheus' text format, whatever the request accepts.</summary>
-    public Task ReadAsync(HttpContext context)
+    public async Task ReadAsync(HttpContext context)
     {
         context.Response.ContentType = PrometheusText.ContentType;
-        return context.Response.WriteAsync(node.Metrics.ToPrometheus() + PrometheusText.OfProcess(), context.RequestAborted);
+        foreach (var piece in node.Metrics.ToPrometheus().Append(PrometheusText.OfProcess()))
+        {
+            await context.Response.WriteAsync(piece, context.RequestAborted);
+
+            // A fast reader never makes the write wait, and must not keep a thread from the node's clients.
+            await Task.Yield();
+        }
     }
 }

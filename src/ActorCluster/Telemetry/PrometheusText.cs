@@ -11,9 +11,12 @@ internal static class PrometheusText
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-    /// <param name="metrics">The metrics, whose numbers are read now.</param>
+    private const int PieceLength = 16 << 10;
+
+    /// <summary>The text in pieces, so that many groups and many readers at once take little memory.</summary>
+    /// <param name="metrics">The metrics, whose numbers are read as the pieces are.</param>
     /// <param name="node">The first tag of each number.</param>
-    public static string Of(IReadOnlyList<Metric> metrics, Tag node)
+    public static IEnumerable<string> Of(IReadOnlyList<Metric> metrics, Tag node)
     {
         var text = new StringBuilder();
         foreach (var metric in metrics)
@@ -24,6 +27,11 @@ internal static class PrometheusText
             foreach (var (value, tags) in metric.Read())
             {
                 Line(text, name, [node, .. tags], value);
+                if (text.Length >= PieceLength)
+                {
+                    yield return text.ToString();
+                    text.Clear();
+                }
             }
 
             foreach (var (histogram, tags) in metric.Histograms)
@@ -32,7 +40,7 @@ internal static class PrometheusText
             }
         }
 
-        return text.ToString();
+        yield return text.ToString();
     }
 
     /// <summary>The usual metrics of a process. They have no labels, because <c>etcdctl check datascale</c> cannot read any.</summary>

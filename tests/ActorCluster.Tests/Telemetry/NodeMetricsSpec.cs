@@ -174,7 +174,7 @@ public sealed partial class NodeMetricsSpec
     private static Task<LocalCluster> StartAsync() =>
         LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, Names, Settings, Order);
 
-    private static ParsedMetrics Read(ClusterNode node) => ParsedMetrics.Parse(node.Metrics.ToPrometheus());
+    private static ParsedMetrics Read(ClusterNode node) => ParsedMetrics.Parse(string.Concat(node.Metrics.ToPrometheus()));
 
     private static string Series(ClusterNode node, string name, string? labels = null) =>
         $"actorcluster_{name}{{node=\"{node.Name}\"{(labels is null ? "" : $",{labels}")}}}";

@@ -15,7 +15,7 @@ public sealed class PrometheusTextTests
             Read = () => [new Sample(1.5, new Tag("path", "C:\\a \"b\"\nc")), new Sample(1e300)],
         };
         var starts = new Metric("starts", MetricKind.Counter, "{start}", "Starts.") { Read = () => [new Sample(123456789012)] };
-        var text = PrometheusText.Of([size, starts], Node);
+        var text = string.Concat(PrometheusText.Of([size, starts], Node));
 
         Assert.Equal(
             """
@@ -40,7 +40,7 @@ public sealed class PrometheusTextTests
         durations.Record(TimeSpan.FromMilliseconds(1.1));
         durations.Record(TimeSpan.FromSeconds(60));
         var took = new Metric("took", MetricKind.Histogram, "s", "How long.") { Histograms = [new Durations(durations, new Tag("way", "a"))] };
-        var read = ParsedMetrics.Parse(PrometheusText.Of([took], Node));
+        var read = ParsedMetrics.Parse(string.Concat(PrometheusText.Of([took], Node)));
 
         Assert.Equal(0, read["""took_seconds_bucket{node="n1",way="a",le="0.0005"}"""]);
         Assert.Equal(1, read["""took_seconds_bucket{node="n1",way="a",le="0.001"}"""]);
@@ -48,5 +48,20 @@ public sealed class PrometheusTextTests
         Assert.Equal(3, read["""took_seconds_bucket{node="n1",way="a",le="+Inf"}"""]);
         Assert.Equal(3, read["""took_seconds_count{node="n1",way="a"}"""]);
         Assert.Equal(60.0021, read["""took_seconds_sum{node="n1",way="a"}"""]!.Value, 9);
+    }
+
+    [Fact]
+    public void Many_numbers_are_read_only_as_their_text_is_taken()
+    {
+        var read = 0;
+        var lags = new Metric("lag", MetricKind.Gauge, null, "Lags.")
+        {
+            Read = () => Enumerable.Range(0, 10_000).Select(group => new Sample(++read, new Tag("group", $"g{group}"))),
+        };
+        var pieces = PrometheusText.Of([lags], Node);
+
+        Assert.EndsWith("\n", pieces.First());
+        Assert.InRange(read, 1, 1000);
+        Assert.Equal(10_002, string.Concat(pieces).Count(each => each == '\n'));
     }
 }
