@@ -6,6 +6,7 @@ namespace ActorCluster.Settings;
 /// <param name="FullPercent">With so much of the heap in use, events and sagas are refused; 0: never.</param>
 internal sealed record MemorySettings(long TransferBytes, long AnswerBytes, int FullPercent)
 {
+    private const int MinBytes = 16 << 10;
     private const long MaxTextBytes = 256L << 20;
 
     /// <summary>For programs that make their settings themselves.</summary>
@@ -20,10 +21,21 @@ internal sealed record MemorySettings(long TransferBytes, long AnswerBytes, int 
     public static MemorySettings Read(SettingsReader reader)
     {
         var settings = new MemorySettings(
-            reader.Size("transfer-bytes", 0, 1L << 40) is > 0 and var transfer ? transfer : HeapLimit.Bytes / 8,
-            reader.Size("answer-bytes", 0, 1L << 40) is > 0 and var answer ? answer : HeapLimit.Bytes / 4,
+            SizeOr(HeapLimit.Bytes / 8, reader, "transfer-bytes"),
+            SizeOr(HeapLimit.Bytes / 4, reader, "answer-bytes"),
             reader.Integer("full-percent", 0, 100));
         reader.RefuseUnknown();
         return settings;
+    }
+
+    private static long SizeOr(long share, SettingsReader reader, string key)
+    {
+        var bytes = reader.Size(key, 0, 1L << 40);
+        if (bytes is > 0 and < MinBytes)
+        {
+            reader.Refuse(key, $"{bytes}", $"must be 0 or at least {SizeText.Of(MinBytes)}; a size without a unit is in bytes");
+        }
+
+        return bytes > 0 ? bytes : share;
     }
 }
