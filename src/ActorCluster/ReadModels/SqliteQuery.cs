@@ -174,6 +174,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         ExactNumber number => SqliteDatabase.Nearest(number.Value),
         decimal exact when _records?.Exists(record => record.Declaration.Json == "" && record.Tables.Any(_tables!.Contains)) == false =>
             SqliteDatabase.Nearest(exact),
+        ulong number when number > long.MaxValue => throw new QueryRefusedException($"SQLite has no whole number as large as {number}"),
         _ => value ?? DBNull.Value,
     };
 

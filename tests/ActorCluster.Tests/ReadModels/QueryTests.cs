@@ -14,6 +14,19 @@ public sealed class QueryTests(PostgresServer server)
         m { topic = t, table = m, key = id, columns { id { path = "$", type = INTEGER }, name { path = "@type", type = TEXT } } }
         """;
 
+    [Fact]
+    public async Task A_number_too_large_for_SQLite_is_refused_and_not_made_negative()
+    {
+        using var bench = server.Bench("sqlite");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+
+        var refusal = await Assert.ThrowsAsync<QueryRefusedException>(
+            () => node.QueryAsync("select $id", values: new Dictionary<string, object?> { ["id"] = ulong.MaxValue }));
+
+        Assert.Contains("18446744073709551615", refusal.Message);
+    }
+
     [Theory, BothDatabases]
     public async Task A_query_has_parameters_and_limits(string database)
     {
