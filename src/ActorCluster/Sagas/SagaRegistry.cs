@@ -74,7 +74,8 @@ public sealed class SagaRegistry
                 : (null, Failures.Of(Failure.Types.Code.NotFound, $"saga definition '{name}' has no version {version} at this node"));
         }
 
-        var known = All.Count == 0 ? "it has none" : $"there are: {string.Join(", ", All.Select(each => each.Name))}";
+        var names = string.Join(", ", All.Select(each => each.Name));
+        var known = names.Length == 0 ? "it has none" : $"there are: {SagaText.Short(names, SagaAttempt.MaxErrorText)}";
         return (null, Failures.Of(Failure.Types.Code.NotFound, $"there is no saga definition '{name}' at this node; {known}"));
     }
 
