@@ -22,14 +22,11 @@ internal sealed class SagaActor(
 
     private readonly CancellationTokenSource _stopping = new();
     private SagaRun _run = null!;
-    private CallRoom _room = null!;
+    private CallMemory _memory = null!;
 
     /// <summary>A commit or a read is under way, or the pause before a read.</summary>
     private bool _isBusy;
     private bool _mayHaveMoved;
-
-    /// <summary>Another leader may have undone the saga meanwhile, and does not expect a call that begins so late.</summary>
-    private bool _hasWaitedForRoom;
     private int _breakerClosings;
     private int? _refusedAt;
 
@@ -52,8 +49,8 @@ internal sealed class SagaActor(
 
     protected override void PreStart()
     {
-        _room = new CallRoom(leader.Memory, Self, _stopping.Token);
-        _run = new SagaRun(leader, doubts) { TryReserve = _room.TryReserve };
+        _memory = new CallMemory(leader.Memory, Self, _stopping.Token);
+        _run = new SagaRun(leader, doubts) { TryReserve = _memory.TryReserve };
         Take(first);
     }
 
@@ -83,11 +80,11 @@ internal sealed class SagaActor(
                 ReadLater(failure.Cause.Message);
                 break;
             case CallSucceeded ended:
-                ended.Room?.Dispose();
+                ended.Memory?.Dispose();
                 _run.Succeeded(ended.Call, ended.Outcome);
                 break;
             case CallFailed ended:
-                ended.Room?.Dispose();
+                ended.Memory?.Dispose();
                 _run.Failed(ended.Call, ended.Cause);
 
                 // The news that the breaker is closed may have overtaken its refusal.
@@ -97,9 +94,8 @@ internal sealed class SagaActor(
                 }
 
                 break;
-            case CallRoom.Granted granted:
-                _room.Take(granted);
-                _hasWaitedForRoom = true;
+            case CallMemory.Granted granted:
+                _memory.Take(granted);
                 break;
             case BreakerStateChanged closed:
                 _breakerClosings++;
@@ -136,23 +132,17 @@ internal sealed class SagaActor(
 
     private void Work()
     {
-        if (_hasWaitedForRoom && !_isBusy)
-        {
-            _hasWaitedForRoom = false;
-            Read(Consistency.Linearizable);
-        }
-
         while (!_isBusy)
         {
             switch (_run.Next())
             {
                 case SagaTask.Call call:
-                    var (closings, room) = (_breakerClosings, _room.Use());
+                    var (closings, memory) = (_breakerClosings, _memory.Use());
                     call.Attempt.RunAsync(_stopping.Token).PipeTo(
                         Self,
                         useConfigureAwait: true,
-                        success: outcome => new CallSucceeded(call, outcome, room),
-                        failure: cause => new CallFailed(call, cause, closings, room));
+                        success: outcome => new CallSucceeded(call, outcome, memory),
+                        failure: cause => new CallFailed(call, cause, closings, memory));
                     break;
                 case SagaTask.Commit commit:
                     _isBusy = true;
@@ -172,7 +162,7 @@ internal sealed class SagaActor(
 
     private void Wait(long untilUnixMs)
     {
-        _room.Use()?.Dispose();
+        _memory.Use()?.Dispose();
         if (_run.CanRest && _run.Saga.IsEnded)
         {
             Rest(null);
@@ -181,7 +171,7 @@ internal sealed class SagaActor(
         {
             Read(Consistency.Local);
         }
-        else if (_run.CanRest && !_room.IsAwaited && untilUnixMs - leader.NowUnixMs > RestAfterMs)
+        else if (_run.CanRest && !_memory.IsAwaited && untilUnixMs - leader.NowUnixMs > RestAfterMs)
         {
             Rest(untilUnixMs);
         }
@@ -244,9 +234,9 @@ internal sealed class SagaActor(
     /// <summary>To the parent: there is nothing to do before this time. Without a time: this run is over.</summary>
     internal sealed record Resting(string Id, long? UntilUnixMs, OpenStep[] Doubts);
 
-    private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome, IDisposable? Room);
+    private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome, IDisposable? Memory);
 
-    private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings, IDisposable? Room);
+    private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings, IDisposable? Memory);
 
     private sealed record Committed(SagaTask.Commit Commit, SagaState After, Answer Answer);
 }

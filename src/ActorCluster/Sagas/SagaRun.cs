@@ -65,6 +65,9 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private EventDetail _detail;
     private long _ledAtUnixMs;
 
+    /// <summary>Another leader may have undone the saga meanwhile, and does not expect a call that begins so late.</summary>
+    private bool _hasWaitedForMemory;
+
     /// <summary>What an action gave after a saga without a plan had been canceled: its compensation may need it.</summary>
     private (int Step, ReadOnlyMemory<byte> Output)? _lateOutput;
 
@@ -141,7 +144,14 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 
                 if (call.Attempt.MakesCall && !TryReserve(Saga))
                 {
+                    _hasWaitedForMemory = true;
                     continue;
+                }
+
+                if (_hasWaitedForMemory && call.Attempt.MakesCall)
+                {
+                    _hasWaitedForMemory = false;
+                    return new SagaTask.Confirm();
                 }
 
                 _refusals.RemoveAll(refusal => refusal.Step == step);

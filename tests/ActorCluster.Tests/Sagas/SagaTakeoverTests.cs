@@ -38,6 +38,20 @@ public sealed class SagaTakeoverTests
     }
 
     [Fact]
+    public void A_call_that_has_waited_for_memory_begins_only_after_a_confirmation()
+    {
+        var hasMemory = false;
+        var run = new SagaRun(_leader, []) { TryReserve = _ => hasMemory };
+        run.Take(new SagaQueryResult(Begun(hasPlan: false)));
+        Assert.IsType<SagaTask.Wait>(run.Next());
+
+        hasMemory = true;
+
+        Assert.IsType<SagaTask.Confirm>(run.Next());
+        Assert.IsType<SagaTask.Call>(run.Next());
+    }
+
+    [Fact]
     public void A_call_that_this_leader_has_repeated_is_undone_as_soon_as_it_is_answered()
     {
         var run = TakeOver(Begun(hasPlan: false));

@@ -6,7 +6,7 @@ using Xunit;
 namespace ActorCluster.Tests.Sagas;
 
 /// <summary>A leader with room for the calls of two sagas with a large input.</summary>
-public sealed class CallRoomSpec : IAsyncLifetime
+public sealed class CallMemorySpec : IAsyncLifetime
 {
     private static readonly string Large = $"\"{new string('x', 100_000)}\"";
 

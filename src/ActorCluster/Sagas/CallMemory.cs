@@ -10,7 +10,7 @@ namespace ActorCluster.Sagas;
 /// <param name="budget">Of all calls of this node; null: no limit.</param>
 /// <param name="self">Is sent the claim that it has waited for.</param>
 /// <param name="stopping">Frees all claims, also one that is on its way to the actor.</param>
-internal sealed class CallRoom(MemoryBudget? budget, IActorRef self, CancellationToken stopping)
+internal sealed class CallMemory(MemoryBudget? budget, IActorRef self, CancellationToken stopping)
 {
     /// <summary>Input and outputs as texts in UTF-16, and a request's body made of them, as a text and as bytes.</summary>
     private const int Copies = 5;
