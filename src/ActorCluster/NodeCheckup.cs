@@ -60,6 +60,11 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
             warnings.Add($"the process may open only {OpenFiles.Limit} files, so it takes few connections: raise 'ulimit -n'");
         }
 
+        if (!System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault)
+        {
+            warnings.Add("JsonSerializerIsReflectionEnabledByDefault is false in this application: most HTTP routes and sagas fail");
+        }
+
         Heap?.Check();
         if (Heap?.Problem is { } full)
         {

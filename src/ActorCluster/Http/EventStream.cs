@@ -5,6 +5,7 @@ using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Http;
 
@@ -26,8 +27,8 @@ internal static class EventStream
     {
         var (gone, body) = (context.RequestAborted, context.Response.BodyWriter);
         context.Response.ContentType = MediaType;
-        context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers["X-Accel-Buffering"] = "no"; // Otherwise nginx holds events back until its buffer is full.
+        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         await context.Response.StartAsync(gone);
         foreach (var warning in IgnoredNames.InDescribedQuery(context) ?? [])
         {
@@ -40,6 +41,7 @@ internal static class EventStream
         }
 
         await body.FlushAsync(gone);
+        await context.Response.Body.FlushAsync(gone); // Behind middleware, a writer that has no bytes does not send the headers.
         var frames = new Pipe(new PipeOptions(pauseWriterThreshold: 0, minimumSegmentSize: 16 << 10, useSynchronizationContext: false));
         await using var reader = pages.GetAsyncEnumerator(gone);
         try

@@ -6,6 +6,8 @@ using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.Routing;
 
 namespace ActorCluster.Http;
@@ -28,7 +30,8 @@ internal static class HttpApi
     /// <summary>The same under a path of an application's, which answers everything else in its own way.</summary>
     public static RouteGroupBuilder MapUnder(IEndpointRouteBuilder application, string prefix, ClusterNode node)
     {
-        var routes = application.MapGroup(prefix);
+        // A cache of the application's would give stale reads, and give them to callers without a login.
+        var routes = application.MapGroup(prefix).WithMetadata(new OutputCacheAttribute { NoStore = true });
         MapRoutes(routes, node);
         OpenApiDocument.Map(routes, hasGateway: false);
         ((IEndpointConventionBuilder)routes).Finally(endpoint =>
@@ -42,6 +45,11 @@ internal static class HttpApi
     private static Task AnswerAsync(HttpContext context, RequestDelegate next, ClusterNode node)
     {
         context.Features.Set(node.Uploads);
+        if (HttpMethods.IsGet(context.Request.Method))
+        {
+            context.Response.Headers.CacheControl = "no-store";
+        }
+
         return AnswerFailuresAsync(context, next, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http);
     }
 
@@ -93,6 +101,7 @@ internal static class HttpApi
         HttpContext context, RequestDelegate next, int maxBytes, ILoggingAdapter log, RequestDurations durations)
     {
         var began = Stopwatch.GetTimestamp();
+        var isCanceled = false;
         using var span = RequestSpans.BeginHttp(context);
         try
         {
@@ -101,11 +110,11 @@ internal static class HttpApi
         }
         catch (Exception e) when (context.RequestAborted.IsCancellationRequested || e.GetBaseException() is ConnectionAbortedException)
         {
-            // The client has gone: nobody waits for an answer.
+            isCanceled = true;
         }
         catch (Exception e)
         {
-            var (status, code, error) = Explain(e, maxBytes);
+            var (status, code, error) = Explain(e, context, maxBytes);
             if (status == StatusCodes.Status500InternalServerError)
             {
                 log.Error(e, "{0} {1} failed", context.Request.Method, context.Request.Path);
@@ -126,6 +135,25 @@ internal static class HttpApi
             {
                 durations[OutcomeOf(context)].Record(Stopwatch.GetElapsedTime(began));
             }
+        }
+
+        if (isCanceled)
+        {
+            EndCanceled(context);
+        }
+    }
+
+    /// <summary>Mostly the client has gone. After a time-out of the application's it has not, and must not see a success.</summary>
+    private static void EndCanceled(HttpContext context)
+    {
+        if (!context.Response.HasStarted)
+        {
+            var response = context.Response;
+            (response.StatusCode, response.ContentType, response.ContentLength) = (StatusCodes.Status504GatewayTimeout, null, null);
+        }
+        else if (context.Response.ContentType != EventStream.MediaType)
+        {
+            context.Abort();
         }
     }
 
@@ -157,11 +185,14 @@ internal static class HttpApi
             _ => Task.CompletedTask,
         };
 
-    private static (int Status, string Code, string Error) Explain(Exception failure, int maxBytes) => failure switch
+    private static (int Status, string Code, string Error) Explain(Exception failure, HttpContext context, int maxBytes) => failure switch
     {
         BadRequestException { Status: StatusCodes.Status429TooManyRequests } e => (e.Status, "too_many_requests", e.Message),
         BadRequestException { Status: StatusCodes.Status413PayloadTooLarge } e => (e.Status, "too_large", e.Message),
         BadRequestException e => (e.Status, "invalid", e.Message),
+        BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } e
+            when context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize is { } limit && limit < maxBytes =>
+            (e.StatusCode, "too_large", $"the body is too large; the application's server takes {limit} bytes"),
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } e =>
             (e.StatusCode, "too_large", $"the body is too large; actorcluster.requests.max-bytes allows commands of {maxBytes} bytes"),
         BadHttpRequestException e => (e.StatusCode, "invalid", e.Message),

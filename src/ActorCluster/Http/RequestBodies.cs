@@ -12,6 +12,12 @@ internal static class RequestBodies
     /// <exception cref="BadRequestException">The node has no room for another large request.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
     {
+        // Middleware of an application's may have read it before.
+        if (context.Request.Body.CanSeek)
+        {
+            context.Request.Body.Position = 0;
+        }
+
         var announced = context.Request.ContentLength;
         var body = new ArrayBufferWriter<byte>((int)Math.Min(announced ?? 1024, MemoryBudget.SmallBytes) + 1);
         while (await context.Request.Body.ReadAsync(body.GetMemory(), context.RequestAborted) is > 0 and var count)
@@ -22,6 +28,11 @@ internal static class RequestBodies
                 Admit(context, announced ?? body.WrittenCount);
                 body.GetMemory((int)Math.Clamp((announced ?? 0) - body.WrittenCount + 1, 1, MaxAheadBytes));
             }
+        }
+
+        if (body.WrittenCount == 0 && announced > 0)
+        {
+            throw new InvalidOperationException("middleware has read the body of the request: let it call EnableBuffering first");
         }
 
         if (body.WrittenCount > MemoryBudget.SmallBytes)
