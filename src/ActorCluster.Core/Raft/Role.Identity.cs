@@ -70,11 +70,19 @@ public abstract partial class Role
         var (from, message, identity) = received;
         Member.Identities.Heard(from);
 
-        // It was met; or that is not on disk yet, and the next answer will say the same; or it was asked as another member of the same name.
-        if (message is Hello || (MayCount(message) && (Member.Identities.IsUnwritten(identity.MemberId) || IsOfAnother(from, identity)))) return this;
-
         Member.Speaker = identity;
-        var next = Receive(from, message);
+        var next = this;
+        if (MayCount(message) && IsOfAnother(from, identity))
+        {
+            // It was asked as another member of the same name. While a leader does that, it asks for no votes and would never be told.
+            TellIfRemoved(from);
+        }
+        else if (message is not Hello && !(MayCount(message) && Member.Identities.IsUnwritten(identity.MemberId)))
+        {
+            // An answer counts only once it is on disk that its sender was met; the next one will say the same.
+            next = Receive(from, message);
+        }
+
         Member.Speaker = default;
         return next;
     }

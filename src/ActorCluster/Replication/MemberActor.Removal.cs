@@ -39,7 +39,8 @@ internal sealed partial class MemberActor
         _parts.Requests.Removed(_self, _parts.View.Member.Configuration);
         _parts.Fault.Report(
             $"{_self} was removed from the cluster, {how}; "
-            + $"its data in {_parts.Settings.DataDirectory} is of no use any more and can be deleted",
+            + $"its data in {_parts.Settings.DataDirectory} is of no use any more and can be deleted. "
+            + "If 'member repair' was interrupted, repeat it",
             null,
             NodeFailureKind.Removed);
     }

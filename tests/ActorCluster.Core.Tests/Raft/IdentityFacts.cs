@@ -149,6 +149,23 @@ public sealed class IdentityFacts
         Assert.Equal((RefusalReason.LostEntries, IdentityOf("n2", 2, 0x22, 0x21)), (refused.Reason, refused.Refused));
     }
 
+    /// <summary>The leader's heartbeats for its successor keep it from asking for votes, where it would be told too.</summary>
+    [Fact]
+    public void An_earlier_member_of_a_name_is_told_that_it_is_none_when_it_answers()
+    {
+        var earlier = IdentityOf("n2", 1, 0x21) with { MemberId = 77, DataId = Guid.AllBitsSet };
+        var leader = Lead();
+        Hear(leader, "n2", new AppendReply(leader.Term, true, new LogIndex(2), Term.Zero, LogIndex.Zero, 0), IdentityOf("n2", 1, 0x21));
+        for (var write = 0; write < 3; write++)
+        {
+            leader.Step(new Input.Persisted(leader.Log.Last));
+        }
+
+        var sent = Hear(leader, "n2", Reject(leader, 2), earlier).Send.Select(each => each.Message);
+
+        Assert.Equal(77UL, Assert.Single(sent.OfType<NotAMember>()).Member);
+    }
+
     [Fact]
     public void What_was_met_outlives_the_compaction_of_the_log_and_a_fold_from_its_middle()
     {
