@@ -89,7 +89,8 @@ internal sealed class NodeMetrics : IDisposable
         Some("raft.follower.lag", "{entry}", "At the leader: entries that a follower does not have on disk yet.", FollowerLags),
         One("commands.waiting", Gauge, "{command}", "Commands of this node's clients that are not answered yet.", () => _requests.Count),
         Durations("journal.write.duration", "Time until a batch of the log is on disk.", new Durations(_view.Writes)),
-        One("keys.size", Gauge, "By", "Size of all kept versions of keys, as their quota counts it.", () => _view.KeySpace.Bytes),
+        One("keys.size", Gauge, "By", "Size of all kept versions of keys, as their quota counts it.",
+            () => _view.KeySpace.CountedBytes),
         One("keys.quota", Gauge, "By", "The size beyond which puts are refused.", () => _node.KeyRoom.Bytes),
         One("watches", Gauge, "{watch}", "Watches of keys at this node.", () => _view.KeyFeed.Count),
         One("leases", Gauge, "{lease}", "Leases of keys in the cluster.", () => _view.LeaseDeadlines.Count),
@@ -169,7 +170,7 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> ReadModelLags(Lane lane)
     {
         var models = Models.Select(state => (State: state, Tables: (lane == Lane.Live ? state.Live : state.Next).Record)).ToList();
-        if (models.Count == 0 || _view.Counts?.LastOffsets() is not { } last)
+        if (models.Count == 0 || _view.Counts is not { } counts)
         {
             return [];
         }
@@ -177,7 +178,7 @@ internal sealed class NodeMetrics : IDisposable
         return
             from each in models
             let source = each.Tables?.Source ?? each.State.Model.Source
-            let head = source.Kind == SourceKind.Topic ? last.GetValueOrDefault(source.Name).Value : each.State.Head
+            let head = source.Kind == SourceKind.Topic ? counts.LastOffsetOf(source.Name).Value : each.State.Head
             let position = each.Tables?.At.Position ?? (lane == Lane.Live ? 0 : head)
             select new Sample(Lag(head, position), new("read_model", each.State.Model.Name), new("topic", each.State.Topic));
     }

@@ -84,8 +84,15 @@ internal sealed class ChangeLog
             return;
         }
 
-        _oldest = _changes[last].Revision < revision ? _changes[last].Revision.Next : revision;
+        var isSpared = _changes[last].Revision < revision;
+        _oldest = isSpared ? _changes[last].Revision.Next : revision;
         var first = ChangeView.PlaceOf(_changes.AsSpan(0, _sealed), _oldest);
         (_changes, _count, _sealed) = (_changes[first.._count], _count - first, _sealed - first);
+
+        // One deletion can have replaced all values of the store.
+        for (var i = 0; !isSpared && i < _sealed && _changes[i].Revision == revision; i++)
+        {
+            _changes[i] = _changes[i] with { Previous = null };
+        }
     }
 }

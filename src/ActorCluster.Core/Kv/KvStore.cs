@@ -30,6 +30,8 @@ public sealed class KvStore
             leases.Move(history, 0, history.Live?.Lease ?? 0);
             Bytes += history.CountBytes(history.Count);
         }
+
+        CountCompactedDeletions();
     }
 
     /// <summary>The newest revision.</summary>
@@ -43,6 +45,9 @@ public sealed class KvStore
 
     /// <summary>About what all kept versions take in memory.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>The part of <see cref="Bytes"/> that the deletions of <see cref="CompactedRevision"/> take: watches begin there.</summary>
+    public long CompactedDeletionBytes { get; private set; }
 
     /// <summary>The alarms that clients have raised. The list never changes.</summary>
     public IReadOnlyList<KeyAlarm> Alarms { get; private set; }
@@ -139,6 +144,7 @@ public sealed class KvStore
         _compaction.Plan(Changes, revision, keys.Count);
         CompactedRevision = revision;
         changes.Compact(revision);
+        CountCompactedDeletions();
         return null;
     }
 
@@ -190,6 +196,16 @@ public sealed class KvStore
         }
 
         return new VersionsQueryResult(versions, through, CompactedRevision);
+    }
+
+    private void CountCompactedDeletions()
+    {
+        var since = Changes.From(CompactedRevision);
+        CompactedDeletionBytes = 0;
+        foreach (var change in since[..ChangeView.PlaceOf(since, CompactedRevision.Next)])
+        {
+            CompactedDeletionBytes += change.IsDeletion ? change.Current.Bytes : 0;
+        }
     }
 
     private void ForgetCompacted()

@@ -14,6 +14,12 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
     /// <summary>Whether <see cref="Bytes"/> includes compacted versions.</summary>
     public bool IsCompactionWaiting { get; init; }
 
+    /// <summary>Only the compaction of a later revision frees these, and without puts there may never be one.</summary>
+    public long CompactedDeletionBytes { get; init; }
+
+    /// <summary>What the quota counts.</summary>
+    public long CountedBytes => Bytes - CompactedDeletionBytes;
+
     private string Remedy =>
         IsCompactionWaiting ? "a compaction frees its room when the backup or snapshot that is under way ends" : "delete keys and compact";
 
@@ -21,18 +27,18 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
     public static bool IsNeededBy(Operation operation) =>
         operation is GrantLease || (operation is KvOperation ofKeys && KvRules.PutsOf(ofKeys).Any());
 
-    public bool Exceeds(KeyRoom room) => Bytes > room.Bytes;
+    public bool Exceeds(KeyRoom room) => CountedBytes > room.Bytes;
 
     /// <summary>Whether to delete all keys, which can double their size, might exhaust the heap.</summary>
     public bool IsLargeFor(long heapBytes) => Bytes > heapBytes / 4;
 
     /// <summary>Why puts are refused, and what to do; null if they are taken.</summary>
     public string? Problem(KeyRoom room) =>
-        Exceeds(room) ? $"puts are refused: the keys take {Bytes} bytes and {NameOf(room)}; {Remedy}"
+        Exceeds(room) ? $"puts are refused: the keys take {CountedBytes} bytes and {NameOf(room)}; {Remedy}"
         : Alarms.Count > 0 ? "puts are refused: a client has raised an alarm; 'etcdctl alarm disarm' clears it"
         : null;
 
-    public string? Warning(KeyRoom room) => Problem(room) ?? (Bytes > room.HeapBytes / 10 * 3
+    public string? Warning(KeyRoom room) => Problem(room) ?? (CountedBytes > room.HeapBytes / 10 * 3
         ? $"the keys take more than 30 % of the {room.HeapBytes >> 20} MiB that this node's heap may have: compact, or give it more"
         : null);
 

@@ -161,8 +161,11 @@ internal sealed class StateMachineActor(
         _reads.Applied(_state);
     }
 
-    private void ShowKeySpace() =>
-        view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms) { IsCompactionWaiting = _state.Keys.IsCompactionWaiting };
+    private void ShowKeySpace() => view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms)
+    {
+        IsCompactionWaiting = _state.Keys.IsCompactionWaiting,
+        CompactedDeletionBytes = _state.Keys.CompactedDeletionBytes,
+    };
 
     private void Apply(Entry entry)
     {

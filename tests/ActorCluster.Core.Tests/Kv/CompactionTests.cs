@@ -24,6 +24,18 @@ public sealed class CompactionTests
         Assert.Equal(Keys - 1, store.Store.Keys.Count);
     }
 
+    [Fact]
+    public void Compacting_a_large_deletion_lets_go_of_the_deleted_values()
+    {
+        var store = Filled(valueBytes: 1 << 10);
+        store.Do(Delete("0", "9"));
+
+        store.Store.Compact(store.Store.Revision);
+
+        var kept = store.Store.Changes.Changes.ToArray();
+        Assert.Equal((Keys, 0), (kept.Length, kept.Count(change => change.Previous is not null)));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
