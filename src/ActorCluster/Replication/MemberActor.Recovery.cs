@@ -97,7 +97,11 @@ internal sealed partial class MemberActor
 
         _recovered = null;
         var state = loaded.State ?? new ReplicatedState();
-        _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, state) { Unapplied = EntriesAfter(state.Applied.Index, recovered) });
+        _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, state)
+        {
+            Unapplied = EntriesAfter(state.Applied.Index, recovered),
+            EventFileBytes = loaded.EventFileBytes,
+        });
         _log.Info("Recovered {0}, {1}", recovered, loaded.Info?.ToString() ?? "no snapshot");
         Play(recovered, loaded.Info, isNew);
         Become(Serve);

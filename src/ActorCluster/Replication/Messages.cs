@@ -94,6 +94,9 @@ internal abstract record MachineMessage : INoSerializationVerificationNeeded
     {
         /// <summary>The log's entries after that state, committed or not; null if the member lacks a part of the cluster's past.</summary>
         public IReadOnlyList<Entry>? Unapplied { get; init; }
+
+        /// <summary>The size of all event files on the disk.</summary>
+        public long EventFileBytes { get; init; }
     }
 
     /// <summary>A leader's snapshot, which is on the disk, takes the place of the state; what is applied next follows it.</summary>

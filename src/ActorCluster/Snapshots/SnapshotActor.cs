@@ -90,7 +90,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 var (info, state) = Read(id);
                 _whole.Insert(0, id);
                 _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
-                return new SnapshotMessage.Loaded(info, state);
+                var eventFileBytes = 0L;
+                Try("the files of events cannot be measured", () => eventFileBytes = _events.CountBytes());
+                return new SnapshotMessage.Loaded(info, state) { EventFileBytes = eventFileBytes };
             }
             catch (Exception cause) when (IsOfTheDisk(cause) || cause is FormatException)
             {

@@ -20,7 +20,11 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     /// <summary>The newest one that could be read.</summary>
     /// <param name="Info">What it is; null where there is none.</param>
     /// <param name="State">Its state, the receiver's own.</param>
-    public sealed record Loaded(SnapshotInfo? Info, ReplicatedState? State) : SnapshotMessage;
+    public sealed record Loaded(SnapshotInfo? Info, ReplicatedState? State) : SnapshotMessage
+    {
+        /// <summary>The size of all event files, also those of older snapshots; only for <see cref="LoadNewest"/>.</summary>
+        public long EventFileBytes { get; init; }
+    }
 
     /// <summary>Read this snapshot; answered with <see cref="Loaded"/> or <see cref="NotLoaded"/>.</summary>
     public sealed record Load(SnapshotInfo Info) : SnapshotMessage;

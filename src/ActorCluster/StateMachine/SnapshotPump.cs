@@ -16,9 +16,9 @@ namespace ActorCluster.StateMachine;
 /// <param name="files">The files' actor.</param>
 internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider clock, IActorRef self, IActorRef files)
 {
-    private const int BlocksOfOneSlice = 32;
     private const int MaxUnwritten = 128;
-    private static readonly TimeSpan LongestSlice = TimeSpan.FromMilliseconds(1);
+    private const int BlocksPerMs = 32;
+    private const int LongestSliceMs = 50;
 
     /// <summary>
     /// What is written of a large state must not become many times what clients write; but the log since the last snapshot is in memory,
@@ -29,6 +29,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private StateCursor? _cursor;
     private int _unwritten;
     private bool _isSliceDue;
+    private TimeSpan _sliceAskedAt;
     private long _entries;
     private long _bytes;
     private long _weight;
@@ -103,8 +104,12 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     public void WriteSlice()
     {
         _isSliceDue = false;
-        var end = clock.HighResMonotonicClock + LongestSlice;
-        for (var blocks = 0; _cursor is not null && blocks < BlocksOfOneSlice && _unwritten < MaxUnwritten
+
+        // Under overload the snapshot gets a fifth of the time: the log stays in memory until it is done.
+        var now = clock.HighResMonotonicClock;
+        var sliceMs = Math.Clamp((now - _sliceAskedAt).TotalMilliseconds / 4, 1, LongestSliceMs);
+        var end = now + TimeSpan.FromMilliseconds(sliceMs);
+        for (var blocks = 0; _cursor is not null && blocks < sliceMs * BlocksPerMs && _unwritten < MaxUnwritten
             && clock.HighResMonotonicClock < end; blocks++)
         {
             if (_cursor.Next() is { } block)
@@ -157,6 +162,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         _lastArchive = (state.EventArchive.UsedBytes, state.EventArchive.UsedBytes);
     }
 
+    /// <summary>At a start: the older snapshot may still keep files of events that are removed.</summary>
+    public void Found(long eventFileBytes) => _eventBytes.BeforeLast = eventFileBytes;
+
     /// <summary>Whether most events that the two kept snapshots refer to are removed: only newer snapshots free their files.</summary>
     private bool FreesMuch(long usedBytes) =>
         Math.Max(_eventBytes.Last, _eventBytes.BeforeLast) - usedBytes > Math.Max(usedBytes, Math.Max(_sizeOfLast, settings.Bytes / 2));
@@ -180,7 +188,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     {
         if (_cursor is not null && !_isSliceDue && _unwritten < MaxUnwritten)
         {
-            _isSliceDue = true;
+            (_isSliceDue, _sliceAskedAt) = (true, clock.HighResMonotonicClock);
             self.Tell(Slice.Instance, self);
         }
     }

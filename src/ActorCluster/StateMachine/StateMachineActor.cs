@@ -37,8 +37,9 @@ internal sealed class StateMachineActor(
     {
         switch (message)
         {
-            case MachineMessage.Begin { Snapshot: var snapshot, State: var state, Unapplied: var unapplied }:
+            case MachineMessage.Begin { Snapshot: var snapshot, State: var state, Unapplied: var unapplied } begin:
                 Replace(state, snapshot?.Size ?? 0);
+                _pump.Found(begin.EventFileBytes);
                 view.Auth.Recovered(unapplied);
                 GoOn();
                 break;

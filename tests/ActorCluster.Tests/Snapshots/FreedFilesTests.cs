@@ -63,5 +63,17 @@ public sealed class FreedFilesTests : TestKit
         }
     }
 
+    [Fact]
+    public void After_a_start_a_snapshot_frees_the_files_that_only_the_older_one_has()
+    {
+        var pump = new SnapshotPump(new SnapshotSettings(1000, 1000), Sys.Scheduler, CreateTestProbe(), TestActor);
+        pump.Replaced(0, _replica.State);
+
+        pump.Found(eventFileBytes: 900_000);
+        pump.Applied([], _replica.State);
+
+        ExpectMsg<SnapshotMessage.Begin>();
+    }
+
     protected override void AfterAll() => Directory.Delete(_folder, recursive: true);
 }
