@@ -117,7 +117,7 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>What its actors show of themselves.</summary>
     internal NodeView View => _view;
 
-    /// <summary>Why new sagas are refused; null if they are taken.</summary>
+    /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     internal string? SagasProblem => _capacity.SagasProblem;
 
     /// <summary>Where the other members are.</summary>

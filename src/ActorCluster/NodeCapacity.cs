@@ -27,6 +27,7 @@ internal sealed class NodeCapacity(
 {
     /// <summary>Three tags with their lengths, and a name of one letter.</summary>
     private const int SmallestOperationBytes = 7;
+    private const int HeapBytesForSaga = 8 << 10;
 
     private readonly Lock _gate = new();
     private readonly HashSet<Task> _claims = [];
@@ -46,8 +47,11 @@ internal sealed class NodeCapacity(
 
     public KeyRoom KeyRoom { get; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 
-    /// <summary>Why a new saga is refused; null if it is taken.</summary>
-    public string? SagasProblem => _sagas.Problem(view.Counts, 1) ?? (HeapProblem() is null ? null : "no room in the leader's heap");
+    /// <summary>Why sagas must stop multiplying; null if they may go on. To undo them takes memory too, so this comes early.</summary>
+    public string? SagasProblem => _sagas.Problem(view.Counts, 1)
+        ?? (HeapProblem() is not null || view.Counts?.UnfinishedSagas > HeapLimit.Bytes / HeapBytesForSaga
+            ? "no room for more sagas in the leader's heap"
+            : null);
 
     private string? KeysProblem => view.KeySpace.Problem(KeyRoom);
 

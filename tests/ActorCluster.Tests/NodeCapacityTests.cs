@@ -46,6 +46,21 @@ public sealed class NodeCapacityTests
     }
 
     [Fact]
+    public async Task To_delete_and_compact_keys_without_values_makes_room()
+    {
+        await using var cluster = await StartOneAsync("keys.quota-bytes = 1000");
+        var node = cluster.Nodes[0];
+        var key = new string('k', 1000);
+        await node.Keys.PutAsync(key, "");
+        await node.Keys.DeleteAsync(key);
+        await Assert.ThrowsAsync<CommandFailedException>(() => node.Keys.PutAsync("b", "1"));
+
+        (await node.Sagas.ExecuteAsync([new() { Compact = new() { Revision = 3 } }])).EnsureSuccess();
+
+        Assert.Equal(4, await node.Keys.PutAsync("b", "1"));
+    }
+
+    [Fact]
     public async Task A_compaction_that_has_waited_for_a_backup_lets_puts_in_without_a_further_write()
     {
         await using var cluster = await StartOneAsync("keys.quota-bytes = 1MiB");
@@ -172,13 +187,32 @@ public sealed class NodeCapacityTests
         await using var cluster = await StartOneAsync("sagas.max-unfinished = 3");
         var sagas = cluster.Nodes[0].Sagas;
         sagas.Registry.Register(SagaDefinition.Named("ping").Child("next", "pong"));
-        sagas.Registry.Register(SagaDefinition.Named("pong").Child("next", "ping"));
+        sagas.Registry.Register(SagaDefinition.Named("pong").Child("next", "ping").Child("more", "ping"));
 
         (await sagas.StartAsync("s", "ping", "{}")).EnsureSuccess();
 
         Assert.Equal(SagaStatus.Compensated, (await sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
         var last = await sagas.WhenEndedAsync("s:next:next");
-        Assert.Contains("definition 'pong' starts itself, and there is no room for more unfinished sagas", SagaJson.ErrorOf(last!));
+        Assert.Contains("'pong' starts itself several times, and there is no room for more unfinished sagas", SagaJson.ErrorOf(last!));
+    }
+
+    [Fact]
+    public async Task After_its_pivot_a_saga_that_starts_itself_waits_for_room()
+    {
+        await using var cluster = await StartOneAsync("sagas.max-unfinished = 2");
+        var sagas = cluster.Nodes[0].Sagas;
+        sagas.Registry.Register(SagaDefinition.Named("renew").Step("pay", (_, _) => Task.FromResult("")).AsPivot()
+            .Child("next", "renew", _ => "0").When(step => step.Input != "0")
+            .Child("more", "renew", _ => "0").When(step => step.Input != "0"));
+        (await sagas.StartAsync("other", Encoding.UTF8.GetBytes(Waiting), "{}")).EnsureSuccess();
+        (await sagas.StartAsync("s", "renew", "1")).EnsureSuccess();
+        await Eventually.HoldsAsync("it has paid", async () =>
+            await cluster.Nodes[0].ReadAsync(new SagaQuery("s"), Consistency.Linearizable, default)
+                is { Result: SagaQueryResult { Saga.History.Count: > 0 } });
+
+        (await sagas.CancelAsync("other")).EnsureSuccess();
+
+        Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class SagaClient : ISagas
     /// <summary>For the calls of all sagas while this node leads.</summary>
     internal MemoryBudget? Memory { get; init; }
 
-    /// <summary>Why the node refuses new sagas; null if it takes them.</summary>
+    /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     internal Func<string?> CapacityProblem { get; init; } = () => null;
 
     internal StrandedSagas Stranded { get; } = new();

@@ -116,19 +116,28 @@ public sealed class SagaRegistry
     }
 
     /// <summary>The first definition that a saga or one of its children would start, and that this node lacks; null for none.</summary>
-    internal string? MissingChildOf(SagaDefinition definition) => DescendantsOf(definition, []).FirstOrDefault(name => Find(name) is null);
+    internal string? MissingChildOf(SagaDefinition definition)
+    {
+        HashSet<string> seen = [];
+        return ChildrenOf(definition).SelectMany(child => WithDescendants(child, seen)).FirstOrDefault(name => Find(name) is null);
+    }
 
-    /// <summary>Whether a saga of this definition, or one of its children, would start another one of it.</summary>
-    internal bool StartsItself(SagaDefinition definition) => DescendantsOf(definition, []).Contains(definition.Name);
+    /// <summary>Whether several of its steps lead to a saga of this definition again, so that they can grow exponentially.</summary>
+    internal bool Multiplies(SagaDefinition definition) =>
+        ChildrenOf(definition).Count(child => WithDescendants(child, []).Contains(definition.Name)) > 1;
 
-    /// <summary>The names of the definitions that it refers to, directly or through others.</summary>
-    private IEnumerable<string> DescendantsOf(SagaDefinition definition, HashSet<string> seen) =>
-        definition.Steps.SelectMany(step => step.Child switch
-        {
-            { Inline: { } inline } => DescendantsOf(inline, seen),
-            { Definition: var name } when seen.Add(name) => Find(name) is { } child ? DescendantsOf(child, seen).Prepend(name) : [name],
-            _ => [],
-        });
+    /// <summary>The names that its steps refer to, also those in definitions that they carry.</summary>
+    private static IEnumerable<string> ChildrenOf(SagaDefinition definition) => definition.Steps.SelectMany(step => step.Child switch
+    {
+        { Inline: { } inline } => ChildrenOf(inline),
+        { Definition: var name } => [name],
+        null => [],
+    });
+
+    private IEnumerable<string> WithDescendants(string name, HashSet<string> seen) =>
+        !seen.Add(name) ? []
+        : Find(name) is { } found ? ChildrenOf(found).SelectMany(child => WithDescendants(child, seen)).Prepend(name)
+        : [name];
 
     private SagaDefinition Parse(ReadOnlyMemory<byte> json, bool isNew)
     {

@@ -19,7 +19,7 @@ internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, 
     /// <summary>For the calls of all sagas; null: no limit.</summary>
     public MemoryBudget? Memory { get; init; }
 
-    /// <summary>Why the node refuses new sagas; null if it takes them.</summary>
+    /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     public Func<string?> CapacityProblem { get; init; } = () => null;
 
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -18,7 +18,12 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     /// </summary>
     private const int TakenOverAtOnce = 32;
 
+    /// <summary>A timer or an event can wake all sagas together.</summary>
+    private const int ReadAtOnce = 1024;
+
     private readonly Queue<Tracked> _inherited = [];
+    private readonly Queue<(Tracked Saga, Consistency Level)> _unread = [];
+    private readonly ActorPlaces<Tracked> _places;
     private readonly IReplica _replica;
     private readonly SagaLeader _leader;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -28,13 +33,22 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     /// <summary>The moves heard of before the first read was answered; null after it.</summary>
     private Dictionary<string, SagaTouched>? _early = [];
+    private int _reads;
 
     public SagaTermActor(IReplica replica, SagaLeader leader)
     {
-        (_replica, _leader) = (replica, leader);
+        (_replica, _leader, _places) = (replica, leader, new(leader.Settings.MaxActive));
         Receive<SagaTouched>(Touch);
-        Receive<Looked>(looked => Take(looked.Saga, looked.Answer));
-        Receive<NotLooked>(not => LookLater(not.Saga, not.Cause.Message));
+        Receive<Looked>(looked =>
+        {
+            EndRead();
+            Take(looked.Saga, looked.Answer);
+        });
+        Receive<NotLooked>(not =>
+        {
+            EndRead();
+            LookLater(not.Saga, not.Cause.Message);
+        });
         Receive<SagaActor.Resting>(Retire);
         Receive<Terminated>(terminated => Stopped(_sagas[terminated.ActorRef.Path.Name]));
         Receive<Alarm>(_ => Wake());
@@ -149,13 +163,29 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Look(Tracked saga)
+    private void Look(Tracked saga, Consistency level = Consistency.Local)
     {
         _alarms.Remove(saga);
         (saga.IsBusy, saga.IsTouched) = (true, false);
-        _replica.ReadAsync(new SagaQuery(saga.Id) { WithChildren = true }, Consistency.Local, default)
+        if (_reads == ReadAtOnce)
+        {
+            _unread.Enqueue((saga, level));
+            return;
+        }
+
+        _reads++;
+        _replica.ReadAsync(new SagaQuery(saga.Id) { WithChildren = true }, level, default)
             .PipeTo(
                 Self, useConfigureAwait: true, success: answer => new Looked(saga, answer), failure: cause => new NotLooked(saga, cause));
+    }
+
+    private void EndRead()
+    {
+        _reads--;
+        if (_unread.TryDequeue(out var next))
+        {
+            Look(next.Saga, next.Level);
+        }
     }
 
     private void Take(Tracked saga, ReadAnswer answer)
@@ -171,6 +201,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
         else
         {
+            LeavePlace(saga);
             _sagas.Remove(saga.Id);
         }
     }
@@ -185,9 +216,27 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
             return;
         }
 
-        (saga.IsBusy, saga.IsOfThisTerm, saga.Doubts) = (true, false, null);
+        var hasPlace = saga.Place is not null || _places.TryTake(saga.Place = found.Saga.Definition, saga);
+        saga.IsBusy = true;
+        if (!hasPlace)
+        {
+            return;
+        }
+
+        (saga.IsOfThisTerm, saga.Doubts) = (false, null);
         var props = Props.CreateBy(new Producer(() => new SagaActor(_replica, _leader, found, doubts, _log))).WithDeploy(Deploy.Local);
         saga.Actor = Context.Watch(Context.ActorOf(props, saga.Id));
+    }
+
+    private void LeavePlace(Tracked saga)
+    {
+        if (saga.Place is { } definition && _places.Leave(definition) is { } next)
+        {
+            // Another leader may have undone the saga meanwhile, and does not expect a call that begins so late.
+            Look(next, Consistency.Linearizable);
+        }
+
+        saga.Place = null;
     }
 
     private void Retire(SagaActor.Resting resting)
@@ -200,6 +249,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private void Stopped(Tracked saga)
     {
+        LeavePlace(saga);
         if (saga.Actor is not null)
         {
             saga.Actor = null;
@@ -228,6 +278,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private void Park(Tracked saga, long untilUnixMs)
     {
+        LeavePlace(saga);
         (saga.IsBusy, saga.AlarmUnixMs) = (false, untilUnixMs);
         if (untilUnixMs < long.MaxValue && _alarms.Add(saga) && _alarms.Min == saga)
         {
@@ -259,7 +310,10 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
         public IActorRef? Actor { get; set; }
 
-        /// <summary>It is being read, or its actor has not stopped yet.</summary>
+        /// <summary>The definition whose place it has or waits for; null for none.</summary>
+        public string? Place { get; set; }
+
+        /// <summary>It is being read, waits for a place, or its actor has not stopped yet.</summary>
         public bool IsBusy { get; set; }
 
         /// <summary>It has moved since it was last read here.</summary>

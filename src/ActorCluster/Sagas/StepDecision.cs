@@ -8,6 +8,7 @@ namespace ActorCluster.Sagas;
 internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition, SagaState saga, OpenStep open, SagaAttempt attempt)
 {
     private const int MaxDepth = 16;
+    private const int LookForRoomAfterMs = 5000;
 
     private readonly SagaStep _step = definition.Steps[open.Step];
 
@@ -126,9 +127,11 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         }
 
         // Other children are started at any limit: their definitions bound their number.
-        if (wanted.Inline is null && leader.CapacityProblem() is { } full && leader.Registry.StartsItself(its))
+        if (wanted.Inline is null && leader.CapacityProblem() is { } full && leader.Registry.Multiplies(its))
         {
-            return Fail($"definition '{its.Name}' starts itself, and there is {full}", null);
+            return FlowRules.IsPastPivot(saga)
+                ? new SagaTask.Wait(leader.NowUnixMs + LookForRoomAfterMs)
+                : Fail($"definition '{its.Name}' starts itself several times, and there is {full}", null);
         }
 
         var origin = new SagaPlan { Parent = saga.Id, Depth = saga.Flow.Plan.Depth + 1 };

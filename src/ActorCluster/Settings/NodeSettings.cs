@@ -209,6 +209,9 @@ public sealed record SagaSettings(
     /// <summary>No client starts a saga while so many are neither completed nor compensated; 0: no limit.</summary>
     internal int MaxUnfinished { get; init; }
 
+    /// <summary>So many sagas of one definition have an actor at once.</summary>
+    internal int MaxActive { get; init; } = int.MaxValue;
+
     internal IReadOnlyDictionary<string, SecretSource> Secrets { get; init; } = new Dictionary<string, SecretSource>();
 }
 

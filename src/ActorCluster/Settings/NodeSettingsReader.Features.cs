@@ -3,6 +3,8 @@ namespace ActorCluster.Settings;
 /// <content>The sections <c>events</c>, <c>sagas</c>, <c>keys</c>, <c>shared</c> and <c>breakers</c>.</content>
 internal static partial class NodeSettingsReader
 {
+    private const int HeapBytesForActiveSaga = 64 << 10;
+
     private static EventSettings ReadEvents(SettingsReader reader)
     {
         var settings = new EventSettings(
@@ -29,6 +31,9 @@ internal static partial class NodeSettingsReader
             reader.Duration("step-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)))
         {
             KeepEnded = reader.Duration("keep-ended", TimeSpan.Zero, TimeSpan.FromDays(3650)),
+            MaxActive = reader.Integer("max-active", 0, int.MaxValue) is > 0 and var active
+                ? active
+                : (int)(HeapLimit.Bytes / HeapBytesForActiveSaga),
             MaxUnfinished = reader.Integer("max-unfinished", 0, int.MaxValue),
             Secrets = ReadSecrets(reader.Section("secrets")),
             CompensateFor = reader.Duration("compensate-for", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(365)),

@@ -23,6 +23,7 @@ public sealed class SagaSimulation
     private static readonly HttpSteps s_http = new(new HttpClient(), NoGuard.Instance);
     private static readonly SagaSettings s_settings = new([], 2, Ms(100), Ms(3000), Ms(400)) { CompensateFor = Ms(4000) };
 
+    private readonly SagaSettings _settings;
     private readonly SeededLoop _loop;
     private readonly Random _random;
     private readonly SimulatedLog _log;
@@ -33,8 +34,9 @@ public sealed class SagaSimulation
     private SeededProcess? _leader;
     private int _started;
 
-    private SagaSimulation(Random random, SagaBug bug)
+    private SagaSimulation(Random random, SagaBug bug, bool hasFewActors)
     {
+        _settings = hasFewActors ? s_settings with { MaxActive = 1 } : s_settings;
         (_random, _loop) = (random, new SeededLoop(random, new SeededTrace(null)));
         (_log, _books) = (new SimulatedLog(_loop, bug), new SimulatedBooks(_loop, bug));
         _invariants = new SagaInvariants(_log, _books, _registry);
@@ -50,7 +52,7 @@ public sealed class SagaSimulation
     public static IReadOnlyList<SagaState> Run(int seed, SagaBug bug = SagaBug.None)
     {
         IReadOnlyList<SagaState> sagas = [];
-        SeededThread.Run(seed, random => sagas = new SagaSimulation(random, bug).Play());
+        SeededThread.Run(seed, random => sagas = new SagaSimulation(random, bug, hasFewActors: seed % 3 == 0).Play());
         return sagas;
     }
 
@@ -125,7 +127,7 @@ public sealed class SagaSimulation
         _log.NextTerm();
         _leader = new SeededProcess(_loop, $"leader {_log.Term}", _random, new SeededDisk("unused"));
         var sagas = _leader.Start(() => ActorSystem.Create("sagas", SeededNode.Setup)
-            .ActorOf(SagasActor.Props(_log.For(_log.Term), _registry, s_settings, new Signals()), SagasActor.Name));
+            .ActorOf(SagasActor.Props(_log.For(_log.Term), _registry, _settings, new Signals()), SagasActor.Name));
         sagas.Tell(new LeadershipChanged(new NodeId("n1"), _log.Term, IsSelf: true));
         _log.Touched = touched =>
         {
