@@ -101,7 +101,6 @@ internal static class HttpApi
         HttpContext context, RequestDelegate next, int maxBytes, ILoggingAdapter log, RequestDurations durations)
     {
         var began = Stopwatch.GetTimestamp();
-        var isCanceled = false;
         using var span = RequestSpans.BeginHttp(context);
         try
         {
@@ -110,7 +109,7 @@ internal static class HttpApi
         }
         catch (Exception e) when (context.RequestAborted.IsCancellationRequested || e.GetBaseException() is ConnectionAbortedException)
         {
-            isCanceled = true;
+            EndCanceled(context);
         }
         catch (Exception e)
         {
@@ -135,11 +134,6 @@ internal static class HttpApi
             {
                 durations[OutcomeOf(context)].Record(Stopwatch.GetElapsedTime(began));
             }
-        }
-
-        if (isCanceled)
-        {
-            EndCanceled(context);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Http;
 
@@ -13,6 +14,7 @@ internal static class RequestBodies
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
     {
         // Middleware of an application's may have read it before.
+        var wasRead = !context.Request.Body.CanSeek && HasBegunToRead(context);
         if (context.Request.Body.CanSeek)
         {
             context.Request.Body.Position = 0;
@@ -30,7 +32,7 @@ internal static class RequestBodies
             }
         }
 
-        if (body.WrittenCount == 0 && announced > 0)
+        if (body.WrittenCount == 0 && (announced > 0 || wasRead))
         {
             throw new InvalidOperationException("middleware has read the body of the request: let it call EnableBuffering first");
         }
@@ -42,6 +44,11 @@ internal static class RequestBodies
 
         return body.WrittenMemory;
     }
+
+    /// <summary>The server fixes the limit of a body with its first read.</summary>
+    private static bool HasBegunToRead(HttpContext context) =>
+        context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: true }
+        && context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true };
 
     private static void Admit(HttpContext context, long bytes)
     {

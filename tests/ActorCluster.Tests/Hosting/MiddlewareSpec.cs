@@ -60,9 +60,11 @@ public sealed class MiddlewareSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true, HttpStatusCode.OK, "\"value\":\"kept\"")]
-    [InlineData(false, HttpStatusCode.InternalServerError, "EnableBuffering")]
-    public async Task A_body_that_middleware_has_read_is_not_taken_for_an_empty_one(bool isBuffered, HttpStatusCode status, string said)
+    [InlineData(true, true, HttpStatusCode.OK, "\"value\":\"kept\"")]
+    [InlineData(false, true, HttpStatusCode.InternalServerError, "EnableBuffering")]
+    [InlineData(false, false, HttpStatusCode.InternalServerError, "EnableBuffering")]
+    public async Task A_body_that_middleware_has_read_is_not_taken_for_an_empty_one(
+        bool isBuffered, bool isChunked, HttpStatusCode status, string said)
     {
         await StartAsync(web => web.Use(async (context, next) =>
         {
@@ -74,9 +76,11 @@ public sealed class MiddlewareSpec : IAsyncLifetime
             await context.Request.Body.CopyToAsync(Stream.Null);
             await next(context);
         }));
+        _http.DefaultRequestHeaders.TransferEncodingChunked = isChunked;
 
         using var answer = await _http.PutAsync(Register, new StringContent("kept"));
 
+        _http.DefaultRequestHeaders.Clear();
         Assert.Equal(status, answer.StatusCode);
         Assert.Contains(said, isBuffered ? await _http.GetStringAsync(Register) : await answer.Content.ReadAsStringAsync());
     }
