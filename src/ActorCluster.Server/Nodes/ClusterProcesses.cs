@@ -129,7 +129,9 @@ public sealed class ClusterProcesses : IAsyncDisposable
         }
 
         folders.ForEach(folder => Directory.Delete(folder.Path, recursive: true));
-        File.Delete(Path.Combine(layout.DataDirectory, Backups.BackupFile.RestoreName));
+        var backup = Path.Combine(layout.DataDirectory, Backups.BackupFile.RestoreName);
+        File.Delete(backup);
+        File.Delete(backup + Backups.BackupFile.PartSuffix);
     }
 
     private NodeChild StartChild(RunningNode node)
