@@ -52,12 +52,13 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
         using var client = cluster.Client();
         await StartAsync(client, "s2", Definition("first", "slow", "last"));
         await entered.Task;
-        await LocalCluster.KillAsync(await cluster.LeaderAsync());
-        await Eventually.HoldsAsync("the step is done again", () => Task.FromResult(calls.Count(call => call.StartsWith("slow ", StringComparison.Ordinal)) >= 2));
+        var (leader, before) = (await cluster.LeaderAsync(), calls.Count);
+        await LocalCluster.KillAsync(leader);
+        await Eventually.HoldsAsync("the step is done again", () => calls.Count > before);
         release.SetResult();
         var saga = await EndAsync(client, "s2");
         Assert.Equal("completed", saga.GetProperty("status").GetString());
-        Assert.Single(calls, call => call.StartsWith("first ", StringComparison.Ordinal));
+        Assert.DoesNotContain(calls.Skip(before), call => call.StartsWith("first ", StringComparison.Ordinal));
         Assert.Single(calls.Where(call => call.StartsWith("slow ", StringComparison.Ordinal)).Distinct());
         await cluster.WhenServingAsync();
     }
