@@ -196,23 +196,29 @@ public sealed class NodeCapacityTests
         Assert.Contains("'pong' starts itself several times, and there is no room for more unfinished sagas", SagaJson.ErrorOf(last!));
     }
 
-    [Fact]
-    public async Task After_its_pivot_a_saga_that_starts_itself_waits_for_room()
+    [Theory]
+    [InlineData(true, SagaStatus.Completed)]
+    [InlineData(false, SagaStatus.Stuck)]
+    public async Task After_its_pivot_a_saga_that_starts_itself_waits_a_while_for_room(bool getsRoom, SagaStatus end)
     {
-        await using var cluster = await StartOneAsync("sagas.max-unfinished = 2");
+        await using var cluster = await StartOneAsync($"sagas {{ max-unfinished = 2, step-timeout = {(getsRoom ? "5m" : "2s")} }}");
         var sagas = cluster.Nodes[0].Sagas;
         sagas.Registry.Register(SagaDefinition.Named("renew").Step("pay", (_, _) => Task.FromResult("")).AsPivot()
             .Child("next", "renew", _ => "0").When(step => step.Input != "0")
             .Child("more", "renew", _ => "0").When(step => step.Input != "0"));
         (await sagas.StartAsync("other", Encoding.UTF8.GetBytes(Waiting), "{}")).EnsureSuccess();
         (await sagas.StartAsync("s", "renew", "1")).EnsureSuccess();
-        await Eventually.HoldsAsync("it has paid", async () =>
-            await cluster.Nodes[0].ReadAsync(new SagaQuery("s"), Consistency.Linearizable, default)
-                is { Result: SagaQueryResult { Saga.History.Count: > 0 } });
+        await WhenAsync("it has paid", saga => saga.History.Any(entry => entry.Outcome == "succeeded"));
 
-        (await sagas.CancelAsync("other")).EnsureSuccess();
+        if (getsRoom)
+        {
+            (await sagas.CancelAsync("other")).EnsureSuccess();
+        }
 
-        Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
+        await WhenAsync($"it is {end}", saga => saga.Status == end);
+
+        Task WhenAsync(string what, Func<SagaState, bool> holds) => Eventually.HoldsAsync(what, async () =>
+            holds(((SagaQueryResult)(await cluster.Nodes[0].ReadAsync(new SagaQuery("s"), Consistency.Local, default)).Result!).Saga));
     }
 
     [Fact]

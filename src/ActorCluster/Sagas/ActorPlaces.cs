@@ -1,50 +1,65 @@
 namespace ActorCluster.Sagas;
 
-/// <summary>
-/// Limits how many sagas of each definition have an actor, and lets the others take turns. Each definition has places of its own, so a
-/// service that hangs delays only the sagas that call it.
-/// </summary>
-/// <param name="max">The places of one definition.</param>
+/// <summary>Limits how many sagas of each line have an actor, and lets the others take turns.</summary>
+/// <param name="max">The places of one line.</param>
 /// <typeparam name="T">A saga.</typeparam>
 internal sealed class ActorPlaces<T>(int max)
     where T : class
 {
-    private readonly Dictionary<string, Line> _lines = [];
+    private readonly Dictionary<SagaLine, Places> _lines = [];
+    private readonly Dictionary<T, LinkedListNode<T>> _waiting = [];
 
     /// <summary>False if the saga must wait until <see cref="Leave"/> returns it.</summary>
-    public bool TryTake(string definition, T saga)
+    public bool TryTake(SagaLine line, T saga)
     {
-        if (!_lines.TryGetValue(definition, out var line))
+        if (!_lines.TryGetValue(line, out var places))
         {
-            _lines[definition] = line = new Line();
+            _lines[line] = places = new Places();
         }
 
-        if (line.Taken >= max)
+        if (places.Taken >= max)
         {
-            line.Waiting.Enqueue(saga);
+            _waiting[saga] = places.Waiting.AddLast(saga);
             return false;
         }
 
-        line.Taken++;
+        places.Taken++;
         return true;
     }
 
-    /// <returns>The saga that has the place now; null if none was waiting.</returns>
-    public T? Leave(string definition)
+    /// <summary>False if the saga was not waiting.</summary>
+    public bool StopWaiting(T saga)
     {
-        var line = _lines[definition];
-        if (!line.Waiting.TryDequeue(out var next) && --line.Taken == 0)
-        {
-            _lines.Remove(definition);
-        }
-
-        return next;
+        var wasWaiting = _waiting.Remove(saga, out var node);
+        node?.List!.Remove(node);
+        return wasWaiting;
     }
 
-    private sealed class Line
+    /// <returns>The saga that has the place now; null if none was waiting.</returns>
+    public T? Leave(SagaLine line)
+    {
+        var places = _lines[line];
+        if (places.Waiting.First?.Value is { } next)
+        {
+            StopWaiting(next);
+            return next;
+        }
+
+        if (--places.Taken == 0)
+        {
+            _lines.Remove(line);
+        }
+
+        return null;
+    }
+
+    private sealed class Places
     {
         public int Taken { get; set; }
 
-        public Queue<T> Waiting { get; } = [];
+        public LinkedList<T> Waiting { get; } = [];
     }
 }
+
+/// <summary>Sagas that share places. A service that hangs then delays neither other definitions nor compensations.</summary>
+internal readonly record struct SagaLine(string Definition, bool IsCompensating);

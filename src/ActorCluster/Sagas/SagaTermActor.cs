@@ -21,6 +21,8 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     /// <summary>A timer or an event can wake all sagas together.</summary>
     private const int ReadAtOnce = 1024;
 
+    private const int WarnEveryMs = 60_000;
+
     private readonly Queue<Tracked> _inherited = [];
     private readonly Queue<(Tracked Saga, Consistency Level)> _unread = [];
     private readonly ActorPlaces<Tracked> _places;
@@ -34,6 +36,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     /// <summary>The moves heard of before the first read was answered; null after it.</summary>
     private Dictionary<string, SagaTouched>? _early = [];
     private int _reads;
+    private long _warnAtUnixMs;
 
     public SagaTermActor(IReplica replica, SagaLeader leader)
     {
@@ -152,6 +155,12 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
                 Look(_sagas[touched.Id] = new Tracked(touched.Id) { IsOfThisTerm = touched.Term.Value == _leader.Term });
             }
         }
+        else if (_places.StopWaiting(saga))
+        {
+            // It may have been canceled, and belong to another line now.
+            saga.Line = null;
+            Look(saga, Consistency.Linearizable);
+        }
         else if (saga.IsBusy)
         {
             (saga.IsTouched, saga.IsOver) = (true, touched.IsOver);
@@ -216,9 +225,8 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var hasPlace = saga.Place is not null || _places.TryTake(saga.Place = found.Saga.Definition, saga);
         saga.IsBusy = true;
-        if (!hasPlace)
+        if (saga.Line is null && !TryTakePlace(saga, new(found.Saga.Definition, found.Saga.Status == SagaStatus.Compensating)))
         {
             return;
         }
@@ -228,15 +236,28 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         saga.Actor = Context.Watch(Context.ActorOf(props, saga.Id));
     }
 
+    private bool TryTakePlace(Tracked saga, SagaLine line)
+    {
+        saga.Line = line;
+        var hasPlace = _places.TryTake(line, saga);
+        if (!hasPlace && _leader.NowUnixMs >= _warnAtUnixMs)
+        {
+            _warnAtUnixMs = _leader.NowUnixMs + WarnEveryMs;
+            _log.Warning("Sagas of {0} wait their turn: actorcluster.sagas.max-active is {1}", line.Definition, _leader.Settings.MaxActive);
+        }
+
+        return hasPlace;
+    }
+
     private void LeavePlace(Tracked saga)
     {
-        if (saga.Place is { } definition && _places.Leave(definition) is { } next)
+        if (saga.Line is { } line && _places.Leave(line) is { } next)
         {
             // Another leader may have undone the saga meanwhile, and does not expect a call that begins so late.
             Look(next, Consistency.Linearizable);
         }
 
-        saga.Place = null;
+        saga.Line = null;
     }
 
     private void Retire(SagaActor.Resting resting)
@@ -310,8 +331,8 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
         public IActorRef? Actor { get; set; }
 
-        /// <summary>The definition whose place it has or waits for; null for none.</summary>
-        public string? Place { get; set; }
+        /// <summary>Where it has a place or waits for one; null for nowhere.</summary>
+        public SagaLine? Line { get; set; }
 
         /// <summary>It is being read, waits for a place, or its actor has not stopped yet.</summary>
         public bool IsBusy { get; set; }

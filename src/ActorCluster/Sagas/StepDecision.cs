@@ -129,8 +129,10 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         // Other children are started at any limit: their definitions bound their number.
         if (wanted.Inline is null && leader.CapacityProblem() is { } full && leader.Registry.Multiplies(its))
         {
-            return FlowRules.IsPastPivot(saga)
-                ? new SagaTask.Wait(leader.NowUnixMs + LookForRoomAfterMs)
+            // To fail after the pivot is to be stuck. But those that wait may be the ones that take the room.
+            var givesUpAt = saga.ChangedUnixMs + (long)leader.Settings.StepTimeout.TotalMilliseconds;
+            return FlowRules.IsPastPivot(saga) && leader.NowUnixMs < givesUpAt
+                ? new SagaTask.Wait(Math.Min(givesUpAt, leader.NowUnixMs + LookForRoomAfterMs))
                 : Fail($"definition '{its.Name}' starts itself several times, and there is {full}", null);
         }
 
