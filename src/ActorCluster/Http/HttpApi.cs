@@ -101,6 +101,7 @@ internal static class HttpApi
         HttpContext context, RequestDelegate next, int maxBytes, ILoggingAdapter log, RequestDurations durations)
     {
         var began = Stopwatch.GetTimestamp();
+        RequestOutcome? outcome = null;
         using var span = RequestSpans.BeginHttp(context);
         try
         {
@@ -109,6 +110,7 @@ internal static class HttpApi
         }
         catch (Exception e) when (context.RequestAborted.IsCancellationRequested || e.GetBaseException() is ConnectionAbortedException)
         {
+            outcome = RequestOutcome.Canceled;
             EndCanceled(context);
         }
         catch (Exception e)
@@ -132,7 +134,7 @@ internal static class HttpApi
             RequestSpans.EndHttp(span, context);
             if (IsCounted(context))
             {
-                durations[OutcomeOf(context)].Record(Stopwatch.GetElapsedTime(began));
+                durations[outcome ?? OutcomeOf(context)].Record(Stopwatch.GetElapsedTime(began));
             }
         }
     }

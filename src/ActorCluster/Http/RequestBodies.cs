@@ -32,7 +32,7 @@ internal static class RequestBodies
             }
         }
 
-        if (body.WrittenCount == 0 && (announced > 0 || wasRead))
+        if (body.WrittenCount == 0 && (announced is null ? wasRead : announced > 0))
         {
             throw new InvalidOperationException("middleware has read the body of the request: let it call EnableBuffering first");
         }
