@@ -4,7 +4,7 @@ namespace ActorCluster.Client;
 /// <param name="Key">The key.</param>
 /// <param name="Revision">The store's revision that it belongs to. All changes of one transaction have the same.</param>
 /// <param name="Current">The key after a put; null after a deletion.</param>
-/// <param name="Previous">The key before, if it existed and <see cref="WatchOptions.WithPrevious"/> is set.</param>
+/// <param name="Previous">The key before, if it existed, is not compacted, and <see cref="WatchOptions.WithPrevious"/> is set.</param>
 public sealed record KeyChange(Bytes Key, long Revision, KeyValue? Current, KeyValue? Previous);
 
 /// <summary>What a watch covers.</summary>

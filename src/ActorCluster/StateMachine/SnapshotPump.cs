@@ -7,8 +7,8 @@ using Akka.Actor;
 namespace ActorCluster.StateMachine;
 
 /// <summary>
-/// Writes the state out between batches, a slice of about a millisecond at a time, while the apply goes on. It hands the files' actor no
-/// more than a few megabytes that are not yet written.
+/// Writes the state out between batches, a slice of a millisecond or a few at a time, while the apply goes on. It hands the files' actor
+/// no more than a few megabytes that are not yet written.
 /// </summary>
 /// <param name="settings">When a snapshot is due.</param>
 /// <param name="clock">Measures the slices.</param>
