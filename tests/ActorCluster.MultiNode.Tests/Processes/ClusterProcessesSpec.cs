@@ -32,9 +32,11 @@ public sealed class ClusterProcessesSpec : IDisposable
         }
 
         foreach (var name in (string[])["n2", "n3"]) File.WriteAllText(Path.Combine(Data, name, "node.lock"), "");
+        File.WriteAllText(Path.Combine(Data, "restore.backup.part"), "");
 
         await RunAsync(fresh: true);
 
+        Assert.Empty(Directory.GetFiles(Data, "restore.*"));
         var left = Directory.GetFiles(Data, "old", SearchOption.AllDirectories).Select(file => Path.GetFileName(Path.GetDirectoryName(file)));
         Assert.Equal(["n3-put-aside-20260101T000000Z", "notes"], left.Order(StringComparer.Ordinal));
     }

@@ -72,4 +72,15 @@ public sealed class SagaStarterTests : TestKit
         var publish = new ActorCluster.Events.Wire.Publish { Topic = "t", Events = { new ActorCluster.Events.Wire.NewEvent { Type = "x" } } };
         return _sagas.ExecuteAsync([new Operation { StartSaga = start }, new Operation { Publish = publish }]);
     }
+
+    [Fact]
+    public async Task The_refusal_of_an_unknown_definition_stays_short_among_many()
+    {
+        for (var i = 0; i < 500; i++)
+        {
+            _sagas.Registry.Register(SagaDefinition.Named($"definition-{i}").Step("pay", (_, _) => Task.FromResult("")));
+        }
+
+        Assert.InRange((await _sagas.StartAsync("s", "other", "{}")).Failure.Message.Length, 100, 1100);
+    }
 }

@@ -41,6 +41,12 @@ public sealed class NodeSettingsSpec
     public void Words_can_be_written_in_any_case(string given, string read) =>
         Assert.Equal(read, Read($"{Members}\nactorcluster.log.level = {given}").Log.Level);
 
+    [Theory]
+    [InlineData("actorcluster.memory.answer-bytes")]
+    [InlineData("actorcluster.memory.transfer-bytes")]
+    public void A_size_of_memory_whose_unit_was_forgotten_is_refused(string key) =>
+        Assert.Equal([key], Errors($"{Members}\n{key} = 64").Errors.Select(error => error.Key));
+
     /// <summary>.NET's configuration hands over an empty list as an empty text.</summary>
     [Fact]
     public void An_empty_text_is_an_empty_list() => Assert.Empty(Read($"{Members}\nactorcluster.join = \"\"").Join);
