@@ -66,16 +66,19 @@ public sealed partial class EventStore
     private static WebhookGroup? HookOf(string topic, ConsumerGroup group) =>
         group.Options.Webhook is { } hook ? new(topic, group.Name, hook, group.Options.RedeliverAfterMs) : null;
 
+    private static IEnumerable<T> Named<T>(IEnumerable<T> ordered, Func<T, string> nameOf, string prefix, string from) => ordered
+        .SkipWhile(each => string.CompareOrdinal(nameOf(each), from) < 0 || string.CompareOrdinal(nameOf(each), prefix) < 0)
+        .TakeWhile(each => nameOf(each).StartsWith(prefix, StringComparison.Ordinal));
+
     private QueryResult Answer(EventQuery query) => query switch
     {
         TopicStatusQuery { Topic: { } name } => new TopicStatuses([TopicOf(name).Status()]),
-        TopicStatusQuery all => new TopicStatuses([.. Existing
-            .SkipWhile(topic => string.CompareOrdinal(topic.Name, all.From) < 0)
-            .Where(topic => topic.Name.StartsWith(all.Prefix, StringComparison.Ordinal))
-            .Take(all.Limit)
-            .Select(topic => topic.Status())]),
-        GroupStatusQuery(var name, var wanted) => new GroupStatuses(
-            [.. TopicOf(name).Groups.Values.Where(group => wanted is null || group.Name == wanted).Select(group => group.Status())],
+        TopicStatusQuery all => new TopicStatuses(
+            [.. Named(Existing, topic => topic.Name, all.Prefix, all.From).Take(all.Limit).Select(topic => topic.Status())]),
+        GroupStatusQuery(var name, { } wanted) =>
+            new GroupStatuses(TopicOf(name).Groups.TryGetValue(wanted, out var group) ? [group.Status()] : [], LastOf(name)),
+        GroupStatusQuery(var name, _) all => new GroupStatuses(
+            [.. Named(TopicOf(name).Groups.Values, each => each.Name, all.Prefix, all.From).Take(all.Limit).Select(each => each.Status())],
             LastOf(name)),
         OffsetQuery(var name, var start) => new OffsetResult(new(TopicOf(name).Log.OffsetOf(start)), new(TopicOf(name).Log.First)),
         ReceiveDueQuery(var name, var group, var member) => GroupOf(name, group).DueFor(member),

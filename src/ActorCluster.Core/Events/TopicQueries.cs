@@ -34,7 +34,17 @@ public sealed record TopicStatus(
 }
 
 /// <summary>Asks for <see cref="GroupStatuses"/>: of the group with this name, if there is one, or of all of a topic.</summary>
-public sealed record GroupStatusQuery(string Topic, string? Group = null) : EventQuery;
+public sealed record GroupStatusQuery(string Topic, string? Group = null) : EventQuery
+{
+    /// <summary>Of all: only those whose names begin with this.</summary>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>Of all: only those from this name on.</summary>
+    public string From { get; init; } = "";
+
+    /// <summary>Of all: at most so many.</summary>
+    public int Limit { get; init; } = int.MaxValue;
+}
 
 /// <summary>Groups, ordered by name, and their topic's last offset.</summary>
 public sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Last) : QueryResult;

@@ -10,12 +10,14 @@ namespace ActorCluster.Server.Cli;
 internal static class TopicCommand
 {
     private static readonly string[] Fields = ["topic", "firstOffset", "lastOffset", "events", "bytes", "groups"];
+    private static readonly Option<string?> Prefix = Text("--prefix", "Only topics whose names begin with this");
 
     public static Command Create() => new("topic", "Creates, shows and deletes topics, and sets what they keep")
     {
         Configure(),
-        new Command("list", "Lists the topics")
-            .Reading((get, _) => get("/v1/topics"), answer => PrintTable(answer.GetProperty("topics"), Fields)),
+        new Command("list", "Lists the topics") { Prefix }.Reading(
+            (get, parsed) => get($"/v1/topics?prefix={Uri.EscapeDataString(parsed.GetValue(Prefix) ?? "")}"),
+            answer => PrintTable(answer.GetProperty("topics"), Fields)),
         new Command("show", "Shows a topic and its options") { Topic }
             .Reading((get, parsed) => get(parsed.TopicPath()), answer => PrintFields(answer, Fields)),
         new Command("delete", "Deletes a topic with its events and groups") { Topic }

@@ -78,7 +78,7 @@ internal static class AccessTable
         ["POST /v1/read-models/{name}/resume"] = Root,
         ["POST /v1/read-models/{name}/skip"] = Root,
 
-        ["GET /v1/topics"] = Needs(Read, "+topics/*"),
+        ["GET /v1/topics"] = Request(CheckTopicPrefix),
         ["POST /v1/topics/{topic}/events"] = Needs(Write, "+topics/{topic}"),
         ["GET /v1/topics/{topic}/events"] = Needs(Read, "+topics/{topic}") with { IsStream = true },
         ["GET /v1/topics/{topic}/groups/{group}"] = Needs(Read, "+topics/{topic}"),

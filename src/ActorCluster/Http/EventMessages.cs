@@ -68,7 +68,11 @@ internal sealed record FetchedReply(
 
 internal sealed record ReceivedReply(long Generation, long RedeliverAfterMs, IEnumerable<EventReply> Events);
 
-internal sealed record GroupsReply(IEnumerable<GroupReply> Groups);
+internal sealed record TopicsReply(
+    IEnumerable<TopicStatus> Topics, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Next = null);
+
+internal sealed record GroupsReply(
+    IEnumerable<GroupReply> Groups, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Next = null);
 
 internal sealed record DeliveryReply(string Member, long LastOffset, DateTimeOffset Until);
 

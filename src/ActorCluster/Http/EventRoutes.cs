@@ -54,7 +54,8 @@ internal static class EventRoutes
 
     private static void MapTopics(IEndpointRouteBuilder web, EventsApi api)
     {
-        web.Route("GET", "/v1/topics", api.TopicsAsync, new("listTopics", "Lists the topics", typeof(TopicStatuses)) { IsRead = true });
+        web.Route("GET", "/v1/topics", api.TopicsAsync,
+            new("listTopics", "Lists the topics", typeof(TopicsReply)) { Query = NamePage.Parameters, IsRead = true });
         web.Strict("GET", Topic, api.TopicAsync, new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
         web.Strict("PUT", Topic, api.ConfigureAsync,
             new("configureTopic", "Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions))
@@ -96,7 +97,7 @@ internal static class EventRoutes
     private static void MapGroups(IEndpointRouteBuilder web, GroupsApi api)
     {
         web.Strict("GET", Topic + "/groups", api.ListAsync,
-            new("listGroups", "Lists a topic's consumer groups", typeof(GroupsReply)) { IsRead = true });
+            new("listGroups", "Lists a topic's consumer groups", typeof(GroupsReply)) { Query = NamePage.Parameters, IsRead = true });
         web.Route("GET", Group, api.ShowAsync, new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
         web.Strict("PUT", Group, api.ConfigureAsync,
             new("configureGroup", "Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions))

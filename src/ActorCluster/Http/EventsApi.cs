@@ -12,8 +12,10 @@ internal sealed class EventsApi(ClusterNode node)
 {
     public async Task TopicsAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new TopicStatusQuery());
-        await HttpReads.WriteAsync(context, answer, answer.Result!);
+        var page = NamePage.Of(context);
+        var answer = await node.ReadAsync(context, new TopicStatusQuery { Prefix = page.Prefix, From = page.From, Limit = page.ToRead });
+        var topics = ((TopicStatuses)answer.Result!).Topics;
+        await HttpReads.WriteAsync(context, answer, new TopicsReply(topics.Take(page.Limit), page.Next(topics, each => each.Topic)));
     }
 
     public async Task TopicAsync(HttpContext context)

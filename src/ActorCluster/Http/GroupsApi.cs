@@ -9,9 +9,12 @@ internal sealed class GroupsApi(ClusterNode node)
 {
     public async Task ListAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new GroupStatusQuery(context.Topic()));
+        var page = NamePage.Of(context);
+        var query = new GroupStatusQuery(context.Topic()) { Prefix = page.Prefix, From = page.From, Limit = page.ToRead };
+        var answer = await node.ReadAsync(context, query);
         var (groups, last) = (GroupStatuses)answer.Result!;
-        await HttpReads.WriteAsync(context, answer, new GroupsReply(groups.Select(group => ReplyOf(context, group, last))));
+        var shown = groups.Take(page.Limit).Select(group => ReplyOf(context, group, last));
+        await HttpReads.WriteAsync(context, answer, new GroupsReply(shown, page.Next(groups, each => each.Group)));
     }
 
     /// <summary>A group that does not exist stands at 0.</summary>

@@ -107,6 +107,7 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("POST /v1/commands", Root, "{operations:[{auth:{kind:'ADD_ROLE',role:'r'}}]}"),
 
         new("GET /v1/topics", "read +topics/*"),
+        new("GET /v1/topics?prefix=t", "read +topics/t*"),
         new("POST /v1/topics/{topic}/events", "write +topics/topic", "{data:1}"),
         new("GET /v1/topics/{topic}/events", "read +topics/topic"),
         new("GET /v1/topics/{topic}/groups/{group}", "read +topics/topic"),

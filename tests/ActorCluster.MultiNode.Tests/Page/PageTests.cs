@@ -139,6 +139,15 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
     }
 
     [FactNeeding("chromium")]
+    public async Task The_groups_of_a_topic_come_in_pages()
+    {
+        await Task.WhenAll(Enumerable.Range(10, 51).Select(i => host.Node.Topics.ConfigureGroupAsync("crowded", $"g{i}", new())));
+        var page = await browser.OpenAsync($"{host.Own}/#/topic?name=crowded");
+        await page.Locator(".pager a[href*=after]").PressAsync("Enter");
+        await Expect(page.Locator("tbody td:first-child")).ToHaveTextAsync(["g60"]);
+    }
+
+    [FactNeeding("chromium")]
     public async Task Requests_of_clients_appear_in_the_lines()
     {
         var page = await browser.OpenAsync(host.Own);

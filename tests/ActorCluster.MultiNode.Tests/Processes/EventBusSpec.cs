@@ -150,6 +150,8 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
         Assert.Contains("{\"h\":\"a=b\"}", await RunAsync("subscribe", "cli", "--group", "g", "--exclusive", "--count", "1"));
         Assert.Equal("the next offset is 1", await RunAsync("group", "seek", "cli", "g", "first"));
         Assert.Matches("cli +g +0 +1 ", await RunAsync("group", "list"));
+        Assert.Contains("cli ", await RunAsync("topic", "list", "--prefix", "cl"));
+        Assert.DoesNotContain("cli ", await RunAsync("topic", "list", "--prefix", "cl&"));
         Assert.Equal("deleted", await RunAsync("topic", "delete", "cli"));
     }
 

@@ -24,6 +24,30 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
             "\"data\":1,\"messageId\":\"a\",\"headers\":{\"Größe\":\"ä\\n\"}}", $"{Assert.Single(await PageAsync("ids/events"))}");
     }
 
+    [Theory]
+    [InlineData("paged-", "/v1/topics?prefix=paged-", "topics", "topic")]
+    [InlineData("with-groups/groups/paged-", "with-groups/groups?prefix=paged-", "groups", "group")]
+    public async Task A_list_comes_in_pages(string path, string list, string field, string name)
+    {
+        foreach (var each in new[] { path[..^1], $"{path}b", $"{path}a", $"{path}a.", $"{path}B", $"{path[..^1]}s" })
+        {
+            await node.CallAsync(201, $"PUT {each}", "{}");
+        }
+
+        Assert.Equal("paged-B paged-a paged-a. paged-b", await ListAsync(""));
+        Assert.Equal("paged-B paged-a, next paged-a", await ListAsync("&limit=2"));
+        Assert.Equal("paged-a. paged-b", await ListAsync("&limit=2&after=paged-a"));
+        Assert.Equal("", await ListAsync("&limit=99999999999&after=paged-b"));
+        await node.CallAsync(400, $"GET {list}&limit=0");
+
+        async Task<string> ListAsync(string query)
+        {
+            var page = await node.CallAsync(200, $"GET {list}{query}");
+            var names = string.Join(' ', page.GetProperty(field).EnumerateArray().Select(each => each.GetProperty(name).GetString()));
+            return page.TryGetProperty("next", out var next) ? $"{names}, next {next}" : names;
+        }
+    }
+
     [Fact]
     public async Task An_idempotency_key_names_the_events_of_all_batches()
     {

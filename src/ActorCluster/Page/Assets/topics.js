@@ -83,23 +83,26 @@ const eventTable = events => table([
 export const topic = {
   tab: 'Topics',
   head: ({ name, to }) => heading(name, search('topic', { name }, 'Show', field('Up to offset', 'to', to, { inputmode: 'numeric' }))),
-  async load({ name, to }, earlier) {
+  async load({ name, to, after }, earlier) {
     const upTo = to ? Number(to.replaceAll(',', '')) : Number.MAX_SAFE_INTEGER;
     if (!Number.isInteger(upTo)) {
       throw new Error(`The offset is "${to}"; it must be a whole number.`);
     }
-    const [status, { groups }] = await Promise.all([get(path`v1/topics/${name}`), get(path`v1/topics/${name}/groups`)]);
+    const [status, { groups, next }] =
+      await Promise.all([get(path`v1/topics/${name}`), get(path`v1/topics/${name}/groups`, { after, limit: pageSize })]);
     const known = earlier?.status.lastOffset <= status.lastOffset ? earlier.events : [];
-    return { status, groups, events: await eventsUpTo(status, Math.min(upTo, status.lastOffset), known) };
+    return { status, groups, next, events: await eventsUpTo(status, Math.min(upTo, status.lastOffset), known) };
   },
-  body: ({ status, groups, events }, { name, to }) => [
+  body: ({ status, groups, next, events }, { name, to, after }) => [
     h('div', { class: 'card' }, facts({
       'Events': number(status.events),
       'First offset': number(status.firstOffset),
       'Last offset': number(status.lastOffset),
       'Size': bytes(status.bytes),
     })),
-    section('Consumer groups', groupTable(name, groups)),
+    section('Consumer groups', groupTable(name, groups), pager(
+      after && link('First groups', 'topic', { name, to }),
+      next && link('More groups', 'topic', { name, to, after: next }))),
     section(to ? 'Events' : 'Live tail', eventTable(events), pager(
       to && link('Live tail', 'topic', { name }),
       events[0]?.offset > status.firstOffset && link('Older', 'topic', { name, to: events[0].offset - 1 }))),
