@@ -10,7 +10,7 @@ namespace ActorCluster.Client;
 internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptions options)
 {
     private readonly string _name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
-    private readonly Attempts _fetches = new(calls, Repetition.Idempotent);
+    private readonly Attempts _fetches = new(calls, Repetition.Idempotent) { Waits = true };
     private long _fetched;
     private long _acknowledged;
 
@@ -21,9 +21,8 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
     /// <returns>The events, and whether another member has some.</returns>
     public async Task<(IReadOnlyList<ConsumedEvent> Events, bool IsBusy)> FetchAsync(CancellationToken cancellation)
     {
-        var request = Fetch(options.MaxEvents, options.RedeliverAfter, (int)BatchRules.Wait.TotalMilliseconds);
-        var turn = calls.Turn;
-        var answer = await _fetches.RunAsync(node => node.SendAsync(request, cancellation), cancellation).ConfigureAwait(false);
+        var (turn, attempts) = (calls.Turn, 0);
+        var answer = await _fetches.RunAsync(AskAsync, cancellation).ConfigureAwait(false);
         if (answer.TryGetProperty("noLeader", out _))
         {
             calls.MoveOn(turn);
@@ -38,6 +37,10 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
         }
 
         return (events, answer.GetProperty("busyWith").ValueKind == JsonValueKind.String);
+
+        // A repeated request does not wait: the time for repetitions would pass at a node that is well.
+        Task<JsonElement> AskAsync(NodeCalls node) => node.SendAsync(
+            Fetch(options.MaxEvents, options.RedeliverAfter, attempts++ == 0 ? (int)BatchRules.Wait.TotalMilliseconds : 0), cancellation);
     }
 
     /// <summary>Moves the group's position.</summary>

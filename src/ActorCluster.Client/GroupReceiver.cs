@@ -38,7 +38,7 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
     private Task<JsonElement> AskAsync(bool isFirst, CancellationToken cancellation)
     {
         var rejoin = isFirst;
-        return new Attempts(calls, Repetition.Idempotent).RunAsync(AskAtAsync, cancellation);
+        return new Attempts(calls, Repetition.Idempotent) { Waits = true }.RunAsync(AskAtAsync, cancellation);
 
         async Task<JsonElement> AskAtAsync(NodeCalls node)
         {

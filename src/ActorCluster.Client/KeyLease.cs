@@ -18,6 +18,7 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>Canceled with <see cref="Lost"/>, but without the application's callbacks, which may block.</summary>
     private readonly CancellationTokenSource _ended = new();
     private readonly Task _keeping;
+    private readonly Lock _renewed = new();
 
     /// <summary>The time counts from the request, not from the answer: the lease is lost here before it ends in the cluster.</summary>
     private long _askedAt;
@@ -140,35 +141,62 @@ public sealed class KeyLease : IAsyncDisposable
             var untilDue = Left - (2 * third);
             await Task.Delay(AtMostLeft(untilDue > RetryAfter ? untilDue : RetryAfter), Ended)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!Ended.IsCancellationRequested && !await TryRenewAsync(AtMostLeft(third / 2)).ConfigureAwait(false))
+            if (!Ended.IsCancellationRequested)
             {
-                break;
+                await RenewWithinAsync(AtMostLeft(third / 2)).ConfigureAwait(false);
             }
         }
 
         GiveUp();
     }
 
-    /// <param name="within">A node that takes longer is given up, so that there is time to ask the others.</param>
-    /// <returns>False if further attempts are of no use.</returns>
-    private async Task<bool> TryRenewAsync(TimeSpan within)
+    /// <param name="patience">After this time the next node is asked too. A later answer still counts.</param>
+    private async Task RenewWithinAsync(TimeSpan patience)
     {
-        var (turn, asked, request) = (_calls.Turn, Stopwatch.GetTimestamp(), new LeaseRequest { Id = Id });
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ended);
-        patience.CancelAfter(within);
+        var turn = _calls.Turn;
+        try
+        {
+            await RenewAsync(turn).WaitAsync(patience, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            _calls.MoveOn(turn);
+        }
+    }
+
+    private async Task RenewAsync(int turn)
+    {
+        var (asked, request) = (Stopwatch.GetTimestamp(), new LeaseRequest { Id = Id });
+        using var useless = CancellationTokenSource.CreateLinkedTokenSource(Ended);
+        useless.CancelAfter(TimeToLive < LongestWait ? TimeToLive : LongestWait);
         try
         {
             var answer = await _calls.NodeAt(turn)
-                .CallAsync("/etcdserverpb.Lease/LeaseKeepAlive", request, LeaseResponse.Parser, level: null, patience.Token)
+                .CallAsync("/etcdserverpb.Lease/LeaseKeepAlive", request, LeaseResponse.Parser, level: null, useless.Token)
                 .ConfigureAwait(false);
-            (_askedAt, LastFailure) = (asked, null);
-            return answer.Ttl > 0;
+            LastFailure = null;
+            if (answer.Ttl <= 0)
+            {
+                GiveUp();
+                return;
+            }
+
+            lock (_renewed)
+            {
+                Volatile.Write(ref _askedAt, Math.Max(_askedAt, asked));
+            }
         }
-        catch (Exception cause) when (cause is CallFailedException or OperationCanceledException or ObjectDisposedException)
+        catch (ObjectDisposedException)
+        {
+            GiveUp();
+        }
+        catch (Exception cause) when (cause is CallFailedException or OperationCanceledException)
         {
             LastFailure = (cause as CallFailedException)?.Message ?? LastFailure;
-            _calls.MoveOn(turn);
-            return cause is not ObjectDisposedException;
+            if (!Ended.IsCancellationRequested)
+            {
+                _calls.MoveOn(turn);
+            }
         }
     }
 }

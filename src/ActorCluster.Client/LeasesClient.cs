@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
+using Google.Protobuf;
 
 namespace ActorCluster.Client;
 
@@ -32,7 +33,19 @@ public sealed class LeasesClient
     public Task<KeyLease> KeepAliveAsync(long id, CancellationToken cancellationToken = default) =>
         BeginAsync("LeaseKeepAlive", new LeaseRequest { Id = id }, keepAlive: true, cancellationToken);
 
-    private Task<KeyLease> BeginAsync(string method, Google.Protobuf.IMessage request, bool keepAlive, CancellationToken cancellation) =>
+    private async Task<KeyLease> BeginAsync(string method, IMessage request, bool keepAlive, CancellationToken cancellation)
+    {
+        var (lease, asked) = await AskAsync(method, request, cancellation).ConfigureAwait(false);
+        if (keepAlive && Stopwatch.GetElapsedTime(asked).TotalSeconds > lease.Ttl / 2.0)
+        {
+            // The time counts from the request, which may have waited for an election.
+            (lease, asked) = await AskAsync("LeaseKeepAlive", new LeaseRequest { Id = lease.Id }, cancellation).ConfigureAwait(false);
+        }
+
+        return new KeyLease(_calls, lease.Id, TimeSpan.FromSeconds(lease.Ttl), asked, keepAlive);
+    }
+
+    private Task<(LeaseResponse Lease, long AskedAt)> AskAsync(string method, IMessage request, CancellationToken cancellation) =>
         new Attempts(_calls, Repetition.Read).RunAsync(
             async node =>
             {
@@ -40,7 +53,7 @@ public sealed class LeasesClient
                 var lease = await node.CallAsync($"/etcdserverpb.Lease/{method}", request, LeaseResponse.Parser, level: null, cancellation)
                     .ConfigureAwait(false);
                 return lease.Ttl > 0
-                    ? new KeyLease(_calls, lease.Id, TimeSpan.FromSeconds(lease.Ttl), asked, keepAlive)
+                    ? (lease, asked)
                     : throw new ActorClusterException(ErrorCodes.NotFound, $"lease {lease.Id:x16} has ended, or never existed");
             },
             cancellation);

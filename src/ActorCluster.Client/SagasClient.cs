@@ -20,7 +20,7 @@ public sealed class SagasClient
     /// <param name="id">The saga's ID; null: a new one.</param>
     /// <param name="cancellationToken">Gives up. The saga may begin nevertheless.</param>
     /// <returns>The saga's ID.</returns>
-    /// <exception cref="OutcomeUnknownException">It may or may not begin. Start it again with the same ID.</exception>
+    /// <exception cref="OutcomeUnknownException">It may or may not begin. If you gave an ID, start it again with that.</exception>
     /// <exception cref="ActorClusterException">It was refused.</exception>
     public Task<string> StartAsync(
         string definition, object? input = null, string? id = null, CancellationToken cancellationToken = default) =>
@@ -135,7 +135,7 @@ public sealed class SagasClient
     /// <param name="id">The new saga's ID; null: a new one.</param>
     /// <param name="cancellationToken">Gives up. The saga may begin nevertheless.</param>
     /// <returns>The new saga's ID.</returns>
-    /// <exception cref="OutcomeUnknownException">It may or may not begin. Start it again with the same ID.</exception>
+    /// <exception cref="OutcomeUnknownException">It may or may not begin. If you gave an ID, start it again with that.</exception>
     /// <exception cref="ActorClusterException">It was refused, or there is no such earlier saga.</exception>
     public async Task<string> StartAgainAsync(string earlier, string? id = null, CancellationToken cancellationToken = default)
     {

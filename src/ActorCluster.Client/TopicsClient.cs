@@ -115,7 +115,10 @@ public sealed partial class TopicsClient
                 var fetched = Stopwatch.GetTimestamp();
                 if (isBusy || events is [var first, ..] && first.Offset <= handedOut)
                 {
+                    // The pause uses up the time for which events are held, so they are fetched anew.
                     await Task.Delay(isBusy ? BusyPause : RedeliveryPause, cancellationToken).ConfigureAwait(false);
+                    handedOut = 0;
+                    continue;
                 }
 
                 foreach (var next in events)

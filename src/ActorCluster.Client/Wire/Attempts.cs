@@ -26,6 +26,9 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 /// <param name="longestPause">Pauses double up to this.</param>
 internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetition, TimeSpan shortestPause, TimeSpan longestPause)
 {
+    /// <summary>A node that is cut off holds a call for seconds. A caller with a shorter deadline never sees it fail.</summary>
+    private static readonly TimeSpan AnswerExpectedWithin = TimeSpan.FromMilliseconds(200);
+
     private readonly Dictionary<int, string> _unreachable = [];
     private readonly HashSet<int> _round = [];
     private readonly HashSet<int> _timedOut = [];
@@ -34,6 +37,9 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     private TimeSpan? _pause;
     private bool _mayBeDone;
     private int _spared;
+
+    /// <summary>Whether the call asks the node to wait, so that a long silence is no fault.</summary>
+    public bool Waits { get; init; }
 
     /// <summary>A living node has sent this call away. Its time begins anew, and it comes back before it gives up.</summary>
     public void SpareOneRound() => (_spared, _firstFailure) = (cluster.Count, null);
@@ -45,6 +51,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
         while (true)
         {
             _turn = cluster.Turn;
+            var began = Stopwatch.GetTimestamp();
             try
             {
                 var result = await attempt(cluster.NodeAt(_turn)).ConfigureAwait(false);
@@ -54,6 +61,11 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
             catch (CallFailedException e)
             {
                 await AfterAsync(e, cancellation).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!Waits && Stopwatch.GetElapsedTime(began) > AnswerExpectedWithin)
+            {
+                cluster.MoveOn(_turn);
+                throw;
             }
         }
     }
@@ -114,8 +126,9 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     {
         var message = failure.IsUnreachable ? string.Join("; ", _unreachable.Values.Append(failure.Message).Distinct()) : failure.Message;
 
-        // A node refuses for lack of room before it looks whether an earlier attempt was done.
-        var saysNothing = failure.IsWorthRepeating || failure.MayBeDone || failure.Code == ErrorCodes.NoSpace;
+        // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done.
+        var saysNothing = failure.IsWorthRepeating || failure.MayBeDone
+            || failure.Code is ErrorCodes.NoSpace or ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied;
         return _mayBeDone && saysNothing ? new OutcomeUnknownException(message)
             : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
     }

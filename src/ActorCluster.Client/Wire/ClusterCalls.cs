@@ -19,6 +19,7 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
         handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
         _connections = new OpenConnections(handler);
         _http = new HttpMessageInvoker(credentials.Apply(handler));
+        SilentEndpoints.Watch(handler);
         _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http, limit))];
         RetryFor = retryFor;
     }
