@@ -18,6 +18,7 @@ internal sealed class ClientWatch : KeyWatch
         : base(KeysOf(request), request.StartRevision == 0 ? view.Revision.Next : new Revision(request.StartRevision), wake)
     {
         (Id, Request, _compacted) = (id, request, view.Compacted);
+        Told = Next.Value - 1;
         (SkipsPuts, SkipsDeletions) = (request.Filters.Contains(FilterType.Noput), request.Filters.Contains(FilterType.Nodelete));
     }
 
@@ -27,6 +28,9 @@ internal sealed class ClientWatch : KeyWatch
 
     /// <summary>Whether it got events since progress was last due.</summary>
     public bool HadEvents { get; set; }
+
+    /// <summary>The revision after which its client would go on at another node.</summary>
+    public long Told { get; set; }
 
     /// <summary>An empty key stands for the smallest one.</summary>
     public static KeyRange KeysOf(WatchCreateRequest request) =>

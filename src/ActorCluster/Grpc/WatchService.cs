@@ -10,7 +10,8 @@ internal sealed class WatchService(ClusterNode node, LongCalls calls) : Watch.Wa
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
         using var stream = new WatchStream(node, await BatchedWriter.OpenAsync(context));
-        await calls.RunAsync(context, ReceiveAsync, stream.SendChangesAsync, stream.SendProgressByTimeAsync);
+        await calls.RunAsync(
+            context, ReceiveAsync, stream.SendChangesAsync, stream.SendProgressByTimeAsync, stream.SendProgressAfterCompactionsAsync);
 
         // The watches go on after the client has sent its last request.
         async Task ReceiveAsync(CancellationToken cancellationToken)

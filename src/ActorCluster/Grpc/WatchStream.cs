@@ -19,6 +19,8 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     private readonly Dictionary<long, ClientWatch> _watches = [];
     private readonly Channel<KeyWatch> _woken = Channel.CreateUnbounded<KeyWatch>(new UnboundedChannelOptions { SingleReader = true });
     private readonly SemaphoreSlim _turn = new(1);
+    private readonly TaskCompletionSource _wantsProgress = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _nextCompaction = node.View.KeyFeed.NextCompaction;
     private long _nextId;
     private (ClientWatch Watch, List<KeyChange> Changes, List<ReadOnlyMemory<byte>>[] Encoded)? _last;
 
@@ -71,12 +73,34 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
             var view = _feed.Latest;
             foreach (var watch in _watches.Values.Where(watch => watch.Request.ProgressNotify && HasBegun(watch, view)).ToList())
             {
-                if (!watch.HadEvents && await SendAllAsync(watch, view, cancellationToken))
+                if (!watch.HadEvents)
                 {
-                    await writer.WriteAsync(Response(watch.Id, view), cancellationToken);
+                    await TellAsync(watch, view, cancellationToken);
                 }
 
                 watch.HadEvents = false;
+            }
+        }
+    }
+
+    /// <summary>A client whose last news is older than a compaction cannot go on at another node, though it has missed nothing.</summary>
+    public async Task SendProgressAfterCompactionsAsync(CancellationToken cancellationToken)
+    {
+        await _wantsProgress.Task.WaitAsync(cancellationToken);
+        while (true)
+        {
+            await _nextCompaction.WaitAsync(cancellationToken);
+            _nextCompaction = _feed.NextCompaction;
+            await InTurnAsync(TellEndangeredAsync, cancellationToken);
+        }
+
+        async ValueTask TellEndangeredAsync()
+        {
+            var view = _feed.Latest;
+            var middle = (view.Compacted.Value + view.Revision.Value) / 2;
+            foreach (var watch in _watches.Values.Where(watch => watch.Request.ProgressNotify && watch.Told < middle).ToList())
+            {
+                await TellAsync(watch, view, cancellationToken);
             }
         }
     }
@@ -121,6 +145,11 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         var isCompacted = watch.Next < view.Compacted;
         _watches.Add(watch.Id, watch);
         _feed.Open(watch);
+        if (request.ProgressNotify)
+        {
+            _wantsProgress.TrySetResult();
+        }
+
         if (isCompacted)
         {
             await EndAsync(watch, view.Compacted.Value, cancellationToken);
@@ -189,6 +218,15 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         }
     }
 
+    private async ValueTask TellAsync(ClientWatch watch, ChangeView view, CancellationToken cancellationToken)
+    {
+        if (await SendAllAsync(watch, view, cancellationToken))
+        {
+            watch.Told = view.Revision.Value;
+            await writer.WriteAsync(Response(watch.Id, view), cancellationToken);
+        }
+    }
+
     /// <returns>Whether the watch goes on.</returns>
     private async ValueTask<bool> SendAllAsync(ClientWatch watch, ChangeView view, CancellationToken cancellationToken)
     {
@@ -224,8 +262,8 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         if (changes.Count > 0)
         {
             // Some clients resume after the header's revision, so it must not be ahead of what they were sent.
-            watch.HadEvents = true;
-            var head = new WatchResponse { Header = node.Header(watch.Next.Value - 1), WatchId = watch.Id };
+            (watch.HadEvents, watch.Told) = (true, watch.Next.Value - 1);
+            var head = new WatchResponse { Header = node.Header(watch.Told), WatchId = watch.Id };
             foreach (var events in Encode(watch, changes))
             {
                 await writer.WriteAsync(head, events, cancellationToken);

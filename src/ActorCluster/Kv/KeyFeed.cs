@@ -11,9 +11,12 @@ internal sealed class KeyFeed
     private readonly IdleWatches<KeyWatch> _idle = new();
     private readonly Lock _gate = new();
     private volatile ChangeView _latest = ChangeView.Empty;
+    private volatile TaskCompletionSource _compacted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _count;
 
     public ChangeView Latest => _latest;
+
+    public Task NextCompaction => _compacted.Task;
 
     /// <summary>How many watches are open.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -24,8 +27,13 @@ internal sealed class KeyFeed
         List<KeyWatch> woken;
         lock (_gate)
         {
+            var isCompacted = view.Compacted > _latest.Compacted;
             _latest = view;
             woken = _idle.Advance(view);
+            if (isCompacted)
+            {
+                Interlocked.Exchange(ref _compacted, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            }
         }
 
         woken.ForEach(watch => watch.Wake());

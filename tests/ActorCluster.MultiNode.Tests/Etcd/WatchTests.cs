@@ -22,6 +22,17 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
     }
 
     [Fact]
+    public async Task A_quiet_watch_is_told_the_revision_before_compactions_pass_what_it_knows()
+    {
+        var first = await _calls.PutAsync("busy");
+        using var quiet = await _calls.WatchAsync(new() { Key = Bytes("quiet"), ProgressNotify = true });
+        var last = (await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => _calls.PutAsync("busy")))).Max();
+        await _calls.Kv.CompactAsync(new() { Revision = first });
+        var progress = await NextAsync(quiet.ResponseStream);
+        Assert.Equal((last, 0), (progress.Header.Revision, progress.Events.Count));
+    }
+
+    [Fact]
     public async Task Watches_of_one_stream_have_their_own_ids_and_end_alone()
     {
         var create = new WatchCreateRequest { Key = Bytes("ids"), WatchId = 7 };
