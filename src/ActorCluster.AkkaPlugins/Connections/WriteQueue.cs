@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Client;
 
@@ -52,6 +53,22 @@ internal sealed class WriteQueue(ConnectionSettings settings, Func<Changes, Task
             catch (Exception failure)
             {
                 batch.ForEach(each => each.Done.TrySetException(failure));
+                if (failure is ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.OutcomeUnknown })
+                {
+                    FailOverdue(failure.Message);
+                }
+            }
+        }
+    }
+
+    /// <summary>In an outage each batch takes the whole timeout, and the last of many actors would wait for all of them.</summary>
+    private void FailOverdue(string reason)
+    {
+        lock (_waiting)
+        {
+            while (_waiting.TryPeek(out var next) && Stopwatch.GetElapsedTime(next.Since) > settings.Timeout)
+            {
+                _waiting.Dequeue().Done.SetException(new ActorClusterException(ErrorCodes.Unavailable, reason));
             }
         }
     }
@@ -76,6 +93,8 @@ internal sealed class WriteQueue(ConnectionSettings settings, Func<Changes, Task
 
     private sealed record Waiting(Change Change, int Bytes, TaskCompletionSource Done)
     {
+        public long Since { get; } = Stopwatch.GetTimestamp();
+
         public void Answer(Outcome outcome)
         {
             if (outcome.Code.Length == 0)

@@ -149,6 +149,17 @@ public sealed class JournalTests(PluginNode node) : IClassFixture<PluginNode>, I
     }
 
     [Fact]
+    public async Task In_an_outage_writes_that_have_waited_for_the_timeout_fail_without_being_sent()
+    {
+        using var relay = new Relay(node.Served.Client);
+        relay.LoseAll();
+        using var app = node.NewApp(relay.Hocon + "akka.actorcluster.timeout = 1s");
+        var replies = await Task.WhenAll(Enumerable.Range(0, 12).Select(i => app.WriteAsync(App.Atomic($"a{i}", 1, new byte[200_000]))));
+        var causes = replies.Select(reply => Assert.IsType<WriteMessageFailure>(reply[0]).Cause);
+        Assert.InRange(causes.Count(cause => cause is OutcomeUnknownException), 0, 10);
+    }
+
+    [Fact]
     public async Task A_large_batch_lets_a_later_write_of_another_actor_pass()
     {
         using var app = node.NewApp("akka.actorcluster.max-write-bytes = 8KiB");
