@@ -33,7 +33,7 @@ public sealed partial class ClusterNode
 
     /// <summary>
     /// Changes the members. The leader does it, wherever that is; while none is known, or it cannot begin yet, the request waits.
-    /// Ends at the latest after <see cref="RequestSettings.Timeout"/>.
+    /// Ends at the latest after <see cref="RequestSettings.Timeout"/>; a removal first copies registers and shared data.
     /// </summary>
     /// <param name="change">What is to change; a new member's id must be fresh.</param>
     /// <param name="cancellationToken">Ends the wait, not the change.</param>
@@ -46,12 +46,15 @@ public sealed partial class ClusterNode
             return Task.FromResult(new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.InUse, taken, Members));
         }
 
-        return change is ConfigurationChange.Remove ? RemoveAsync(change, cancellationToken) : ChangeAsync(change, cancellationToken);
+        return change is ConfigurationChange.Remove removal
+            ? RemoveAsync(removal, cancellationToken)
+            : ChangeAsync(change, cancellationToken);
     }
 
-    /// <summary>Before a voter may go every register must be accepted by a majority of the present ones.</summary>
-    private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange change, CancellationToken cancellationToken)
+    /// <summary>Before a voter may go every register must be accepted by a majority of the present ones, and shared data be copied.</summary>
+    private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange.Remove change, CancellationToken cancellationToken)
     {
+        var handover = _features.HandOverSharedAsync(System, change.Name);
         if (!await Registers.MoveAsync())
         {
             const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
@@ -59,7 +62,9 @@ public sealed partial class ClusterNode
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, Text, Members);
         }
 
-        return await ChangeAsync(change, cancellationToken);
+        return await handover is { } problem
+            ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, problem, Members)
+            : await ChangeAsync(change, cancellationToken);
     }
 
     private Task<MembershipAnswer> ChangeAsync(ConfigurationChange change, CancellationToken cancellationToken)

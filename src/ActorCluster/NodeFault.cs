@@ -49,7 +49,8 @@ internal sealed class NodeFault(ActorSystem system)
         var first = Interlocked.CompareExchange(ref _failure, new NodeFailure(what, cause, kind), null) is null;
         if (first)
         {
-            system.Log.Error(cause, "FATAL: {0}. The node stops; nothing that it acknowledged is lost.", what);
+            var promise = kind == NodeFailureKind.Removed ? "" : "; nothing that it acknowledged is lost";
+            system.Log.Error(cause, "FATAL: {0}. The node stops{1}.", what, promise);
             _ = system.Terminate();
         }
         else if (cause is not null)

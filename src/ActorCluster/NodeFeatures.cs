@@ -1,4 +1,5 @@
 using ActorCluster.Breakers;
+using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Events;
 using ActorCluster.Kv;
@@ -119,8 +120,16 @@ internal sealed class NodeFeatures
     /// <summary>For the node's regular checkup.</summary>
     public IEnumerable<string> Check() => _blocked?.Check() ?? [];
 
-    public IEnumerable<string> Warnings() =>
-        _sharedParts is { HasFailed: true } ? ["shared data cannot be used at this node: its log says why"] : [];
+    public IEnumerable<string> Warnings() => _sharedParts switch
+    {
+        { HasFailed: true } => ["shared data cannot be used at this node: its log says why"],
+        { IsStalled: true } => ["this node's copy of shared data is new, and counts for reads at a majority once a majority has filled it"],
+        _ => [],
+    };
+
+    /// <inheritdoc cref="SharedTransfer.HandOverAsync" />
+    public Task<string?> HandOverSharedAsync(ActorSystem system, NodeId leaving) =>
+        _sharedParts is null ? Task.FromResult<string?>(null) : new SharedTransfer(_sharedParts, system).HandOverAsync(leaving);
 
     /// <summary>Starts what is no part of the replicated state, and needs remoting and gossip.</summary>
     /// <param name="system">The node's.</param>

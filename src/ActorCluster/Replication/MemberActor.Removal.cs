@@ -40,6 +40,9 @@ internal sealed partial class MemberActor
         _parts.Fault.Report(
             $"{_self} was removed from the cluster, {how}; "
             + $"its data in {_parts.Settings.DataDirectory} is of no use any more and can be deleted. "
+            + (File.Exists(DataDirectory.SharedFile(_parts.Settings))
+                ? "If it was away at its removal, shared data that only this node had are lost with it. "
+                : "")
             + "If 'member repair' was interrupted, repeat it",
             null,
             NodeFailureKind.Removed);

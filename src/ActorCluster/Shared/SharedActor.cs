@@ -25,7 +25,10 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     private readonly Dictionary<long, SharedRequest> _waiting = [];
     private readonly SharedPeers _peers;
     private readonly Queue<SharedListing> _listings = new();
+    private readonly CancellationTokenSource _stopped = new();
     private IActorRef _replicator = ActorRefs.Nobody;
+    private IActorRef _pages = ActorRefs.Nobody;
+    private HeldReads _reads = null!;
     private Writer _self;
     private long _lastRequest;
     private string? _failure;
@@ -39,16 +42,17 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         var system = (ExtendedActorSystem)Context.System;
-        if (system.Settings.Config.GetString($"akka.cluster.distributed-data.durable.{SharedStore.FileKey}") is not { Length: > 0 })
+        if (!SharedStore.IsUsedBy(system))
         {
             _failure = "akka.cluster.distributed-data.durable is set in this node's settings, and shared data need it";
             return;
         }
 
+        bool isFilled;
         try
         {
             using var file = new SharedFile(_parts.File);
-            _self = file.Begin();
+            (_self, isFilled) = (file.Begin(), file.IsFilled());
         }
         catch (SqliteException cause)
         {
@@ -59,11 +63,24 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         }
 
         _replicator = Context.Watch(DistributedData.Get(system).Replicator);
+        _pages = Context.ActorOf(SharedPagesActor.Props(_parts.File, _replicator), "pages");
+        _reads = new HeldReads(_replicator, _parts.Settings.Requests.MaxWaiting);
         Timers.StartPeriodicTimer(nameof(SharedHello), new SharedHello(), TimeSpan.Zero, HelloInterval);
+        if (isFilled)
+        {
+            _reads.Release();
+        }
+        else
+        {
+            _ = new SharedTransfer(_parts, system).FillAsync(_stopped.Token)
+                .PipeTo(Self, success: () => new Filled(null), failure: cause => new Filled(cause));
+        }
     }
 
     protected override void PostStop()
     {
+        _stopped.Cancel();
+        _stopped.Dispose();
         foreach (var request in _waiting.Values)
         {
             request.TrySetException(new CommandFailedException(Failures.Stopping().Failure));
@@ -74,7 +91,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case SharedListing or SharedRequest or SharedPush or SharedPull when _failure is not null:
+            case SharedListing or SharedRequest or SharedPush or SharedPull or SharedFetch or SharedPage when _failure is not null:
                 Refuse(message);
                 break;
             case SharedRequest request:
@@ -90,7 +107,17 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 _replicator.Tell(SharedPeers.Merge(push, Sender));
                 break;
             case SharedPull pull:
-                _replicator.Tell(SharedPeers.Read(pull, Sender));
+                _reads.Read(SharedPeers.Read(pull, Sender));
+                break;
+            case SharedFetch or SharedPage:
+                _pages.Forward(message);
+                break;
+            case Filled { Failure: null }:
+                _reads.Release();
+                break;
+            case Filled filled:
+                _log.Error(filled.Failure, "Shared data: {0} cannot be filled", _parts.File);
+                Stop("they could not be copied from the other members, which its log explains");
                 break;
             case SharedReply reply:
                 Count(reply);
@@ -103,6 +130,11 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 break;
             case TimeIsOver over:
                 End(over.Request);
+                if (over.Request is { IsLate: true, Change: null })
+                {
+                    _replicator.Tell(OwnRead(over.Request)); // It may be held back. Now it shows what this node has.
+                }
+
                 break;
             case Spread:
                 _peers.SpreadChanges();
@@ -127,6 +159,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 break;
         }
     }
+
+    private static Get OwnRead(SharedRequest request) => new(new SharedKey(request.Key), ReadLocal.Instance, request);
 
     private void List(SharedListing listing)
     {
@@ -156,12 +190,21 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         _waiting[request.Id] = request;
         Timers.StartSingleTimer(request.Id, new TimeIsOver(request), request.Within);
         var self = _self;
-        _replicator.Tell(request.Change is { } change
-            ? new Update(new SharedKey(request.Key), WriteLocal.Instance, data => Apply((SharedReplica?)data), request)
-            : new Get(new SharedKey(request.Key), ReadLocal.Instance, request));
+        if (request.Change is not null)
+        {
+            _replicator.Tell(new Update(new SharedKey(request.Key), WriteLocal.Instance, data => Apply((SharedReplica?)data), request));
+        }
+        else if (request.Level == SharedLevel.One)
+        {
+            _replicator.Tell(OwnRead(request));
+        }
+        else
+        {
+            _reads.Read(OwnRead(request));
+        }
 
         // On the replicator's thread; its answer comes after it.
-        SharedReplica Apply(SharedReplica? before) => SharedReplica.After(before, request.State = change(before?.State, self));
+        SharedReplica Apply(SharedReplica? before) => SharedReplica.After(before, request.State = request.Change(before?.State, self));
     }
 
     /// <summary>The replicator has answered.</summary>
@@ -172,7 +215,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             case UpdateSuccess { Request: SharedRequest write }:
                 IsHere(write);
                 break;
-            case GetSuccess { Request: SharedRequest read } found:
+            case GetSuccess { Request: SharedRequest { Task.IsCompleted: false } read } found:
                 read.State = ((SharedReplica)found.Data).State;
                 IsHere(read);
                 break;
@@ -323,6 +366,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     private sealed record LookAgain(SharedRequest Request) : INoSerializationVerificationNeeded;
 
     private sealed record Offer(IActorRef Peer, IReadOnlyList<string> Keys) : INoSerializationVerificationNeeded;
+
+    private sealed record Filled(Exception? Failure) : INoSerializationVerificationNeeded;
 
     private sealed record Spread;
 }

@@ -19,7 +19,11 @@ internal sealed class SharedFile : IDisposable
         PRAGMA synchronous = FULL;
         CREATE TABLE IF NOT EXISTS replica (id TEXT NOT NULL, start INTEGER NOT NULL);
         CREATE TABLE IF NOT EXISTS states (key TEXT NOT NULL PRIMARY KEY, state BLOB NOT NULL) WITHOUT ROWID;
+        CREATE TABLE IF NOT EXISTS unfilled (mark INTEGER);
         """;
+
+    /// <summary>The messages of the log wait behind a page.</summary>
+    private const int PageBytes = 64 << 10;
 
     /// <summary>SQLite's <c>user_version</c> from this process's <see cref="Begin"/> until <see cref="End"/> sets it to 0.</summary>
     private static readonly int InUse = RandomNumberGenerator.GetInt32(1, int.MaxValue);
@@ -48,6 +52,23 @@ internal sealed class SharedFile : IDisposable
         }
     }
 
+    /// <summary>Whether it has got the other members' data since it was new. Files of earlier releases count as filled.</summary>
+    public bool IsFilled()
+    {
+        lock (_gate)
+        {
+            return Number("SELECT COUNT(*) FROM unfilled") == 0;
+        }
+    }
+
+    public void MarkFilled()
+    {
+        lock (_gate)
+        {
+            Execute("DELETE FROM unfilled");
+        }
+    }
+
     /// <summary>
     /// Counts a start of this node. The file gets a new identity if it is new or was not <see cref="End"/>ed: it may have lost its last
     /// writes then, and a counter's stale total under the old identity would replace the right one at all members.
@@ -67,6 +88,7 @@ internal sealed class SharedFile : IDisposable
             if (Execute("UPDATE replica SET start = start + 1") == 0)
             {
                 Execute("INSERT INTO replica (id, start) VALUES ($0, 1)", id);
+                Execute("INSERT INTO unfilled VALUES (1)");
             }
             else if (Number("PRAGMA user_version") != 0)
             {
@@ -103,18 +125,32 @@ internal sealed class SharedFile : IDisposable
     {
         lock (_gate)
         {
-            var states = new Dictionary<string, SharedState>(StringComparer.Ordinal);
-            using var command = Command("SELECT key, state, checksum FROM states");
-            using var rows = command.ExecuteReader();
-            while (rows.Read())
-            {
-                var (key, state) = (rows.GetString(0), (byte[])rows[1]);
-                states[key] = rows.IsDBNull(2) || rows.GetInt64(2) == ChecksumOf(key, state)
-                    ? SharedState.Read(state)
-                    : throw new FormatException("a row does not have its checksum");
-            }
+            return RowsAfter("").ToDictionary(row => row.Key, row => SharedState.Read(row.State), StringComparer.Ordinal);
+        }
+    }
 
-            return states;
+    /// <summary>The next rows in the order of their keys.</summary>
+    /// <exception cref="FormatException">One is damaged.</exception>
+    public List<SharedRow> ReadPage(string after)
+    {
+        lock (_gate)
+        {
+            var bytes = 0;
+            return [.. RowsAfter(after).TakeWhile((row, i) => (bytes += row.Key.Length + row.State.Length) <= PageBytes || i == 0)];
+        }
+    }
+
+    /// <summary>Those of the rows that it does not have just so.</summary>
+    public List<SharedRow> Lacking(IEnumerable<SharedRow> rows)
+    {
+        lock (_gate)
+        {
+            using var command = Command("SELECT state FROM states WHERE key = $0", "");
+            return [.. rows.Where(row =>
+            {
+                command.Parameters[0].Value = row.Key;
+                return command.ExecuteScalar() is not byte[] own || !row.State.Span.SequenceEqual(own);
+            })];
         }
     }
 
@@ -147,6 +183,19 @@ internal sealed class SharedFile : IDisposable
     }
 
     private static long ChecksumOf(string key, byte[] state) => (long)(StableId.Of([key]) ^ StableId.Of(state));
+
+    private IEnumerable<SharedRow> RowsAfter(string after)
+    {
+        using var command = Command("SELECT key, state, checksum FROM states WHERE key > $0 ORDER BY key", after);
+        using var rows = command.ExecuteReader();
+        while (rows.Read())
+        {
+            var (key, state) = (rows.GetString(0), (byte[])rows[1]);
+            yield return rows.IsDBNull(2) || rows.GetInt64(2) == ChecksumOf(key, state)
+                ? new SharedRow(key, state)
+                : throw new FormatException("a row does not have its checksum");
+        }
+    }
 
     private long Number(string sql)
     {

@@ -1,3 +1,4 @@
+using ActorCluster.Settings;
 using Akka.Actor;
 
 namespace ActorCluster.Shared;
@@ -10,6 +11,7 @@ namespace ActorCluster.Shared;
 internal sealed class SharedGate : UntypedActor, IWithTimers
 {
     public const string Name = "shared";
+    public const string Path = $"/user/{Name}";
 
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(1);
 
@@ -23,6 +25,13 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
 
     public static Props Props(SharedParts parts) => Akka.Actor.Props.Create(() => new SharedGate(parts));
 
+    /// <summary>The gate of the member at an address.</summary>
+    public static string PathAt(ActorSystem system, HostPort remoting)
+    {
+        var own = ((ExtendedActorSystem)system).Provider.DefaultAddress;
+        return $"{MemberAddress.Of(own.Protocol, own.System, remoting)}{Path}";
+    }
+
     protected override void PreStart()
     {
         if (File.Exists(_parts.File))
@@ -34,7 +43,17 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
         }
     }
 
-    protected override void OnReceive(object message) => (_actor ?? Start()).Forward(message);
+    protected override void OnReceive(object message)
+    {
+        if (message is SharedFetch && _actor is null && !File.Exists(_parts.File) && SharedStore.IsUsedBy(Context.System))
+        {
+            Sender.Tell(new SharedPage([]));
+        }
+        else
+        {
+            (_actor ?? Start()).Forward(message);
+        }
+    }
 
     private IActorRef Start()
     {

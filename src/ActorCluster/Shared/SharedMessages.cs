@@ -25,6 +25,18 @@ internal sealed record SharedPull(long Request, string Key) : ISharedWire;
 /// <param name="State">To a pull: the copy. To a push: the copy if there is more in it. Otherwise null.</param>
 internal sealed record SharedReply(long Request, NodeId By, SharedState? State) : ISharedWire;
 
+/// <summary>Send me the next <see cref="SharedPage"/> of all that you have.</summary>
+internal sealed record SharedFetch(string After) : ISharedWire;
+
+/// <summary>States in the order of their keys; none after the last. Sent as a request: merge these, and answer once they are on disk.</summary>
+internal sealed record SharedPage(IReadOnlyList<SharedRow> Rows) : ISharedWire;
+
+/// <summary>Answers a page, or a fetch that has failed.</summary>
+internal sealed record SharedCopied(bool IsDone) : ISharedWire;
+
+/// <summary>A state as it is stored.</summary>
+internal readonly record struct SharedRow(string Key, ReadOnlyMemory<byte> State);
+
 /// <summary>Asks this node for the keys of all that it has.</summary>
 internal sealed class SharedListing : TaskCompletionSource<IReadOnlyList<string>>, INoSerializationVerificationNeeded
 {

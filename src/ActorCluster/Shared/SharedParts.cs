@@ -12,6 +12,9 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     /// <summary>The node cannot use its copy until it starts again. Any thread may read it.</summary>
     public bool HasFailed { get; set; }
 
+    /// <summary>The node's copy is new, and the last attempt to fill it has failed. Any thread may read it.</summary>
+    public bool IsStalled { get; set; }
+
     /// <summary>Where this node keeps its copy.</summary>
     public string File => DataDirectory.SharedFile(Settings);
 
@@ -22,6 +25,16 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
 
     /// <summary>An added member's file may name only itself. Then the others are unknown until its log names them.</summary>
     public bool KnowsMembers => Settings.Members.Count > 1 || Configuration().Members.Count > 0;
+
+    /// <summary>Whether <see cref="Members"/> names this node and its peers. A new member's log first names the members before it.</summary>
+    public bool KnowsPlace => KnowsMembers && Members.Any(member => member.Name == Settings.Name);
+
+    public bool IsFounder => Configuration().Find(Settings.Name)?.Id == MemberInfo.FounderId(Settings.Name);
+
+    /// <summary>Whether this node and these others are a majority. Learners do not count: one may never have started.</summary>
+    public bool IsMajorityWith(IReadOnlyCollection<NodeId> others) => Configuration() is { Members.Count: > 0 } known
+        ? known.IsQuorum(member => member == Settings.Name || others.Contains(member))
+        : others.Count + 1 > Settings.Members.Count / 2;
 
     /// <summary>Logs of earlier versions do not say it.</summary>
     private HostPort? AddressOf(MemberInfo member) => HostPort.TryParse(member.Remoting, out var remoting)

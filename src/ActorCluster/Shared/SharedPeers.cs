@@ -1,5 +1,4 @@
 using ActorCluster.Core.Shared;
-using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.DistributedData;
 
@@ -31,8 +30,25 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
     /// <summary>The replicator's command for a push. Its response goes to <see cref="Answer"/>.</summary>
     public static Update Merge(SharedPush push, IActorRef sender) => Merge(push.Key, push.State, new FromPeer(sender, push.Request));
 
-    /// <summary>The replicator's command for a state that other members have replied with.</summary>
-    public static Update Merge(string key, SharedState state) => Merge(key, state, null);
+    /// <summary>The replicator's command for a state of another member's.</summary>
+    /// <param name="key">What it is.</param>
+    /// <param name="state">The other member's copy.</param>
+    /// <param name="request">Comes back in the response.</param>
+    public static Update Merge(string key, SharedState state, object? request = null)
+    {
+        return new Update(new SharedKey(key), WriteLocal.Instance, data => Apply((SharedReplica?)data), request);
+
+        SharedReplica Apply(SharedReplica? mine)
+        {
+            var merged = mine?.State.Merge(state) ?? state;
+            if (request is FromPeer peer && !merged.Equals(state))
+            {
+                peer.More = merged;
+            }
+
+            return SharedReplica.Of(merged);
+        }
+    }
 
     /// <summary>Passes a response of the replicator to the member that waits for it.</summary>
     public void Answer(object response)
@@ -81,29 +97,12 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
 
     public void TellAll(ISharedWire message)
     {
-        var self = ((ExtendedActorSystem)context.System).Provider.DefaultAddress;
         foreach (var (name, remoting) in parts.Members)
         {
             if (name != parts.Settings.Name && remoting is { } place)
             {
-                context.ActorSelection($"{MemberAddress.Of(self.Protocol, self.System, place)}/user/{SharedGate.Name}").Tell(message);
+                context.ActorSelection(SharedGate.PathAt(context.System, place)).Tell(message);
             }
-        }
-    }
-
-    private static Update Merge(string key, SharedState state, FromPeer? peer)
-    {
-        return new Update(new SharedKey(key), WriteLocal.Instance, data => Apply((SharedReplica?)data), peer);
-
-        SharedReplica Apply(SharedReplica? mine)
-        {
-            var merged = mine?.State.Merge(state) ?? state;
-            if (peer is not null && !merged.Equals(state))
-            {
-                peer.More = merged;
-            }
-
-            return SharedReplica.Of(merged);
         }
     }
 

@@ -14,6 +14,9 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
     private const string PullManifest = "Q";
     private const string ReplyManifest = "R";
     private const string StateManifest = "S";
+    private const string FetchManifest = "F";
+    private const string PageManifest = "G";
+    private const string CopiedManifest = "C";
 
     /// <inheritdoc />
     public override int Identifier => 4102;
@@ -25,6 +28,9 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
         SharedPush => PushManifest,
         SharedPull => PullManifest,
         SharedReply => ReplyManifest,
+        SharedFetch => FetchManifest,
+        SharedPage => PageManifest,
+        SharedCopied => CopiedManifest,
         ISharedStateCarrier => StateManifest,
         _ => throw new ArgumentOutOfRangeException(nameof(o), o, "no message about shared data"),
     };
@@ -59,6 +65,9 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
                 PushManifest => new SharedPush(reader.Number(), reader.Text(), SharedState.Read(reader.Bytes())),
                 PullManifest => new SharedPull(reader.Number(), reader.Text()),
                 ReplyManifest => new SharedReply(reader.Number(), new NodeId(reader.Text()), Optional(reader.Bytes())),
+                FetchManifest => new SharedFetch(reader.Text()),
+                PageManifest => ReadPage(ref reader),
+                CopiedManifest => new SharedCopied(reader.Flag()),
                 StateManifest => SharedReplica.Of(SharedState.Read(bytes)),
                 _ => throw new FormatException("its kind is not known"),
             };
@@ -70,6 +79,17 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
     }
 
     private static SharedState? Optional(ReadOnlyMemory<byte> bytes) => bytes.IsEmpty ? null : SharedState.Read(bytes);
+
+    private static SharedPage ReadPage(ref CompactReader reader)
+    {
+        var rows = new SharedRow[reader.Count()];
+        for (var i = 0; i < rows.Length; i++)
+        {
+            rows[i] = new SharedRow(reader.Text(), reader.Bytes());
+        }
+
+        return new SharedPage(rows);
+    }
 
     private static void Write(ref CompactWriter writer, object message, byte[] state)
     {
@@ -90,6 +110,21 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
                 writer.Number(reply.Request);
                 writer.Text(reply.By.Name);
                 writer.Bytes(state);
+                break;
+            case SharedFetch fetch:
+                writer.Text(fetch.After);
+                break;
+            case SharedPage page:
+                writer.Number(page.Rows.Count);
+                foreach (var row in page.Rows)
+                {
+                    writer.Text(row.Key);
+                    writer.Bytes(row.State.Span);
+                }
+
+                break;
+            case SharedCopied copied:
+                writer.Flag(copied.IsDone);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(message), message, "no message about shared data");

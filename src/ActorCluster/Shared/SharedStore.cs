@@ -32,6 +32,10 @@ internal sealed class SharedStore : ReceiveActor
         Receive<WriteEnded>(End);
     }
 
+    /// <summary>False if an application keeps durable data of its own with Akka.DistributedData.</summary>
+    public static bool IsUsedBy(ActorSystem system) =>
+        system.Settings.Config.GetString($"akka.cluster.distributed-data.durable.{FileKey}") is { Length: > 0 };
+
     protected override void PostStop()
     {
         using var file = _file;

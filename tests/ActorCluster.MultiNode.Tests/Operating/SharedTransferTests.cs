@@ -1,0 +1,83 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.Shared;
+using ActorCluster.Tests;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Operating;
+
+/// <summary>Shared data while members come and go. There are more names than gossip spreads in that time.</summary>
+public sealed class SharedTransferTests : IAsyncLifetime
+{
+    private const int Names = 3000;
+
+    private readonly List<ServedNode> _nodes = [];
+
+    public async Task InitializeAsync()
+    {
+        _nodes.Add(await ServedNode.AloneAsync());
+        await ForEachNameAsync(name => _nodes[0].Node.Shared.Counter(name).IncrementAsync(5, Patiently(SharedLevel.All)));
+    }
+
+    public async Task DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task The_only_holder_is_removed_after_a_new_member_has_everything(int asked)
+    {
+        var (old, added) = (_nodes[0].Node, await AddAsync("n2"));
+        await Eventually.HoldsAsync("the new member votes", () => Task.FromResult(added.Members is { Voters.Count: 2, IsJoint: false }));
+
+        await Eventually.HoldsAsync("the old member is removed", async () =>
+        {
+            await _nodes[asked].Node.ChangeMembersAsync(new ConfigurationChange.Remove(old.Name), default);
+            return added.Members.Members.Count == 1;
+        });
+
+        var counts = await ForEachNameAsync(name => added.Shared.Counter(name).GetAsync(Patiently(SharedLevel.One)));
+        Assert.Equal(Names, counts.Count(count => count.Value == 5));
+    }
+
+    [Fact]
+    public async Task New_members_answer_reads_of_others_only_once_they_have_what_was_written()
+    {
+        ClusterNode[] added = [await AddAsync("n2"), await AddAsync("n3")];
+        await Eventually.HoldsAsync("both know each other", () => Task.FromResult(added.All(node => node.Members.Members.Count == 3)));
+        Assert.True((await added[0].Shared.Flag("f").GetAsync(Patiently(SharedLevel.All))).IsReached);
+        await _nodes[0].StopAsync();
+
+        var counts = await ForEachNameAsync(name => added[0].Shared.Counter(name).GetAsync(Patiently(SharedLevel.Majority)));
+
+        Assert.Equal(Names, counts.Count(count => count is { Value: 5, IsReached: true }));
+    }
+
+    [Fact]
+    public async Task A_member_that_never_started_is_removed()
+    {
+        var node = _nodes[0].Node;
+        var nowhere = Server.Nodes.FreePorts.Take(2).Select(port => $"127.0.0.1:{port}").ToList();
+        await node.ChangeMembersAsync(new ConfigurationChange.AddLearner(new(new("n2"), 7, nowhere[0], nowhere[1])), default);
+
+        var removal = await node.ChangeMembersAsync(new ConfigurationChange.Remove(new("n2")), default);
+
+        Assert.Equal(ChangeOutcome.Done, removal.Outcome);
+    }
+
+    private static SharedDemand Patiently(SharedLevel level) => new(level, ServedNode.Patience);
+
+    private static Task<SharedAnswer<long>[]> ForEachNameAsync(Func<string, Task<SharedAnswer<long>>> ask) =>
+        Task.WhenAll(Enumerable.Range(0, Names).Select(i => ask($"c{i}")));
+
+    private async Task<ClusterNode> AddAsync(string name)
+    {
+        var member = ServedNode.Member(name);
+        var info = Settings.NodeSettings.Read(Hocon.HoconFile.Parse(member), new(name)).Self.Info;
+        info = info with { Id = (ulong)_nodes.Count, IsToVote = true };
+        await Eventually.HoldsAsync($"{name} is added", async () =>
+            (await _nodes[0].Node.ChangeMembersAsync(new ConfigurationChange.AddLearner(info), default)).Configuration.Find(info.Id) is { });
+        _nodes.Add(new ServedNode(name, $"{member}actorcluster.join = [\"{_nodes[0].Client}\"]"));
+        await _nodes[^1].StartAsync();
+        return _nodes[^1].Node;
+    }
+}
