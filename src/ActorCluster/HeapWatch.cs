@@ -18,7 +18,7 @@ internal sealed class HeapWatch(long limitBytes, int maxPercent, Func<long> used
     private int _checksWhileFull;
     private volatile string? _problem;
 
-    /// <summary>Why new events and sagas are refused; null if they are taken.</summary>
+    /// <summary>Why new data are refused; null if they are taken.</summary>
     public string? Problem => _problem;
 
     public static HeapWatch OfProcess(int maxPercent) =>
@@ -28,8 +28,9 @@ internal sealed class HeapWatch(long limitBytes, int maxPercent, Func<long> used
     {
         var isFull = usedBytes() > limitBytes / 100 * maxPercent;
         _problem = !isFull ? null
-            : $"new events and sagas are refused: this node uses more than {maxPercent} percent of its heap's {limitBytes >> 20} MiB; "
-                + "cancel sagas, delete keys or topics, shorten the windows of message IDs, or give it more memory";
+            : "new events and sagas are refused, as are writes of registers and more shared data: "
+                + $"this node uses more than {maxPercent} percent of its heap's {limitBytes >> 20} MiB; "
+                + "cancel sagas, delete keys, topics or registers, shorten the windows of message IDs, or give it more memory";
         _checksWhileFull = isFull ? _checksWhileFull + 1 : 0;
 
         // A node that refuses work makes little garbage, so it might never find out that there is room again.

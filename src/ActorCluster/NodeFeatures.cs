@@ -79,6 +79,8 @@ internal sealed class NodeFeatures
             Memory = new MemoryBudget(settings.Memory.TransferBytes, time),
             CapacityProblem = () => replica.SagasProblem,
         };
+        Registers.HeapProblem = () => replica.Checkup.Heap?.Problem;
+        shared?.HeapProblem = Registers.HeapProblem;
         system.RegisterOnTermination(topicNews.Close);
         system.RegisterOnTermination(sagaNews.Close);
         system.RegisterOnTermination(http.Dispose);

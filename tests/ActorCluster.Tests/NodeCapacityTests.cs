@@ -129,6 +129,25 @@ public sealed class NodeCapacityTests
     }
 
     [Fact]
+    public async Task A_full_heap_refuses_registers_and_more_shared_data_but_not_what_makes_room()
+    {
+        await using var cluster = await StartOneAsync("");
+        var (node, shared) = (cluster.Nodes[0], cluster.Nodes[0].Shared);
+        await node.Registers.SetAsync("r", new byte[1]);
+        await shared.Set("s").AddAsync("a");
+        await shared.Counter("c").IncrementAsync();
+        node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
+        node.Checkup.Heap.Check();
+
+        Assert.Contains("of its heap", (await node.Registers.SetAsync("r", new byte[2])).Failure?.Message);
+        Assert.Contains("of its heap", (await Assert.ThrowsAsync<CommandFailedException>(() => shared.Set("s").AddAsync("b"))).Message);
+        await Assert.ThrowsAsync<CommandFailedException>(() => shared.Counter("new").IncrementAsync());
+        Assert.Equal(1001, (await shared.Counter("c").IncrementAsync(1000)).Value);
+        Assert.Empty((await shared.Set("s").RemoveAsync("a")).Value);
+        Assert.True((await node.Registers.DeleteAsync("r")).Written);
+    }
+
+    [Fact]
     public async Task Many_idle_topics_expire_under_a_small_limit_of_commands()
     {
         await using var cluster = await StartOneAsync("requests.max-bytes = 2KiB");

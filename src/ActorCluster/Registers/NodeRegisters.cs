@@ -23,6 +23,9 @@ public sealed class NodeRegisters
 
     internal NodeRegisters(RequestSettings limits) => _limits = limits;
 
+    /// <summary>Why the heap has no room for more; null if it has.</summary>
+    internal Func<string?> HeapProblem { get; set; } = () => null;
+
     /// <summary>Reads a register.</summary>
     /// <param name="key">1 to 200 letters, digits and <c>. - _ :</c>.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
@@ -111,6 +114,11 @@ public sealed class NodeRegisters
         if (_isClosed)
         {
             return Task.FromResult(RegisterAnswer.Of(Failures.Stopped().Failure));
+        }
+
+        if (kind == RegisterOperationKind.Set && HeapProblem() is { } full)
+        {
+            return Task.FromResult(RegisterAnswer.Of(Failures.Of(Failure.Types.Code.NoSpace, full).Failure));
         }
 
         if (Refusal(key, value.Length, expected) is { } refusal)

@@ -52,6 +52,9 @@ public sealed class SharedData
         return [.. keys.Select(NameOf).Order(Comparer<SharedName>.Create(Compare))];
     }
 
+    /// <summary>Why the heap has no room for more; null if it has.</summary>
+    internal Func<string?> HeapProblem { get; set; } = () => null;
+
     internal long NowUnixMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     internal static void Check(string what, string text, int min, int max)
@@ -165,6 +168,11 @@ public sealed class SharedData
     {
         var next = change(state, by);
         var size = next.Size();
+        if (HeapProblem() is { } full && (state is null || (next is EntriesState && size > state.Size())))
+        {
+            throw SharedFailure.Of(Failure.Types.Code.NoSpace, full);
+        }
+
         return size <= _settings.Shared.MaxBytes || size <= state?.Size()
             ? next
             : throw SharedFailure.Of(
