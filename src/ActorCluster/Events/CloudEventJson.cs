@@ -12,6 +12,9 @@ internal static class CloudEventJson
     public const string Prefix = "ce-";
     public const string ContentTypeHeader = Prefix + "datacontenttype";
 
+    /// <summary>Marks data that came as <c>data_base64</c> without a media type. They leave so, also if their bytes look like JSON.</summary>
+    public const string BinaryHeader = Prefix + "data_base64";
+
     /// <summary>Data without a media type are JSON.</summary>
     public static bool IsJson(string? contentType) => contentType?.Split(';')[0].Trim() is not { } type
         || type.EndsWith("/json", StringComparison.OrdinalIgnoreCase) || type.EndsWith("+json", StringComparison.OrdinalIgnoreCase);
@@ -30,12 +33,12 @@ internal static class CloudEventJson
 
         var isText = attributes.GetValueOrDefault("datacontenttype") is { } type && !IsJson(type)
             && (type.StartsWith("text/", StringComparison.OrdinalIgnoreCase) || type.Contains("xml", StringComparison.OrdinalIgnoreCase));
-        if (EventJson.JsonOf(each) is { } json)
+        if (!each.Headers.ContainsKey(BinaryHeader) && EventJson.JsonOf(each) is { } json)
         {
             writer.WritePropertyName("data");
             writer.WriteRawValue(json.Span, skipInputValidation: true);
         }
-        else if (isText && Utf8.IsValid(each.Data.Span))
+        else if (isText && Utf8.IsValid(each.Data.Span) && !each.Data.Span.Contains((byte)0)) // UTF-16 has such bytes.
         {
             writer.WriteString("data", each.Data.Span);
         }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -42,6 +43,22 @@ internal static class CloudEventBodies
             var other => throw new BadRequestException(
                 $"{other} is not served: send {CloudEventJson.MediaType} or {BatchType}", StatusCodes.Status415UnsupportedMediaType),
         };
+    }
+
+    /// <summary>Mistakes that are not refused, because earlier releases took such requests.</summary>
+    public static IEnumerable<string> Warnings(HttpRequest request, IReadOnlyList<NewEvent> events)
+    {
+        if (!Takes(request))
+        {
+            return request.Headers.ContainsKey("ce-id") || request.Headers.ContainsKey("ce-type")
+                ? ["the headers ce-… are ignored: a CloudEvent needs ce-specversion"]
+                : [];
+        }
+
+        return from each in events
+               let time = each.Headers.GetValueOrDefault("ce-time")
+               where time is not null && !DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, out _)
+               select $"the CloudEvent's time is '{PlainText.OneLine(time)}'; its readers expect one like 2030-01-31T12:00:00Z";
     }
 
     private static bool IsStructured(HttpRequest request) =>
@@ -95,7 +112,11 @@ internal static class CloudEventBodies
             }
         }
 
-        return EventOf(attributes, DataOf(json, attributes.GetValueOrDefault("datacontenttype")));
+        var contentType = attributes.GetValueOrDefault("datacontenttype");
+        var read = EventOf(attributes, DataOf(json, contentType));
+        return contentType is null && JsonBodies.Optional(json, "data_base64") is not null
+            ? read with { Headers = new Dictionary<string, string>(read.Headers) { [CloudEventJson.BinaryHeader] = "true" } }
+            : read;
     }
 
     private static byte[] DataOf(JsonElement json, string? contentType)
@@ -129,7 +150,8 @@ internal static class CloudEventBodies
 
         if (attributes.Keys.FirstOrDefault(name => !CloudEventJson.IsAttribute(name)) is { } wrong)
         {
-            throw new BadRequestException($"\"{wrong}\" cannot be an attribute of a CloudEvent: use lower-case letters and digits");
+            throw new BadRequestException(
+                $"\"{wrong}\" cannot be an attribute of a CloudEvent: use lower-case letters and digits, and not the name \"data\"");
         }
 
         var key = attributes.GetValueOrDefault("partitionkey") ?? attributes.GetValueOrDefault("subject", "");

@@ -43,6 +43,7 @@ internal static class EventRoutes
         new("type", typeof(string[])),
         new("key", typeof(string[])),
         new("named", typeof(bool)) { Description = "false: a stream leaves out the field 'event'" },
+        new("positions", typeof(bool)) { Description = "true: a stream sends an ID without an event as 'actorcluster.position'" },
         QueryParameter.OneOf("format", "cloudevents"),
     ];
 

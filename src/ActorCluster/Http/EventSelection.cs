@@ -13,6 +13,9 @@ internal sealed class EventSelection(HttpContext context)
     /// <summary>Whether a stream has each event's type in the field <c>event</c>.</summary>
     public bool IsNamed { get; } = QueryParameters.Flag(context.Request, "named") ?? true;
 
+    /// <summary>Whether a stream tells its position in events of their own: some clients ignore an ID without data.</summary>
+    public bool HasPositionEvents { get; } = QueryParameters.Flag(context.Request, "positions") ?? false;
+
     public bool IsFiltered => _types.Count + _keys.Count > 0;
 
     /// <summary>A generated client cannot be told to send <c>Accept</c>, so the query can ask for a page too.</summary>

@@ -37,7 +37,7 @@ internal static class EventStream
 
         if (lastId is not null)
         {
-            Encoding.UTF8.GetBytes($"id: {lastId}\n\n", body);
+            WritePosition(body, lastId.Value, view);
         }
 
         await body.FlushAsync(gone);
@@ -84,9 +84,12 @@ internal static class EventStream
         // This also shows a proxy that the stream lives while all events are left out.
         if (page is [.., var last] && !view.Includes(last))
         {
-            Encoding.UTF8.GetBytes($"id: {last.Offset.Value}\n\n", body);
+            WritePosition(body, last.Offset.Value, view);
         }
     }
+
+    private static void WritePosition(IBufferWriter<byte> body, long offset, EventSelection view) => Encoding.UTF8.GetBytes(
+        view.HasPositionEvents ? $"id: {offset}\nevent: actorcluster.position\ndata: {offset}\n\n" : $"id: {offset}\n\n", body);
 
     /// <summary>In pieces, so that a slow client is not taken for one that stands still.</summary>
     private static async ValueTask SendAsync(Pipe frames, PipeWriter body, SubscriberMemory memory, CancellationToken gone)

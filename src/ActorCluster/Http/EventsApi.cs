@@ -60,8 +60,8 @@ internal sealed class EventsApi(ClusterNode node)
 
         var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
         var reply = PublishedReply.Of(EventsTranslation.ToCore(answer.Results[0].Published));
-        var warnings = IgnoredNames.InDescribedQuery(context);
-        await HttpReplies.WriteAsync(context, reply with { Warnings = warnings }, StatusCodes.Status201Created);
+        var warnings = CloudEventBodies.Warnings(context.Request, read.Events).Concat(IgnoredNames.InDescribedQuery(context) ?? []);
+        await HttpReplies.WriteAsync(context, reply with { Warnings = warnings.ForReply() }, StatusCodes.Status201Created);
     }
 
     public async Task PublishAllAsync(HttpContext context)

@@ -46,5 +46,5 @@ internal static class IgnoredNames
     }
 
     private static string Warning(string kind, string name, string[] known) =>
-        $"the {kind} '{PlainText.OneLine(name)}' is ignored; known: {string.Join(", ", known)}";
+        $"the {kind} '{PlainText.OneLine(name)}' is ignored; known: {(known.Length == 0 ? "none" : string.Join(", ", known))}";
 }

@@ -48,6 +48,35 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         }
     }
 
+    [Theory]
+    [InlineData("digits", "", "MTIz")]
+    [InlineData("wide", "\"datacontenttype\": \"text/plain; charset=utf-16le\",", "aABpAA==")]
+    public async Task Bytes_of_a_CloudEvent_that_look_like_JSON_or_text_stay_bytes(string topic, string type, string data)
+    {
+        var body = $$"""{"specversion": "1.0", "id": "1", "source": "/s", "type": "t", {{type}} "data_base64": "{{data}}"}""";
+        await node.CallAsync(201, $"POST {topic}/events", body, Structured);
+        Assert.Equal(data, Assert.Single(await PageAsync($"{topic}/events?format=cloudevents")).GetProperty("data_base64").GetString());
+    }
+
+    [Theory]
+    [InlineData("needs ce-specversion", "ce-time: 2030-01-31T12:00:00Z")]
+    [InlineData("time is 'yesterday'", "ce-time: yesterday", "ce-specversion: 1.0")]
+    public async Task A_doubtful_CloudEvent_is_published_with_a_warning(string warning, params string[] headers)
+    {
+        var answer = await node.CallAsync(201, "POST doubtful/events", "1", ["ce-id: 1", "ce-source: /s", "ce-type: t", .. headers]);
+        Assert.Contains(warning, Assert.Single(answer.GetProperty("warnings").EnumerateArray()).GetString());
+    }
+
+    [Fact]
+    public async Task A_stream_tells_its_position_in_events_on_request()
+    {
+        await node.CallAsync(201, "POST positions/events", "1");
+        await using var stream = await node.Http.GetStreamAsync("positions/events?from=now&key=a&positions=true");
+        await node.CallAsync(201, "POST positions/events", "2");
+        var told = await System.Net.ServerSentEvents.SseParser.Create(stream).EnumerateAsync().Take(2).ToListAsync();
+        Assert.Equal(["actorcluster.position 1", "actorcluster.position 2"], told.Select(each => $"{each.EventType} {each.EventId}"));
+    }
+
     [Fact]
     public async Task An_idempotency_key_names_the_events_of_all_batches()
     {
