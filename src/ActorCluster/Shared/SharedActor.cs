@@ -8,29 +8,23 @@ using Failure = ActorCluster.Machine.Wire.Failure;
 namespace ActorCluster.Shared;
 
 /// <summary>
-/// /user/shared/data: carries out reads and writes of shared data. Akka.DistributedData's replicator keeps this node's copy, on the disk
-/// too, and repairs what the nodes do not have in common. This actor asks the other members itself, because that package's answers do not
-/// say how many nodes there were, and it knows only members that gossip has found.
+/// /user/shared/data: serves this node's users and the other members from this node's copy of the shared data. The replicator of
+/// Akka.DistributedData keeps that copy, on the disk too, and repairs what the nodes do not have in common.
 /// </summary>
 internal sealed class SharedActor : UntypedActor, IWithTimers
 {
     /// <summary>How often other members are told that shared data are in use.</summary>
     private static readonly TimeSpan HelloInterval = TimeSpan.FromSeconds(3);
 
-    /// <summary>Changes that no other node was asked to confirm go to the others together, after so long.</summary>
-    private static readonly TimeSpan SpreadDelay = TimeSpan.FromMilliseconds(100);
-
     private readonly SharedParts _parts;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<long, SharedRequest> _waiting = [];
     private readonly SharedPeers _peers;
     private readonly Queue<SharedListing> _listings = new();
     private readonly CancellationTokenSource _stopped = new();
     private IActorRef _replicator = ActorRefs.Nobody;
     private IActorRef _pages = ActorRefs.Nobody;
     private HeldReads _reads = null!;
-    private Writer _self;
-    private long _lastRequest;
+    private PendingSharedRequests? _requests;
     private string? _failure;
 
     public SharedActor(SharedParts parts) => (_parts, _peers) = (parts, new SharedPeers(parts, Context));
@@ -48,11 +42,12 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             return;
         }
 
+        Writer self;
         bool isFilled;
         try
         {
             using var file = new SharedFile(_parts.File);
-            (_self, isFilled) = (file.Begin(), file.IsFilled());
+            (self, isFilled) = (file.Begin(), file.IsFilled());
         }
         catch (SqliteException cause)
         {
@@ -65,6 +60,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         _replicator = Context.Watch(DistributedData.Get(system).Replicator);
         _pages = Context.ActorOf(SharedPagesActor.Props(_parts.File, _replicator), "pages");
         _reads = new HeldReads(_replicator, _parts.Settings.Requests.MaxWaiting);
+        _requests = new PendingSharedRequests(_parts, self, _replicator, _reads, _peers, Timers);
         Timers.StartPeriodicTimer(nameof(SharedHello), new SharedHello(), TimeSpan.Zero, HelloInterval);
         if (isFilled)
         {
@@ -81,10 +77,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     {
         _stopped.Cancel();
         _stopped.Dispose();
-        foreach (var request in _waiting.Values)
-        {
-            request.TrySetException(new CommandFailedException(Failures.Stopping().Failure));
-        }
+        _requests?.FailAll(_ => new CommandFailedException(Failures.Stopping().Failure));
     }
 
     protected override void OnReceive(object message)
@@ -95,7 +88,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 Refuse(message);
                 break;
             case SharedRequest request:
-                Begin(request);
+                _requests!.Begin(request);
                 break;
             case SharedListing listing:
                 List(listing);
@@ -120,24 +113,13 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 Stop("they could not be copied from the other members, which its log explains");
                 break;
             case SharedReply reply:
-                Count(reply);
+                _requests?.Count(reply);
                 break;
             case IUpdateResponse or IGetResponse:
-                Continue(message);
+                _requests!.Continue(message);
                 break;
-            case LookAgain again:
-                IsHere(again.Request);
-                break;
-            case TimeIsOver over:
-                End(over.Request);
-                if (over.Request is { IsLate: true, Change: null })
-                {
-                    _replicator.Tell(OwnRead(over.Request)); // It may be held back. Now it shows what this node has.
-                }
-
-                break;
-            case Spread:
-                _peers.SpreadChanges();
+            case PendingSharedRequests.Timer timer:
+                _requests!.Handle(timer);
                 break;
             case SharedHello when Sender.Equals(Self) || Sender.IsNobody():
                 _peers.TellAll(new SharedHello());
@@ -160,8 +142,6 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         }
     }
 
-    private static Get OwnRead(SharedRequest request) => new(new SharedKey(request.Key), ReadLocal.Instance, request);
-
     private void List(SharedListing listing)
     {
         _listings.Enqueue(listing);
@@ -174,157 +154,6 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         var listing = new SharedListing();
         List(listing);
         _ = listing.Task.PipeTo(Self, success: keys => new Offer(peer, keys), failure: _ => new Offer(peer, []));
-    }
-
-    private void Begin(SharedRequest request)
-    {
-        var most = _parts.Settings.Requests.MaxWaiting;
-        if (_waiting.Count >= most)
-        {
-            request.TrySetException(SharedFailure.Of(
-                Failure.Types.Code.TooManyRequests, $"{most} requests for shared data wait at this node (max-waiting): nothing was done; repeat it later"));
-            return;
-        }
-
-        request.Id = ++_lastRequest;
-        _waiting[request.Id] = request;
-        Timers.StartSingleTimer(request.Id, new TimeIsOver(request), request.Within);
-        var self = _self;
-        if (request.Change is not null)
-        {
-            _replicator.Tell(new Update(new SharedKey(request.Key), WriteLocal.Instance, data => Apply((SharedReplica?)data), request));
-        }
-        else if (request.Level == SharedLevel.One)
-        {
-            _replicator.Tell(OwnRead(request));
-        }
-        else
-        {
-            _reads.Read(OwnRead(request));
-        }
-
-        // On the replicator's thread; its answer comes after it.
-        SharedReplica Apply(SharedReplica? before) => SharedReplica.After(before, request.State = request.Change(before?.State, self));
-    }
-
-    /// <summary>The replicator has answered.</summary>
-    private void Continue(object response)
-    {
-        switch (response)
-        {
-            case UpdateSuccess { Request: SharedRequest write }:
-                IsHere(write);
-                break;
-            case GetSuccess { Request: SharedRequest { Task.IsCompleted: false } read } found:
-                read.State = ((SharedReplica)found.Data).State;
-                IsHere(read);
-                break;
-            case NotFound { Request: SharedRequest read }:
-                IsHere(read);
-                break;
-            case ModifyFailure { Request: SharedRequest refused } failure:
-                Forget(refused);
-                refused.TrySetException(failure.Cause);
-                break;
-            case IUpdateFailure { Request: SharedRequest failed }:
-                Forget(failed);
-                failed.TrySetException(SharedFailure.Of(
-                    Failure.Types.Code.OutcomeUnknown, "this node's disk has failed: the write may or may not spread to others; read before repeating it"));
-                break;
-            default:
-                _peers.Answer(response);
-                break;
-        }
-    }
-
-    /// <summary>This node has done its part: the others follow.</summary>
-    private void IsHere(SharedRequest request)
-    {
-        if (!_waiting.ContainsKey(request.Id))
-        {
-            return;
-        }
-
-        var lacksMembers = request.Level != SharedLevel.One && !_parts.KnowsMembers;
-        if (lacksMembers && !request.IsLate)
-        {
-            var again = new LookAgain(request);
-            Timers.StartSingleTimer(again, again, SpreadDelay);
-            return;
-        }
-
-        request.Own = request.State;
-        request.Members = Math.Max(lacksMembers ? 2 : 1, _parts.Members.Count);
-        request.Nodes.Add(_parts.Settings.Name);
-        if (request.IsReached || request.IsLate)
-        {
-            End(request);
-            SpreadLater(request);
-        }
-        else
-        {
-            _peers.TellAll(request.Change is null
-                ? new SharedPull(request.Id, request.Key)
-                : new SharedPush(request.Id, request.Key, request.State!));
-        }
-    }
-
-    private void Count(SharedReply reply)
-    {
-        if (!_waiting.TryGetValue(reply.Request, out var request))
-        {
-            return;
-        }
-
-        request.Nodes.Add(reply.By);
-        if (reply.State is { } state)
-        {
-            request.State = request.State?.Merge(state) ?? state;
-        }
-
-        if (request.IsReached)
-        {
-            End(request);
-        }
-    }
-
-    private void End(SharedRequest request)
-    {
-        if (request.Nodes.Count == 0)
-        {
-            // The disk has not answered yet: the request ends when it does.
-            request.IsLate = true;
-            return;
-        }
-
-        Forget(request);
-        if (request.State is { } merged && !merged.Equals(request.Own))
-        {
-            // A later read of this node alone must not show less.
-            _replicator.Tell(SharedPeers.Merge(request.Key, merged));
-        }
-
-        request.TrySetResult(true);
-    }
-
-    private void Forget(SharedRequest request)
-    {
-        _waiting.Remove(request.Id);
-        Timers.Cancel(request.Id);
-    }
-
-    private void SpreadLater(SharedRequest request)
-    {
-        if (request.Change is null)
-        {
-            return;
-        }
-
-        _peers.NoteChange(request.Key, request.State!);
-        if (!Timers.IsTimerActive(nameof(Spread)))
-        {
-            Timers.StartSingleTimer(nameof(Spread), new Spread(), SpreadDelay);
-        }
     }
 
     private void Refuse(object message)
@@ -341,33 +170,17 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     private void Stop(string reason)
     {
         (_failure, _parts.HasFailed) = (reason, true);
-        foreach (var request in _waiting.Values.ToList())
-        {
-            Forget(request);
-            if (request.Change is null)
-            {
-                Refuse(request);
-            }
-            else
-            {
-                var text = $"this node cannot use shared data: {reason}; the write may or may not spread: read before repeating it";
-                request.TrySetException(SharedFailure.Of(Failure.Types.Code.OutcomeUnknown, text));
-            }
-        }
-
+        var text = $"this node cannot use shared data: {reason}";
+        _requests!.FailAll(request => request.Change is null
+            ? SharedFailure.Of(Failure.Types.Code.Unavailable, text)
+            : SharedFailure.Of(Failure.Types.Code.OutcomeUnknown, $"{text}; the write may or may not spread: read before repeating it"));
         while (_listings.TryDequeue(out var listing))
         {
             Refuse(listing);
         }
     }
 
-    private sealed record TimeIsOver(SharedRequest Request) : INoSerializationVerificationNeeded;
-
-    private sealed record LookAgain(SharedRequest Request) : INoSerializationVerificationNeeded;
-
     private sealed record Offer(IActorRef Peer, IReadOnlyList<string> Keys) : INoSerializationVerificationNeeded;
 
     private sealed record Filled(Exception? Failure) : INoSerializationVerificationNeeded;
-
-    private sealed record Spread;
 }
