@@ -120,7 +120,8 @@ public sealed class SagasClient
             // A node of an earlier release answers at once.
             var next = Task.Delay(pause, cancellationToken);
             var request = new ApiRequest(HttpMethod.Get, $"{PathOf(id)}?wait=1s");
-            var saga = new Saga(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false));
+            var saga = new Saga(await new Attempts(_calls, Repetition.Read) { Waits = true }
+                .RunAsync(node => node.SendAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false));
             if (saga.IsEnded || saga.Status == SagaStatus.Stuck)
             {
                 return saga;

@@ -54,7 +54,12 @@ public sealed partial class ClusterNode
     /// <summary>Before a voter may go every register must be accepted by a majority of the present ones, and shared data be copied.</summary>
     private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange.Remove change, CancellationToken cancellationToken)
     {
-        var handover = _features.HandOverSharedAsync(System, change.Name);
+        var id = Members.Find(change.Name)?.Id;
+        if (id is not null && await _features.HandOverSharedAsync(System, change.Name) is { } problem)
+        {
+            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, $"nothing was changed: {problem}", Members);
+        }
+
         if (!await Registers.MoveAsync())
         {
             const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
@@ -62,8 +67,9 @@ public sealed partial class ClusterNode
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, Text, Members);
         }
 
-        return await handover is { } problem
-            ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, problem, Members)
+        // Copying can take so long that a repair has given the name to a new member.
+        return id is not null && Members.Find(change.Name) is { } member && member.Id != id
+            ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.NoSuchMember, $"{change.Name} was replaced meanwhile", Members)
             : await ChangeAsync(change, cancellationToken);
     }
 

@@ -125,7 +125,7 @@ internal sealed class NodeFeatures
     public IEnumerable<string> Warnings() => _sharedParts switch
     {
         { HasFailed: true } => ["shared data cannot be used at this node: its log says why"],
-        { IsStalled: true } => ["this node's copy of shared data is new, and counts for reads at a majority once a majority has filled it"],
+        { IsStalled: true, Counts: false } => ["this node's copy of shared data is new, and too few members answer to fill it"],
         _ => [],
     };
 

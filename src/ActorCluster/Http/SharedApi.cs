@@ -137,7 +137,7 @@ internal sealed class SharedApi(ClusterNode node)
         members = answer.Members,
     };
 
-    private static string Names<T>(SharedAnswer<T> answer) => string.Join(", ", answer.Nodes);
+    private static string Names<T>(SharedAnswer<T> answer) => answer.Nodes.Count == 0 ? "0" : string.Join(", ", answer.Nodes);
 
     private static string Word(SharedLevel level) => level.ToString().ToLowerInvariant();
 

@@ -10,8 +10,7 @@ namespace ActorCluster.Shared;
 /// <see cref="SharedActor"/>. It asks the members itself, because the answers of Akka.DistributedData do not say how many nodes there
 /// were, and that package knows only members that gossip has found.
 /// </summary>
-internal sealed class PendingSharedRequests(
-    SharedParts parts, Writer self, IActorRef replicator, HeldReads reads, SharedPeers peers, ITimerScheduler timers)
+internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IActorRef replicator, SharedPeers peers, ITimerScheduler timers)
 {
     /// <summary>Changes that no other node was asked to confirm go to the others together, after so long.</summary>
     private static readonly TimeSpan SpreadDelay = TimeSpan.FromMilliseconds(100);
@@ -33,21 +32,12 @@ internal sealed class PendingSharedRequests(
         request.Id = ++_lastRequest;
         _waiting[request.Id] = request;
         timers.StartSingleTimer(request.Id, new TimeIsOver(request), request.Within);
-        if (request.Change is not null)
-        {
-            replicator.Tell(new Update(new SharedKey(request.Key), WriteLocal.Instance, data => Apply((SharedReplica?)data), request));
-        }
-        else if (request.Level == SharedLevel.One)
-        {
-            replicator.Tell(OwnRead(request));
-        }
-        else
-        {
-            reads.Read(OwnRead(request));
-        }
+        replicator.Tell(request.Change is { } change
+            ? new Update(new SharedKey(request.Key), WriteLocal.Instance, data => Apply((SharedReplica?)data), request)
+            : new Get(new SharedKey(request.Key), ReadLocal.Instance, request));
 
         // On the replicator's thread; its answer comes after it.
-        SharedReplica Apply(SharedReplica? before) => SharedReplica.After(before, request.State = request.Change(before?.State, self));
+        SharedReplica Apply(SharedReplica? before) => SharedReplica.After(before, request.State = change(before?.State, self));
     }
 
     /// <summary>The replicator has answered.</summary>
@@ -58,7 +48,7 @@ internal sealed class PendingSharedRequests(
             case UpdateSuccess { Request: SharedRequest write }:
                 IsHere(write);
                 break;
-            case GetSuccess { Request: SharedRequest { Task.IsCompleted: false } read } found:
+            case GetSuccess { Request: SharedRequest read } found:
                 read.State = ((SharedReplica)found.Data).State;
                 IsHere(read);
                 break;
@@ -109,11 +99,6 @@ internal sealed class PendingSharedRequests(
                 break;
             case TimeIsOver over:
                 End(over.Request);
-                if (over.Request is { IsLate: true, Change: null })
-                {
-                    replicator.Tell(OwnRead(over.Request)); // It may be held back. Now it shows what this node has.
-                }
-
                 break;
             default:
                 peers.SpreadChanges();
@@ -130,8 +115,6 @@ internal sealed class PendingSharedRequests(
             request.TrySetException(failureOf(request));
         }
     }
-
-    private static Get OwnRead(SharedRequest request) => new(new SharedKey(request.Key), ReadLocal.Instance, request);
 
     /// <summary>This node has done its part: the others follow.</summary>
     private void IsHere(SharedRequest request)
@@ -151,7 +134,15 @@ internal sealed class PendingSharedRequests(
 
         request.Own = request.State;
         request.Members = Math.Max(lacksMembers ? 2 : 1, parts.Members.Count);
-        request.Nodes.Add(parts.Settings.Name);
+        if (request.Change is null && request.Level != SharedLevel.One && !parts.Counts)
+        {
+            peers.TellSelf(new SharedPull(request.Id, request.Key)); // It is answered once this node's copy counts.
+        }
+        else
+        {
+            request.Nodes.Add(parts.Settings.Name);
+        }
+
         if (request.IsReached || request.IsLate)
         {
             End(request);
@@ -167,7 +158,7 @@ internal sealed class PendingSharedRequests(
 
     private void End(SharedRequest request)
     {
-        if (request.Nodes.Count == 0)
+        if (request.Members == 0)
         {
             // The disk has not answered yet: the request ends when it does.
             request.IsLate = true;

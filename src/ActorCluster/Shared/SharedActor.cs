@@ -20,10 +20,12 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SharedPeers _peers;
     private readonly Queue<SharedListing> _listings = new();
+
+    /// <summary>Reads that wait until this node's copy counts.</summary>
+    private readonly Queue<Get> _held = new();
     private readonly CancellationTokenSource _stopped = new();
     private IActorRef _replicator = ActorRefs.Nobody;
     private IActorRef _pages = ActorRefs.Nobody;
-    private HeldReads _reads = null!;
     private PendingSharedRequests? _requests;
     private string? _failure;
 
@@ -43,11 +45,10 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         }
 
         Writer self;
-        bool isFilled;
         try
         {
             using var file = new SharedFile(_parts.File);
-            (self, isFilled) = (file.Begin(), file.IsFilled());
+            (self, _parts.IsFilled) = (file.Begin(), file.IsFilled());
         }
         catch (SqliteException cause)
         {
@@ -59,14 +60,9 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
 
         _replicator = Context.Watch(DistributedData.Get(system).Replicator);
         _pages = Context.ActorOf(SharedPagesActor.Props(_parts.File, _replicator), "pages");
-        _reads = new HeldReads(_replicator, _parts.Settings.Requests.MaxWaiting);
-        _requests = new PendingSharedRequests(_parts, self, _replicator, _reads, _peers, Timers);
+        _requests = new PendingSharedRequests(_parts, self, _replicator, _peers, Timers);
         Timers.StartPeriodicTimer(nameof(SharedHello), new SharedHello(), TimeSpan.Zero, HelloInterval);
-        if (isFilled)
-        {
-            _reads.Release();
-        }
-        else
+        if (!_parts.IsFilled)
         {
             _ = new SharedTransfer(_parts, system).FillAsync(_stopped.Token)
                 .PipeTo(Self, success: () => new Filled(null), failure: cause => new Filled(cause));
@@ -100,13 +96,15 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 _replicator.Tell(SharedPeers.Merge(push, Sender));
                 break;
             case SharedPull pull:
-                _reads.Read(SharedPeers.Read(pull, Sender));
+                _held.Enqueue(SharedPeers.Read(pull, Sender));
+                ReadHeld();
                 break;
             case SharedFetch or SharedPage:
                 _pages.Forward(message);
                 break;
             case Filled { Failure: null }:
-                _reads.Release();
+                _parts.IsFilled = true;
+                ReadHeld();
                 break;
             case Filled filled:
                 _log.Error(filled.Failure, "Shared data: {0} cannot be filled", _parts.File);
@@ -121,14 +119,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             case PendingSharedRequests.Timer timer:
                 _requests!.Handle(timer);
                 break;
-            case SharedHello when Sender.Equals(Self) || Sender.IsNobody():
-                _peers.TellAll(new SharedHello());
-                break;
-            case SharedHello when _failure is null && SharedPeers.IsOutsideGossip(Context.System, Sender.Path.Address):
-                OfferTo(Sender);
-                break;
             case SharedHello:
-                // Another node uses shared data: this actor has started, which is all that it takes.
+                Greet();
                 break;
             case Offer offer:
                 _peers.NextFor(offer.Peer, offer.Keys).ForEach(get => _replicator.Tell(get));
@@ -139,6 +131,38 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             default:
                 Unhandled(message);
                 break;
+        }
+    }
+
+    private void Greet()
+    {
+        if (Sender.Equals(Self) || Sender.IsNobody())
+        {
+            if (_parts.Counts)
+            {
+                _peers.TellAll(new SharedHello());
+            }
+
+            return;
+        }
+
+        if (_failure is null && SharedPeers.IsOutsideGossip(Context.System, Sender.Path.Address))
+        {
+            OfferTo(Sender);
+        }
+    }
+
+    /// <summary>If too many wait, the oldest is dropped, and its asker counts without this node.</summary>
+    private void ReadHeld()
+    {
+        while (_parts.Counts && _held.TryDequeue(out var read))
+        {
+            _replicator.Tell(read);
+        }
+
+        if (_held.Count > _parts.Settings.Requests.MaxWaiting)
+        {
+            _held.Dequeue();
         }
     }
 

@@ -45,13 +45,14 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
-        if (message is SharedFetch && _actor is null && !File.Exists(_parts.File) && SharedStore.IsUsedBy(Context.System))
-        {
-            Sender.Tell(new SharedPage([]));
-        }
-        else
+        _parts.WasGreeted |= message is SharedHello && Sender.Path.Address.HasGlobalScope;
+        if (message is not SharedProbe)
         {
             (_actor ?? Start()).Forward(message);
+        }
+        else if (!_parts.HasFailed && SharedStore.IsUsedBy(Context.System))
+        {
+            Sender.Tell(new SharedCopy(File.Exists(_parts.File), _parts.Counts));
         }
     }
 

@@ -7,7 +7,7 @@ namespace ActorCluster.Shared;
 /// <summary>What nodes say to each other about shared data.</summary>
 internal interface ISharedWire;
 
-/// <summary>Shared data are in use: a node that has none yet begins to take part.</summary>
+/// <summary>Shared data are in use: a node that has none yet begins to take part. Only nodes whose copy counts say it.</summary>
 internal sealed record SharedHello : ISharedWire;
 
 /// <summary>Merge this, and confirm once it is on your disk.</summary>
@@ -24,6 +24,12 @@ internal sealed record SharedPull(long Request, string Key) : ISharedWire;
 /// <param name="By">Who answers.</param>
 /// <param name="State">To a pull: the copy. To a push: the copy if there is more in it. Otherwise null.</param>
 internal sealed record SharedReply(long Request, NodeId By, SharedState? State) : ISharedWire;
+
+/// <summary>Asks for a <see cref="SharedCopy"/>. A node that cannot use shared data is silent, as is one of an earlier release.</summary>
+internal sealed record SharedProbe : ISharedWire;
+
+/// <summary>Whether a node has a copy, and whether it counts for reads at a majority.</summary>
+internal sealed record SharedCopy(bool Exists, bool Counts) : ISharedWire;
 
 /// <summary>Send me the next <see cref="SharedPage"/> of all that you have.</summary>
 internal sealed record SharedFetch(string After) : ISharedWire;
@@ -84,6 +90,7 @@ internal sealed class SharedRequest(string key, Func<SharedState?, Writer, Share
 
     public HashSet<NodeId> Nodes { get; } = [];
 
+    /// <summary>0 until this node has done its part.</summary>
     public int Members { get; set; }
 
     /// <summary>Its time was over before this node had done its part.</summary>

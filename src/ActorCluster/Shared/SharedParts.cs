@@ -12,8 +12,17 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     /// <summary>The node cannot use its copy until it starts again. Any thread may read it.</summary>
     public bool HasFailed { get; set; }
 
-    /// <summary>The node's copy is new, and the last attempt to fill it has failed. Any thread may read it.</summary>
+    /// <summary>The node's copy has got the other members' data since it was new. Any thread may read this and the next three.</summary>
+    public bool IsFilled { get; set; }
+
+    /// <summary>An attempt to fill the copy has failed.</summary>
     public bool IsStalled { get; set; }
+
+    /// <summary>A member whose copy counts has greeted this node.</summary>
+    public bool WasGreeted { get; set; }
+
+    /// <summary>Whether the copy counts for reads at a majority. A founder has been part of the count for every write so far.</summary>
+    public bool Counts => IsFilled || IsFounder;
 
     /// <summary>Where this node keeps its copy.</summary>
     public string File => DataDirectory.SharedFile(Settings);

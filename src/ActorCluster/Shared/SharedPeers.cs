@@ -95,6 +95,9 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
         _changed.Clear();
     }
 
+    /// <summary>Asks this node like any other member.</summary>
+    public void TellSelf(ISharedWire message) => context.Self.Tell(message, context.Self);
+
     public void TellAll(ISharedWire message)
     {
         foreach (var (name, remoting) in parts.Members)

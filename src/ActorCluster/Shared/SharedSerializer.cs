@@ -14,6 +14,8 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
     private const string PullManifest = "Q";
     private const string ReplyManifest = "R";
     private const string StateManifest = "S";
+    private const string ProbeManifest = "A";
+    private const string CopyManifest = "B";
     private const string FetchManifest = "F";
     private const string PageManifest = "G";
     private const string CopiedManifest = "C";
@@ -28,6 +30,8 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
         SharedPush => PushManifest,
         SharedPull => PullManifest,
         SharedReply => ReplyManifest,
+        SharedProbe => ProbeManifest,
+        SharedCopy => CopyManifest,
         SharedFetch => FetchManifest,
         SharedPage => PageManifest,
         SharedCopied => CopiedManifest,
@@ -65,6 +69,8 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
                 PushManifest => new SharedPush(reader.Number(), reader.Text(), SharedState.Read(reader.Bytes())),
                 PullManifest => new SharedPull(reader.Number(), reader.Text()),
                 ReplyManifest => new SharedReply(reader.Number(), new NodeId(reader.Text()), Optional(reader.Bytes())),
+                ProbeManifest => new SharedProbe(),
+                CopyManifest => new SharedCopy(reader.Flag(), reader.Flag()),
                 FetchManifest => new SharedFetch(reader.Text()),
                 PageManifest => ReadPage(ref reader),
                 CopiedManifest => new SharedCopied(reader.Flag()),
@@ -95,7 +101,7 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
     {
         switch (message)
         {
-            case SharedHello:
+            case SharedHello or SharedProbe:
                 break;
             case SharedPush push:
                 writer.Number(push.Request);
@@ -110,6 +116,10 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
                 writer.Number(reply.Request);
                 writer.Text(reply.By.Name);
                 writer.Bytes(state);
+                break;
+            case SharedCopy copy:
+                writer.Flag(copy.Exists);
+                writer.Flag(copy.Counts);
                 break;
             case SharedFetch fetch:
                 writer.Text(fetch.After);

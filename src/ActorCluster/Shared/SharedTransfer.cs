@@ -12,87 +12,112 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
     /// <summary>A member that answers neither question in time counts as away. The first can be lost while a connection opens.</summary>
     private static readonly TimeSpan[] FoundWithin = [TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1.5)];
     private static readonly TimeSpan PageWithin = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(3);
 
     private NodeId Self => parts.Settings.Name;
 
-    /// <summary>Fills a new copy from all members that answer, which must be a majority. It tries until that succeeds.</summary>
+    /// <summary>Fills a new copy from all members that answer. It tries until they are enough.</summary>
     public async Task FillAsync(CancellationToken cancellation)
     {
-        while (true)
+        Dictionary<NodeId, SharedCopy> sources = [];
+        for (var pause = ShortestPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
             if (parts.KnowsPlace)
             {
-                // A founder has counted for every majority so far, so it need not wait for members beyond one.
-                var sources = await FindAsync(found => parts.IsFounder && parts.IsMajorityWith(found), cancellation);
-                parts.IsStalled = !parts.IsMajorityWith(sources)
-                    || await FirstFailureAsync(sources, source => CopyAsync(source, Self, cancellation)) is not null;
-                if (!parts.IsStalled)
+                var found = await FindAsync(cancellation);
+                foreach (var (member, copy) in found.Where(each => !sources.TryGetValue(each.Key, out var known) || known != each.Value))
+                {
+                    if (!copy.Exists || await CopyAsync(member, Self, cancellation))
+                    {
+                        sources[member] = copy;
+                    }
+                }
+
+                if (AreEnough(sources))
                 {
                     using var file = new SharedFile(parts.File);
                     file.MarkFilled();
                     return;
                 }
+
+                parts.IsStalled = true;
             }
 
-            await Task.Delay(Pause, cancellation);
+            await Task.Delay(pause, cancellation);
         }
     }
 
-    /// <summary>Before a member is removed, all others that answer get all that any of them or that member has.</summary>
-    /// <returns>Why that has failed; null if the member may go.</returns>
+    /// <summary>Before a member is removed, the others that answer get all that any of them or that member has.</summary>
+    /// <returns>Why the member must stay for now; null if it may go.</returns>
     public async Task<string?> HandOverAsync(NodeId leaving)
     {
         // Members that use shared data say so every few seconds, and then a founder has a file too.
-        if (parts.HasFailed || !SharedStore.IsUsedBy(system) || (parts.IsFounder && !File.Exists(parts.File)))
+        if (parts.IsFounder && !File.Exists(parts.File))
         {
             return null;
         }
 
-        var others = await FindAsync(_ => false, CancellationToken.None);
-        var failed = await FirstFailureAsync(others, source => CopyAsync(source, Self, CancellationToken.None))
-            ?? await FirstFailureAsync(others.Except([leaving]), target => CopyAsync(Self, target, CancellationToken.None));
-        return failed is null
-            ? null
-            : $"shared data could not be copied between {Self} and {failed}: nothing was changed; see their logs, and repeat it";
+        var found = await FindAsync(CancellationToken.None);
+        List<NodeId> sources = [.. found.Where(each => each.Value.Exists).Select(each => each.Key)];
+        if (parts.HasFailed || !SharedStore.IsUsedBy(system))
+        {
+            return sources.Count == 0 ? null : $"{Self} cannot use shared data, and so not pass them on: ask another member";
+        }
+
+        if (sources.Count == 0 && !File.Exists(parts.File))
+        {
+            return null;
+        }
+
+        var unread = await FailuresAsync(sources, source => CopyAsync(source, Self, CancellationToken.None));
+        List<NodeId> targets = [.. found.Keys.Except([leaving])];
+        var unwritten = await FailuresAsync(targets, target => CopyAsync(Self, target, CancellationToken.None));
+        if (unread.Union(unwritten).ToList() is [_, ..] failed && !parts.IsMajorityWith([.. found.Keys.Except(failed)]))
+        {
+            return $"shared data could not be copied between {Self} and {string.Join(", ", failed)}: see their logs";
+        }
+
+        var isAlone = Self == leaving && targets.Count == unwritten.Count && parts.Members.Count > 1;
+        return isAlone || (!parts.Counts && !parts.IsMajorityWith(found.Keys))
+            ? $"too few members answer {Self} about shared data: repeat it once a majority runs this release, or ask another member"
+            : null;
     }
 
-    private static async Task<NodeId?> FirstFailureAsync(IEnumerable<NodeId> members, Func<NodeId, Task<bool>> succeeds)
+    private static async Task<List<NodeId>> FailuresAsync(List<NodeId> members, Func<NodeId, Task<bool>> succeeds)
     {
+        List<NodeId> failed = [];
         foreach (var member in members)
         {
             if (!await succeeds(member))
             {
-                return member;
+                failed.Add(member);
             }
         }
 
-        return null;
+        return failed;
     }
 
+    /// <summary>New members can be a majority. If they have heard of a copy that counts, they must not only fill each other.</summary>
+    private bool AreEnough(Dictionary<NodeId, SharedCopy> sources) =>
+        parts.IsMajorityWith(sources.Keys)
+        && (parts.IsFounder || !parts.WasGreeted || sources.Values.Any(copy => copy.Counts)
+            || parts.Members.All(member => member.Name == Self || sources.ContainsKey(member.Name)));
+
     /// <summary>The other members that answer.</summary>
-    private async Task<List<NodeId>> FindAsync(Func<List<NodeId>, bool> isEnough, CancellationToken cancellation)
+    private async Task<Dictionary<NodeId, SharedCopy>> FindAsync(CancellationToken cancellation)
     {
-        List<NodeId> found = [];
-        await using var answers = Task.WhenEach(parts.Members.Select(member => member.Name).Except([Self]).Select(ProbeAsync))
-            .GetAsyncEnumerator(cancellation);
-        while (!isEnough(found) && await answers.MoveNextAsync())
-        {
-            if (await answers.Current is { } member)
-            {
-                found.Add(member);
-            }
-        }
+        var probes = parts.Members.Select(member => member.Name).Except([Self]).ToDictionary(member => member, ProbeAsync);
+        await Task.WhenAll(probes.Values);
+        return probes.Where(probe => probe.Value.Result is not null).ToDictionary(probe => probe.Key, probe => probe.Value.Result!);
 
-        return found;
-
-        async Task<NodeId?> ProbeAsync(NodeId member)
+        async Task<SharedCopy?> ProbeAsync(NodeId member)
         {
             foreach (var within in FoundWithin)
             {
-                if (await AskAsync(member, new SharedFetch(""), within, cancellation) is SharedPage)
+                if (await AskAsync(member, new SharedProbe(), within, cancellation) is SharedCopy copy)
                 {
-                    return member;
+                    return copy;
                 }
             }
 

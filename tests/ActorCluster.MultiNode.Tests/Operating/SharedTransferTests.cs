@@ -2,6 +2,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.Shared;
 using ActorCluster.Tests;
+using Akka.Actor;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Operating;
@@ -50,6 +51,25 @@ public sealed class SharedTransferTests : IAsyncLifetime
         var counts = await ForEachNameAsync(name => added[0].Shared.Counter(name).GetAsync(Patiently(SharedLevel.Majority)));
 
         Assert.Equal(Names, counts.Count(count => count is { Value: 5, IsReached: true }));
+    }
+
+    [Fact]
+    public async Task New_members_that_have_heard_of_the_only_holder_do_not_only_fill_each_other()
+    {
+        // A holder without its pages greets, but cannot be copied.
+        var pages = await _nodes[0].Node.System.ActorSelection("/user/shared/data/pages").ResolveOne(ServedNode.Patience);
+        await pages.GracefulStop(ServedNode.Patience);
+        ClusterNode[] added = [await AddAsync("n2"), await AddAsync("n3")];
+        await Eventually.HoldsAsync("both vote, and have been greeted", () => Task.FromResult(added.All(node =>
+            node.Members is { Voters.Count: 3, IsJoint: false } && File.Exists(Settings.DataDirectory.SharedFile(node.Settings)))));
+        await _nodes[0].StopAsync();
+
+        await Eventually.HoldsAsync("both warn", () => Task.FromResult(added.All(node =>
+            node.Status().Warnings.Any(text => text.Contains("too few members answer", StringComparison.Ordinal)))));
+        Assert.False((await added[0].Shared.Counter("c0").GetAsync(new(SharedLevel.Majority, TimeSpan.FromSeconds(3)))).IsReached);
+
+        await _nodes[0].StartAsync();
+        Assert.Equal(5, (await added[0].Shared.Counter("c2999").GetAsync(Patiently(SharedLevel.Majority))).Value);
     }
 
     [Fact]

@@ -87,9 +87,11 @@ public sealed class SlowNodeTests
     {
         // Each renewal is answered when the next one arrives. The fifth is due after the first time to live.
         TaskCompletionSource[] arrived = [.. Enumerable.Range(0, 6).Select(_ => new TaskCompletionSource())];
-        await using var node = await ScriptedNode.StartAsync([Lease(9), .. Enumerable.Range(0, 5).Select(Late), Lease(9)]);
+        await using var node =
+            await ScriptedNode.StartAsync([ScriptedNode.PutAsync, Lease(9), .. Enumerable.Range(0, 5).Select(Late), Lease(9)]);
         using var client = new ActorClusterClient(node.Address);
-        await using var lease = await client.Leases.GrantAsync(TimeSpan.FromSeconds(9));
+        await client.Keys.PutAsync("k", "v"); // The first call is slow.
+        await using var lease = await client.Leases.GrantAsync(TimeSpan.FromSeconds(9)).WaitAsync(LocalCluster.Patience);
         await arrived[4].Task.WaitAsync(lease.Lost);
         Assert.False(lease.Lost.IsCancellationRequested);
 
