@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using ActorCluster.Client;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -11,6 +12,8 @@ namespace ActorCluster.Server.Cli;
 internal static class LockCommand
 {
     public const string ProgramArgument = "command";
+
+    private const int SigPipe = 13;
 
     /// <summary>After a signal the program has so long to end by itself.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
@@ -78,16 +81,31 @@ internal static class LockCommand
             Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
         });
         var ended = process.WaitForExitAsync();
-        var tree = await Task.WhenAny(ended, lost, signalled) == signalled ? ProcessTree.Of(process) : null;
-        var first = await Task.WhenAny(tree?.StopAsync(ended) ?? ended, lost, Task.Delay(EndsWithin));
-        process.Kill(entireProcessTree: true);
+        var first = await Task.WhenAny(ended, lost, signalled);
+        if (first == ended)
+        {
+            return process.ExitCode;
+        }
+
+        var tree = new ProcessTree(process);
+        first = first == lost ? lost : await Task.WhenAny(tree.StopAsync(ended), lost, Task.Delay(EndsWithin));
+        if (!await tree.KillAsync())
+        {
+            await Console.Error.WriteLineAsync($"warning: {program[0]} cannot be killed; waiting until it ends");
+        }
+
         await ended;
-        await (tree?.KillAsync() ?? Task.CompletedTask);
         return first == lost ? null : process.ExitCode;
     }
 
     private static Process Start(ProcessStartInfo start)
     {
+        // .NET ignores SIGPIPE, and a program would inherit that: 'yes | head' in it would go wrong. A handler is not inherited.
+        if (!OperatingSystem.IsWindows() && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "getpid", out var harmless))
+        {
+            _ = Handle(SigPipe, harmless);
+        }
+
         try
         {
             return Process.Start(start)!;
@@ -97,4 +115,7 @@ internal static class LockCommand
             throw new FormatException($"'{start.FileName}' cannot be run: {cause.Message}");
         }
     }
+
+    [DllImport("libc", EntryPoint = "signal")]
+    private static extern nint Handle(int signal, nint handler);
 }

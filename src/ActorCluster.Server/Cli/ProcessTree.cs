@@ -5,60 +5,90 @@ using System.Runtime.InteropServices;
 namespace ActorCluster.Server.Cli;
 
 /// <summary>
-/// A program with the processes below it at one moment. A shell that is stopped leaves its children running, and then nothing says whose
-/// they were. They are found on Linux only.
+/// Ends the only program that this process has started, with the processes below it. A shell that is stopped leaves its children running;
+/// this process adopts them, and so still finds them. They are found on Linux only.
 /// </summary>
 internal sealed class ProcessTree
 {
     private const int SigKill = 9;
     private const int SigTerm = 15;
+    private const int AdoptOrphans = 36; // PR_SET_CHILD_SUBREAPER
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
 
-    private readonly int _root;
-    private readonly List<Entry> _below = [];
+    private readonly Process _root;
+    private readonly HashSet<int> _asked = [];
 
-    private ProcessTree(int root) => _root = root;
-
-    public static ProcessTree Of(Process process)
+    /// <summary>Make it only when the program is to end: nobody collects the adopted processes that have ended.</summary>
+    public ProcessTree(Process root)
     {
-        var tree = new ProcessTree(process.Id);
-        var all = OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [];
-        var byParent = all.Select(folder => int.TryParse(Path.GetFileName(folder), out var id) ? Read(id) : null)
-            .OfType<Entry>().ToLookup(entry => entry.Parent);
-        tree._below.AddRange(byParent[process.Id]);
-        for (var i = 0; i < tree._below.Count; i++)
+        _root = root;
+        if (OperatingSystem.IsLinux())
         {
-            tree._below.AddRange(byParent[tree._below[i].Id]);
+            _ = Control(AdoptOrphans, 1, 0, 0, 0); // If it fails, orphans go on as they do on other systems.
         }
-
-        return tree;
     }
 
-    /// <summary>Asks the program to end, then those that it has left, and waits for them.</summary>
+    /// <summary>Asks the program and its children to end, then those that it has started meanwhile, and waits for them.</summary>
     public async Task StopAsync(Task rootEnded)
     {
+        // A shell runs its trap only when its job has ended, so the job cannot wait for the shell.
         if (!OperatingSystem.IsWindows())
         {
-            _ = Signal(_root, SigTerm); // It fails only if the program has ended meanwhile.
+            Ask([_root.Id, .. Below()]);
         }
 
         await rootEnded;
-        await EndAsync(SigTerm);
+        while (Ask(Below()))
+        {
+            await Task.Delay(LookAgain);
+        }
     }
 
-    /// <summary>Kills those that the program has left.</summary>
-    public Task KillAsync() => EndAsync(SigKill);
+    /// <summary>Kills what is left.</summary>
+    /// <returns>False if the program is another user's, and runs on.</returns>
+    public async Task<bool> KillAsync()
+    {
+        while (Below().Count(id => Signal(id, SigKill) == 0) > 0)
+        {
+            await Task.Delay(LookAgain);
+        }
+
+        try
+        {
+            _root.Kill(entireProcessTree: true);
+            return true;
+        }
+        catch (AggregateException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The running processes below this one.</summary>
+    private static List<int> Below()
+    {
+        var all = OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [];
+        var byParent = all.Select(folder => int.TryParse(Path.GetFileName(folder), out var id) ? id : 0).Where(id => id > 0)
+            .ToLookup(ParentOf);
+        List<int> below = [.. byParent[Environment.ProcessId]];
+        for (var i = 0; i < below.Count; i++)
+        {
+            below.AddRange(byParent[below[i]]);
+        }
+
+        return below;
+    }
 
     /// <summary>Null if the process has ended.</summary>
-    private static Entry? Read(int id)
+    private static int? ParentOf(int id)
     {
         try
         {
-            // "id (name) state parent ...", with the time of the start as the 22nd field.
+            // "id (name) state parent ..."
             var line = File.ReadAllText($"/proc/{id}/stat");
             var fields = line[(line.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            return fields is [] or ["Z", ..] ? null : new Entry(id, int.Parse(fields[1], CultureInfo.InvariantCulture), fields[19]);
+            return fields is [] or ["Z", ..] ? null : int.Parse(fields[1], CultureInfo.InvariantCulture);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
@@ -69,18 +99,10 @@ internal sealed class ProcessTree
     [DllImport("libc", EntryPoint = "kill")]
     private static extern int Signal(int process, int signal);
 
-    /// <summary>Does not wait for a process of another user, which takes no signal.</summary>
-    private async Task EndAsync(int signal)
-    {
-        var signalled = _below.Where(entry => entry.IsRunning && Signal(entry.Id, signal) == 0).ToList();
-        while (signalled.Exists(entry => entry.IsRunning))
-        {
-            await Task.Delay(LookAgain);
-        }
-    }
+    [DllImport("libc", EntryPoint = "prctl")]
+    private static extern int Control(int option, nuint second, nuint third, nuint fourth, nuint fifth);
 
-    private sealed record Entry(int Id, int Parent, string StartedAt)
-    {
-        public bool IsRunning => Read(Id)?.StartedAt == StartedAt;
-    }
+    /// <summary>Sends SIGTERM to each process once.</summary>
+    /// <returns>Whether any of them takes signals: one of another user does not.</returns>
+    private bool Ask(List<int> processes) => processes.Count(id => Signal(id, _asked.Add(id) ? SigTerm : 0) == 0) > 0;
 }

@@ -67,17 +67,6 @@ public sealed class TypedInputTests
         Assert.True(run.ExitCode == 2 && run.Error.Contains(cause), run.ToString());
     }
 
-    /// <summary>Only on Linux can this fail, and only there are the children looked for.</summary>
-    [Fact]
-    public async Task A_lock_is_released_only_after_the_children_of_its_stopped_program_have_ended()
-    {
-        await using var node = await ServedNode.AloneAsync();
-        const string Job = "tail -f /dev/null >/dev/null 2>&1 & echo $!; kill -TERM $PPID; wait";
-        var run = await Tool.RunAsync(OwnProcess.Command("lock", "a", "-e", node.Client, "--", "sh", "-c", Job));
-        var status = $"/proc/{int.Parse(run.Output, System.Globalization.CultureInfo.InvariantCulture)}/stat";
-        Assert.Matches(@"^$|\) Z ", (await Tool.RunAsync("cat", "", status)).Output);
-    }
-
     [Fact]
     public async Task A_node_warns_of_a_setting_without_its_prefix_and_of_a_log_file_that_it_cannot_write()
     {

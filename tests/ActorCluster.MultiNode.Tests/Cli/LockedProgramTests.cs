@@ -1,0 +1,44 @@
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Cli;
+
+/// <summary>The program that <c>lock</c> runs. Only on Linux are its children looked for.</summary>
+public sealed class LockedProgramTests : IAsyncLifetime
+{
+    private const string Child = "tail -f /dev/null >/dev/null 2>&1 & echo $!";
+
+    private ServedNode _node = null!;
+
+    public async Task InitializeAsync() => _node = await ServedNode.AloneAsync();
+
+    public async Task DisposeAsync() => await _node.DisposeAsync();
+
+    [Theory]
+    [InlineData($"{Child}; kill -TERM $PPID; wait")]
+    [InlineData($"trap '{Child}; exit' TERM; kill -TERM $PPID; while :; do :; done")]
+    public async Task The_lock_is_released_only_after_the_children_of_a_stopped_program_have_ended(string job)
+    {
+        var status = $"/proc/{int.Parse((await RunAsync(job)).Output, System.Globalization.CultureInfo.InvariantCulture)}/stat";
+        Assert.Matches(@"^$|\) Z ", (await Tool.RunAsync("cat", "", status)).Output);
+    }
+
+    [Fact]
+    public async Task A_script_that_waits_for_its_job_gets_to_clean_up()
+    {
+        var run = await RunAsync("trap 'echo cleaned' TERM; sh -c \"kill -TERM $PPID; exec tail -f /dev/null\"; :");
+        Assert.Equal("cleaned\n", run.Output);
+    }
+
+    [Fact]
+    public async Task A_closed_pipe_ends_its_writer_as_in_a_shell()
+    {
+        var run = await RunAsync("yes | head -n 1");
+        Assert.Equal(("y\n", ""), (run.Output, run.Error));
+    }
+
+    private Task<ToolResult> RunAsync(string job) =>
+        Tool.RunAsync(OwnProcess.Command("lock", "a", "-e", _node.Client, "--", "sh", "-c", job));
+}
