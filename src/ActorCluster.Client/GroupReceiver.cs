@@ -14,7 +14,14 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         {
             for (var isFirst = true; ; isFirst = false)
             {
-                var batch = new Batch(this, member, await AskAsync(isFirst, cancellation).ConfigureAwait(false));
+                var turn = calls.Turn;
+                var answer = await AskAsync(isFirst, cancellation).ConfigureAwait(false);
+                if (answer.TryGetProperty("noLeader", out _))
+                {
+                    calls.MoveOn(turn);
+                }
+
+                var batch = new Batch(this, member, answer);
                 foreach (var next in batch.Events())
                 {
                     cancellation.ThrowIfCancellationRequested();

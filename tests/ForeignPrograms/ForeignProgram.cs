@@ -22,6 +22,7 @@ internal static class ForeignProgram
         "git" => WhyMissing(name, "git"),
         "postgres" => WhyMissing(name, "postgresql"),
         "ip" => WhyMissing(name, "iproute2") ?? WhyNetworksAreRefused(),
+        "/dev/full" => File.Exists(name) ? null : $"this system has no {name}",
         "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),
         _ => throw new ArgumentOutOfRangeException(nameof(program), program, "a program that no test is known to need"),
     });

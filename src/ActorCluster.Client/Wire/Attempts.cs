@@ -78,7 +78,13 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     {
         cancellation.ThrowIfCancellationRequested();
         _mayBeDone |= failure.MayBeDone && repetition != Repetition.Read;
-        _firstFailure ??= Stopwatch.GetTimestamp();
+        if (_firstFailure is null)
+        {
+            // One frozen node can use up the time, so each endpoint is asked once in any case.
+            _firstFailure = Stopwatch.GetTimestamp();
+            _spared = Math.Max(_spared, cluster.RetryFor > TimeSpan.Zero ? cluster.Count - 1 : 0);
+        }
+
         if (failure.IsWorthRepeating && failure.Code != ErrorCodes.TooManyRequests)
         {
             cluster.MoveOn(_turn); // Also if this call ends here: the next one is not to meet the same node.

@@ -32,17 +32,16 @@ internal sealed class ExclusiveMember(Reconnection nodes, string path, string me
     private async Task TakeNextAsync(CancellationToken ending, CancellationToken cancellation)
     {
         var fetched = await PostAsync("fetch", new { member, max = printer.Left, waitMs = nodes.LongestWaitMs }, ending);
-        if (fetched.TryGetProperty("noLeader", out _))
-        {
-            await nodes.MoveOnAsync("the node knows no leader", ending);
-        }
-
+        await nodes.LeaveIfCutOffAsync(fetched, ending);
         var began = Stopwatch.GetTimestamp();
         var (seen, last) = (0L, 0L);
         foreach (var each in fetched.GetProperty("events").EnumerateArray())
         {
             last = each.GetProperty("offset").GetInt64();
-            if (Stopwatch.GetElapsedTime(began) > AcknowledgeWithin || !await printer.PrintAsync(each.GetRawText(), last, cancellation))
+
+            // A member that holds events is handed all of them again, whatever it asks for.
+            if (printer.IsDone || Stopwatch.GetElapsedTime(began) > AcknowledgeWithin
+                || !await printer.PrintAsync(each.GetRawText(), last, cancellation))
             {
                 break;
             }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using ActorCluster.Client;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorCluster.Server.Cli;
@@ -47,22 +48,29 @@ internal sealed class OutputPipe : IDisposable
 
     /// <summary>Writes a line.</summary>
     /// <returns>False: the reader has gone.</returns>
+    /// <exception cref="ActorClusterException">It has failed. An <see cref="IOException"/> would pass for a lost connection.</exception>
     public bool WriteLine(string line)
     {
-        if (_pipe is null)
-        {
-            Console.WriteLine(line);
-            return true;
-        }
-
         try
         {
-            _pipe.Write(Encoding.UTF8.GetBytes(line + Environment.NewLine));
+            if (_pipe is null)
+            {
+                Console.WriteLine(line);
+            }
+            else
+            {
+                _pipe.Write(Encoding.UTF8.GetBytes(line + Environment.NewLine));
+            }
+
             return true;
         }
         catch (IOException) when (IsClosed)
         {
             return false;
+        }
+        catch (IOException cause)
+        {
+            throw new ActorClusterException(ErrorCodes.Unavailable, $"the output cannot be written: {cause.Message}");
         }
     }
 

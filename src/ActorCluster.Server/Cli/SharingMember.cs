@@ -52,7 +52,6 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
 
     private async Task ReceiveAsync(string from, CancellationToken ending, CancellationToken cancellation)
     {
-        var longestWaitMs = nodes.LongestWaitMs;
         try
         {
             for (var rejoin = true; !printer.IsDone || _printed.Count > 0;)
@@ -65,10 +64,12 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
                         continue;
                     }
 
-                    var waitMs = rejoin ? 0 : longestWaitMs;
+                    var waitMs = rejoin ? 0 : nodes.LongestWaitMs;
                     var request = new { member, max = printer.Left, waitMs, rejoin, create = _generation == 0, from, onePerKey = false };
-                    await TakeAsync(await PostAsync("receive", request, mayBeFenced: false, ending), cancellation);
+                    var received = await PostAsync("receive", request, mayBeFenced: false, ending);
+                    await TakeAsync(received, cancellation);
                     rejoin = false;
+                    await nodes.LeaveIfCutOffAsync(received, ending);
                 }
                 catch (Exception e) when (nodes.GoesOnAfter(e))
                 {
@@ -112,7 +113,8 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
                 {
                     await PostAsync("extend", new { member, generation = _generation, upTo = long.MaxValue, delayMs }, false, printing);
                 }
-                catch (Exception e) when (e is IOException or HttpRequestException)
+                catch (Exception e) when (e is IOException or HttpRequestException or ActorCluster.Client.Wire.UnreachableException
+                    or GrpcException { Code: GrpcStatusCode.DeadlineExceeded })
                 {
                     nodes.MoveOn(); // The next extension is still in time.
                 }

@@ -66,7 +66,9 @@ internal sealed record FetchedReply(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool NoLeader = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string[]? Warnings = null);
 
-internal sealed record ReceivedReply(long Generation, long RedeliverAfterMs, IEnumerable<EventReply> Events);
+internal sealed record ReceivedReply(
+    long Generation, long RedeliverAfterMs, IEnumerable<EventReply> Events,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool NoLeader = false);
 
 internal sealed record TopicsReply(
     IEnumerable<TopicStatus> Topics, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Next = null);

@@ -54,7 +54,8 @@ internal sealed class GroupsApi(ClusterNode node)
         var received = await node.Topics.Calls.ReceiveAsync(
             receive, context.WaitOf(body.WaitMs), context.RequestAborted, guardsUpTo: body.OnePerKey is null);
         var events = received.Events.Select(each => new EventReply(each.Event, each.Delivery));
-        await HttpReplies.WriteAsync(context, new ReceivedReply(received.Generation, received.RedeliverAfterMs, events));
+        var noLeader = received.Events.Count == 0 && node.View.Member.Leader is null;
+        await HttpReplies.WriteAsync(context, new ReceivedReply(received.Generation, received.RedeliverAfterMs, events, noLeader));
     }
 
     public async Task SettleAsync(HttpContext context, Settlement outcome)

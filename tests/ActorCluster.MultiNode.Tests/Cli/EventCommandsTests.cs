@@ -1,3 +1,4 @@
+using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
@@ -12,6 +13,8 @@ public sealed class EventCommandsTests
 
     [Theory]
     [InlineData("", 200, "", "id: 1\ndata: {\"offset\":1}\n\n")]
+    [InlineData("", 503, "{}", "id: 1\ndata: {\"offset\":1}\n\n")]
+    [InlineData(" --group g --shared", 200, """{"events": [], "generation": 1, "redeliverAfterMs": 0, "noLeader": true}""", Handed)]
     [InlineData(" --group g --shared", 503, "{}", Handed)]
     [InlineData(" --group g --exclusive", 503, "{}", Handed)]
     [InlineData(" --group g --shared", 502, "<html>", Handed)]
@@ -26,6 +29,37 @@ public sealed class EventCommandsTests
         await using var well = await ScriptedNode.StartAsync(ScriptedNode.Json(200, useful));
         var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --count 1 -e {cut.Address},{well.Address}{options}".Split(' ')));
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --group g --shared")]
+    [InlineData(" --group g --exclusive")]
+    public async Task A_subscriber_ends_if_its_only_endpoint_loses_every_request(string options)
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Lose);
+        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --timeout 1s -e {node.Address}{options}".Split(' ')));
+        Assert.Equal(1, run.ExitCode);
+    }
+
+    [FactNeeding("/dev/full")]
+    public async Task A_member_that_cannot_write_its_output_ends_without_asking_for_the_events_again()
+    {
+        var refusal = ScriptedNode.Json(400, "{}");
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed), refusal);
+        var own = OwnProcess.Command($"subscribe t --group g --shared -e {node.Address}".Split(' '));
+        var run = await Tool.RunAsync("sh", "", ["-c", "exec \"$@\" >/dev/full", "sh", own.FileName, .. own.ArgumentList]);
+        Assert.Equal((1, 1), (run.ExitCode, node.Calls.Count(call => call.Contains("/receive"))));
+        Assert.Contains("the output cannot be written", run.Error);
+    }
+
+    [Fact]
+    public async Task An_exclusive_member_prints_no_more_than_its_count_of_the_events_that_it_still_held()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed.Replace("1}]", "1}, {\"offset\":2}]")));
+        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --group g --exclusive --count 1 -e {node.Address}".Split(' ')));
+        Assert.Equal("{\"offset\":1}", run.Output.Trim());
+        Assert.EndsWith("\"offset\":1}", Assert.Single(node.Calls, call => call.Contains("/ack")));
     }
 
     [Fact]
@@ -102,14 +136,18 @@ public sealed class EventCommandsTests
         Assert.Equal((0, 2), (run.ExitCode, node.Calls.Count(call => call.Contains("/ack"))));
     }
 
-    [Fact]
-    public async Task A_sharing_member_goes_on_extending_after_a_passing_failure()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_sharing_member_goes_on_extending_after_a_passing_failure(bool isSilence)
     {
         // Nobody reads the output, and the event is larger than any pipe.
         var large = Handed.Replace("30000", "300").Replace("\"offset\":1", $"\"offset\":1,\"data\":\"{new string('x', 200_000)}\"");
-        await using var node =
-            await ScriptedNode.StartAsync(ScriptedNode.Json(200, large), ScriptedNode.Json(503, "{}"), ScriptedNode.Json(200, "{}"));
-        var start = OwnProcess.Command("subscribe", "t", "--group", "g", "--shared", "-e", node.Address);
+        var failure = isSilence
+            ? context => new TaskCompletionSource().Task.WaitAsync(context.RequestAborted)
+            : ScriptedNode.Json(503, "{}");
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, large), failure, ScriptedNode.Json(200, "{}"));
+        var start = OwnProcess.Command("subscribe", "t", "--group", "g", "--shared", "--timeout", "8s", "-e", node.Address);
         start.RedirectStandardOutput = true;
         using var consumer = System.Diagnostics.Process.Start(start)!;
         try

@@ -52,6 +52,27 @@ public sealed class SlowNodeTests
     }
 
     [Fact]
+    public async Task Each_endpoint_is_asked_once_before_the_time_for_repetitions_ends_a_call()
+    {
+        await using var lost = await ScriptedNode.StartAsync(ScriptedNode.Lose);
+        await using var well = await ScriptedNode.StartAsync(ScriptedNode.PutAsync);
+        using var client = new ActorClusterClient($"{lost.Address},{lost.Address},{well.Address}", TimeSpan.FromMilliseconds(1));
+        Assert.Null(await client.Keys.GetAsync("k"));
+    }
+
+    [Fact]
+    public async Task A_sharing_member_leaves_a_node_that_knows_no_leader()
+    {
+        const string Group = """{"generation": 1, "redeliverAfterMs": 30000, """;
+        await using var cut = await ScriptedNode.StartAsync(
+            ScriptedNode.Json(200, Group + """ "events": [], "noLeader": true}"""), ScriptedNode.Json(400, "{}"));
+        await using var well =
+            await ScriptedNode.StartAsync(ScriptedNode.Json(200, Group + OneEvent[1..].Replace("}]", ", \"delivery\": 1}]")));
+        using var client = new ActorClusterClient($"{cut.Address},{well.Address}");
+        Assert.Equal(1, (await client.Topics.ReceiveAsync("t", "g").FirstAsync()).Offset);
+    }
+
+    [Fact]
     public async Task A_repeated_fetch_does_not_wait_so_that_its_success_ends_the_failure()
     {
         await using var node = await ScriptedNode.StartAsync(
