@@ -55,7 +55,7 @@ public sealed partial class ClusterNode
     private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange.Remove change, CancellationToken cancellationToken)
     {
         var id = Members.Find(change.Name)?.Id;
-        if (id is not null && await _features.HandOverSharedAsync(System, change.Name) is { } problem)
+        if (id is not null && await _features.PrepareRemovalAsync(System, change.Name) is { } problem)
         {
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, $"nothing was changed: {problem}", Members);
         }

@@ -129,9 +129,24 @@ internal sealed class NodeFeatures
         _ => [],
     };
 
-    /// <inheritdoc cref="SharedTransfer.HandOverAsync" />
-    public Task<string?> HandOverSharedAsync(ActorSystem system, NodeId leaving) =>
-        _sharedParts is null ? Task.FromResult<string?>(null) : new SharedTransfer(_sharedParts, system).HandOverAsync(leaving);
+    /// <summary>Sees to what a member holds beside the log: shared data, and the tables of read models.</summary>
+    /// <returns>Why it must stay for now; null if it may go.</returns>
+    public async Task<string?> PrepareRemovalAsync(ActorSystem system, NodeId leaving)
+    {
+        if (_sharedParts is null)
+        {
+            return null;
+        }
+
+        // Asking a dead member takes time. An added member's settings may only lack the read models of the others.
+        var mayHaveTables = settings.ReadModelStore is null && (models.Count > 0 || !_sharedParts.IsFounder);
+        var problems = await Task.WhenAll(
+            new SharedTransfer(_sharedParts, system).HandOverAsync(leaving),
+            mayHaveTables
+                ? ReadModels.Controls.ObjectionToRemovalAsync(leaving, settings.Requests.Timeout / 2)
+                : Task.FromResult<string?>(null));
+        return problems.FirstOrDefault(problem => problem is not null);
+    }
 
     /// <summary>Starts what is no part of the replicated state, and needs remoting and gossip.</summary>
     /// <param name="system">The node's.</param>

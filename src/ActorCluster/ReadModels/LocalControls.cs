@@ -31,6 +31,9 @@ internal sealed record ModelAnswer(IReadOnlyList<ReadModelReport> Models, string
 {
     /// <summary>The change at which the read model stands still; null if there is none, or the question was about several.</summary>
     public FailedChange? Failed { get; init; }
+
+    /// <summary>For each read model in SQLite: the last position whose change its source has lost. An earlier release tells none.</summary>
+    public Dictionary<string, long> LostThrough { get; init; } = [];
 }
 
 /// <param name="Position">Of the tables that cannot take it.</param>
@@ -54,6 +57,7 @@ internal sealed class LocalControls(ReadModelParts parts)
             return new ModelAnswer(await Task.WhenAll(states.Select(ReportAsync)), conflict is null ? null : ErrorCodes.Conflict, conflict)
             {
                 Failed = states is [var only] ? FailedOf(only) : null,
+                LostThrough = (await Task.WhenAll(states.Where(_ => !parts.Store.IsShared).Select(LossOfAsync))).ToDictionary(),
             };
         }
         catch (Exception cause) when (
@@ -62,6 +66,8 @@ internal sealed class LocalControls(ReadModelParts parts)
             return new ModelAnswer([], ErrorCodes.Unavailable, $"{parts.Replica.Name}: {PlainText.OneLine(cause.Message)}");
         }
     }
+
+    private async Task<(string, long)> LossOfAsync(ModelState state) => (state.Model.Name, await LostThroughAsync(state.Model));
 
     private static FailedChange? FailedOf(ModelState state) =>
         (state.Live.Problem is { ChangeId: not null } live ? live : state.Next.Problem) is { ChangeId: { } id } problem

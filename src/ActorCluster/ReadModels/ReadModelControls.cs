@@ -13,6 +13,7 @@ public sealed class ReadModelControls
 {
     private static readonly TimeSpan ReportWithin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MoveWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
     private readonly ReadModelParts _parts;
     private readonly ActorSystem _system;
@@ -83,9 +84,7 @@ public sealed class ReadModelControls
 
         question = question with { IsSharedDone = _parts.Store.IsShared && own is { Code: null, Models.Count: > 0 } };
         var within = move == ModelMove.None || question.IsSharedDone ? ReportWithin : MoveWithin;
-        var peers = await Task.WhenAll(
-            _parts.Peers().Select(async peer => (peer.Name, await AskAsync(peer.Address, question, within, cancellation))));
-        List<(NodeId Node, ModelAnswer? Answer)> all = [(_parts.Replica.Name, own), .. peers];
+        List<(NodeId Node, ModelAnswer? Answer)> all = [(_parts.Replica.Name, own), .. await AskPeersAsync(question, within, cancellation)];
         var answers = all.Select(each => each.Answer).OfType<ModelAnswer>().ToList();
         if (name is not null && !answers.Exists(answer => answer is { Code: null, Models.Count: > 0 }))
         {
@@ -99,12 +98,33 @@ public sealed class ReadModelControls
         return new ReadModelReports([.. models], [.. silent]);
     }
 
+    /// <summary>Gives a copy that is under way some time.</summary>
+    /// <returns>Why a member's tables forbid its removal; null if they do not.</returns>
+    internal async Task<string?> ObjectionToRemovalAsync(NodeId leaving, TimeSpan patience)
+    {
+        var (question, time) = (new ModelQuestion(_parts.ClusterId(), ModelMove.None, null, IsSharedDone: false), _parts.Progress.Time);
+        for (var began = time.GetTimestamp(); ; await Task.Delay(LookAgain, time))
+        {
+            var peers = AskPeersAsync(question, ReportWithin, CancellationToken.None);
+            var own = await new LocalControls(_parts).AnswerAsync(question);
+            var objection = RemovalGuard.Objection(leaving, [(_parts.Replica.Name, own), .. await peers]);
+            if (objection is null || time.GetElapsedTime(began) > patience)
+            {
+                return objection;
+            }
+        }
+    }
+
+    private Task<(NodeId Node, ModelAnswer? Answer)[]> AskPeersAsync(ModelQuestion question, TimeSpan within, CancellationToken token) =>
+        Task.WhenAll(_parts.Peers().Select(async peer => (peer.Name, await AskAsync(peer.Address, question, within, token))));
+
     /// <summary>A skip is repeated for a member that missed it. The others may stand at a later change by then, which must stay.</summary>
     private async Task<string?> EarliestFailedAsync(ModelQuestion question, CancellationToken cancellation)
     {
-        var peers = Task.WhenAll(_parts.Peers().Select(peer => AskAsync(peer.Address, question, MoveWithin, cancellation)));
+        var peers = AskPeersAsync(question, MoveWithin, cancellation);
         var own = await new LocalControls(_parts).AnswerAsync(question).WaitAsync(cancellation);
-        return (await peers).Append(own).Select(answer => answer?.Failed).OfType<FailedChange>().MinBy(failed => failed.Position)?.Id;
+        return (await peers).Select(peer => peer.Answer).Append(own).Select(answer => answer?.Failed).OfType<FailedChange>()
+            .MinBy(failed => failed.Position)?.Id;
     }
 
     private async Task<ModelAnswer?> AskAsync(Address? member, ModelQuestion question, TimeSpan within, CancellationToken cancellation)

@@ -134,15 +134,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
 
         request.Own = request.State;
         request.Members = Math.Max(lacksMembers ? 2 : 1, parts.Members.Count);
-        if (request.Change is null && request.Level != SharedLevel.One && !parts.Counts)
-        {
-            peers.TellSelf(new SharedPull(request.Id, request.Key)); // It is answered once this node's copy counts.
-        }
-        else
-        {
-            request.Nodes.Add(parts.Settings.Name);
-        }
-
+        CountSelf(request);
         if (request.IsReached || request.IsLate)
         {
             End(request);
@@ -153,6 +145,24 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
             peers.TellAll(request.Change is null
                 ? new SharedPull(request.Id, request.Key)
                 : new SharedPush(request.Id, request.Key, request.State!));
+        }
+    }
+
+    private void CountSelf(SharedRequest request)
+    {
+        var isOwnRead = request is { Change: null, Level: SharedLevel.One };
+        if (!isOwnRead && parts.IsOutside)
+        {
+            return; // This node may be about to end for good: only members can confirm a write.
+        }
+
+        if (isOwnRead || request.Change is not null || parts.Counts)
+        {
+            request.Nodes.Add(parts.Settings.Name);
+        }
+        else
+        {
+            peers.TellSelf(new SharedPull(request.Id, request.Key)); // It is answered once this node's copy counts.
         }
     }
 

@@ -73,6 +73,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
     {
         _stopped.Cancel();
         _stopped.Dispose();
+        _peers.SpreadChanges(); // A removed node never comes back to pass them on.
         _requests?.FailAll(_ => new CommandFailedException(Failures.Stopping().Failure));
     }
 

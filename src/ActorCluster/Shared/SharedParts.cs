@@ -35,8 +35,8 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     /// <summary>An added member's file may name only itself. Then the others are unknown until its log names them.</summary>
     public bool KnowsMembers => Settings.Members.Count > 1 || Configuration().Members.Count > 0;
 
-    /// <summary>Whether <see cref="Members"/> names this node and its peers. A new member's log first names the members before it.</summary>
-    public bool KnowsPlace => KnowsMembers && Members.Any(member => member.Name == Settings.Name);
+    /// <summary>Whether the members lack this node: it is being removed, or is new and reads the log of the time before it.</summary>
+    public bool IsOutside => Configuration() is { Members.Count: > 0 } known && known.Find(Settings.Name) is null;
 
     public bool IsFounder => Configuration().Find(Settings.Name)?.Id == MemberInfo.FounderId(Settings.Name);
 

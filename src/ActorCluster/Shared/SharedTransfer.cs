@@ -23,7 +23,7 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
         Dictionary<NodeId, SharedCopy> sources = [];
         for (var pause = ShortestPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
-            if (parts.KnowsPlace)
+            if (parts is { KnowsMembers: true, IsOutside: false })
             {
                 var found = await FindAsync(cancellation);
                 foreach (var (member, copy) in found.Where(each => !sources.TryGetValue(each.Key, out var known) || known != each.Value))

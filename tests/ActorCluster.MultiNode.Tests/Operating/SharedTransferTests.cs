@@ -41,6 +41,36 @@ public sealed class SharedTransferTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task What_a_member_confirms_for_all_while_it_is_removed_stays()
+    {
+        var (old, added) = (_nodes[0].Node, await AddAsync("n2"));
+        await Eventually.HoldsAsync("the new member votes", () => Task.FromResult(added.Members is { Voters.Count: 2, IsJoint: false }));
+        var writers = Task.WhenAll(Enumerable.Range(0, 8).Select(i => ConfirmedAsync($"w{i}")));
+
+        await Eventually.HoldsAsync("the old member is removed", async () =>
+        {
+            await added.ChangeMembersAsync(new ConfigurationChange.Remove(old.Name), default);
+            return added.Members.Members.Count == 1;
+        });
+
+        Assert.All(await writers, answer => Assert.Contains(added.Name, answer));
+
+        async Task<IReadOnlyList<Core.NodeId>> ConfirmedAsync(string name)
+        {
+            IReadOnlyList<Core.NodeId> last = [added.Name];
+            while (await Record.ExceptionAsync(WriteAsync) is null && last.Contains(added.Name))
+            {
+                // Until the node ends.
+            }
+
+            return last;
+
+            async Task WriteAsync() =>
+                last = await old.Shared.Counter(name).IncrementAsync(1, SharedLevel.All) is { IsReached: true } done ? done.Nodes : last;
+        }
+    }
+
+    [Fact]
     public async Task New_members_answer_reads_of_others_only_once_they_have_what_was_written()
     {
         ClusterNode[] added = [await AddAsync("n2"), await AddAsync("n3")];
@@ -91,13 +121,7 @@ public sealed class SharedTransferTests : IAsyncLifetime
 
     private async Task<ClusterNode> AddAsync(string name)
     {
-        var member = ServedNode.Member(name);
-        var info = Settings.NodeSettings.Read(Hocon.HoconFile.Parse(member), new(name)).Self.Info;
-        info = info with { Id = (ulong)_nodes.Count, IsToVote = true };
-        await Eventually.HoldsAsync($"{name} is added", async () =>
-            (await _nodes[0].Node.ChangeMembersAsync(new ConfigurationChange.AddLearner(info), default)).Configuration.Find(info.Id) is { });
-        _nodes.Add(new ServedNode(name, $"{member}actorcluster.join = [\"{_nodes[0].Client}\"]"));
-        await _nodes[^1].StartAsync();
+        _nodes.Add(await _nodes[0].AddAsync(name));
         return _nodes[^1].Node;
     }
 }

@@ -1,0 +1,31 @@
+using ActorCluster.Client;
+using ActorCluster.ReadModels;
+using Xunit;
+
+namespace ActorCluster.Tests.ReadModels;
+
+public sealed class RemovalGuardTests
+{
+    /// <summary>The leaving member stands at 100, and has skipped two events.</summary>
+    [Theory]
+    [InlineData(0, 0, 0, false)] // The source is whole.
+    [InlineData(90, 0, 0, true)] // The copy is under way.
+    [InlineData(90, 100, 90, true)] // The other tables were built from what was left.
+    [InlineData(90, 89, 2, true)]
+    [InlineData(90, 90, 2, false)]
+    [InlineData(90, 105, 7, false)]
+    [InlineData(200, 100, 2, false)]
+    [InlineData(2, 0, 0, false)] // Its own tables lack all that is gone.
+    public void A_member_stays_while_only_it_has_rows_that_cannot_be_built(long lost, long position, long skipped, bool stays)
+    {
+        var own = new ModelAnswer([Report(100, 2)]) { LostThrough = { ["m"] = lost } };
+        var objection = RemovalGuard.Objection(new("a"), [(new("a"), own), (new("b"), new([Report(position, skipped)])), (new("c"), null)]);
+        Assert.Equal(stays, objection is not null);
+    }
+
+    [Fact]
+    public void A_silent_member_may_go() =>
+        Assert.Null(RemovalGuard.Objection(new("a"), [(new("a"), null), (new("b"), new([Report(0, 0)]))]));
+
+    private static ReadModelReport Report(long position, long skipped) => new("m", "", "") { Position = position, Skipped = skipped };
+}
