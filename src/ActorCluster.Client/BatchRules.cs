@@ -17,6 +17,8 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     public static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
     private readonly List<long> _skipped = [];
+    private readonly long _began = time.GetTimestamp();
+    private double _offeredForMs = holdMs / 2;
     private volatile bool _isLost;
 
     /// <summary>The offsets that <see cref="Offer"/> has left out. The member gives them back to the group.</summary>
@@ -27,12 +29,11 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     /// <param name="stateOf">Describes an event as it is at the time of the call.</param>
     public IEnumerable<T> Offer<T>(IEnumerable<T> events, Func<T, (long Offset, string Key, bool IsAcknowledged)> stateOf)
     {
-        var began = time.GetTimestamp();
         Dictionary<string, T> lastOfKey = [];
         foreach (var next in events)
         {
             var (offset, key, _) = stateOf(next);
-            var isLate = lastOfKey.Count > 0 && time.GetElapsedTime(began).TotalMilliseconds > holdMs / 2;
+            var isLate = lastOfKey.Count > 0 && time.GetElapsedTime(_began).TotalMilliseconds > _offeredForMs;
             var waits = key.Length > 0 && lastOfKey.TryGetValue(key, out var last) && !stateOf(last).IsAcknowledged;
             lastOfKey[key] = next;
             if (_isLost || isLate || waits)
@@ -45,6 +46,10 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
             }
         }
     }
+
+    /// <summary>An extension sets the time of all later events too, and can shorten it.</summary>
+    public void Extend(TimeSpan? hold) =>
+        _offeredForMs = Math.Min(_offeredForMs, (time.GetElapsedTime(_began) + (hold / 2))?.TotalMilliseconds ?? _offeredForMs);
 
     /// <summary>A settlement has failed, so the member may have lost the batch: no further event is offered.</summary>
     public void Lose() => _isLost = true;

@@ -52,7 +52,16 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
             writer.WriteNumber("offset", offset);
         });
         var request = new ApiRequest(HttpMethod.Post, $"{path}/ack", body);
-        await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+        try
+        {
+            await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+        }
+        catch (ActorClusterException lost) when (lost.Code == ErrorCodes.Conflict)
+        {
+            _fetched = 0; // There is nothing to release, and a fetch would make a deleted group again.
+            throw;
+        }
+
         _acknowledged = Math.Max(_acknowledged, offset);
     }
 

@@ -104,6 +104,7 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             string verb, IReadOnlyList<long> offsets, string? reason, TimeSpan? delay, CancellationToken cancellation)
         {
             var (generation, delayMs) = (answer.GetProperty("generation").GetInt64(), (long?)delay?.TotalMilliseconds);
+            _rules.Extend(verb == "extend" ? delay : null);
             try
             {
                 await receiver.SendAsync(verb, new { member, generation, offsets, reason, delayMs }, cancellation).ConfigureAwait(false);

@@ -41,9 +41,18 @@ public sealed class ReceivedEvent : Event
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
         _batch.SettleAsync("extend", _batch.From(Offset), null, time, cancellationToken);
 
-    private Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
+    private async Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
     {
+        var before = _outcome;
         _outcome = verb;
-        return _batch.SettleAsync(verb, [Offset], reason, delay, cancellationToken);
+        try
+        {
+            await _batch.SettleAsync(verb, [Offset], reason, delay, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or ActorClusterException { Code: ErrorCodes.Invalid })
+        {
+            _outcome = before; // If this ends the loop, the attempt must count: otherwise the event would end it again and again.
+            throw;
+        }
     }
 }

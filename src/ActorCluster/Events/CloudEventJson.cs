@@ -12,7 +12,7 @@ internal static class CloudEventJson
     public const string Prefix = "ce-";
     public const string ContentTypeHeader = Prefix + "datacontenttype";
 
-    /// <summary>Marks data that came as <c>data_base64</c> without a media type. They leave so, also if their bytes look like JSON.</summary>
+    /// <summary>Marks data that came as <c>data_base64</c> without a media type. They leave so, even if they look like JSON.</summary>
     public const string BinaryHeader = Prefix + "data_base64";
 
     /// <summary>Data without a media type are JSON.</summary>

@@ -36,6 +36,10 @@ internal sealed class GroupCalls(
         return answer.Rejection is { } rejection ? throw new CommandFailedException(Failures.Of(rejection)) : (T)answer.Result!;
     }
 
+    /// <summary>A node that is far behind gets no answers to its commands, so events that it asks for are held in vain.</summary>
+    public Task CatchUpAsync(string topic, CancellationToken cancellationToken) =>
+        replica.ReadAsync(new OffsetQuery(topic, StartAt.Now), Consistency.Linearizable, cancellationToken);
+
     public async Task<TopicChanged> ChangeAsync(TopicChange change, CancellationToken cancellationToken)
     {
         if (change is SettleEvents { Outcome: Settlement.Extend, DelayMs: null } extend)
@@ -76,6 +80,11 @@ internal sealed class GroupCalls(
             MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),
             FallbackRedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds,
         };
+        if (receive.Rejoin)
+        {
+            await CatchUpAsync(receive.Topic, cancellationToken); // Each rejoin costs the events of a lost answer an attempt.
+        }
+
         var (hasYielded, wantsOnePerKey) = (false, receive.OnePerKey);
         for (var mustAsk = receive.Rejoin || wait <= TimeSpan.Zero; ; mustAsk = false)
         {

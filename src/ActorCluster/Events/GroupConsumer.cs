@@ -28,7 +28,10 @@ internal sealed class GroupConsumer(
                 var began = time.GetTimestamp();
                 if (events is [var first, ..] && first.Offset <= handedOut)
                 {
+                    // The pause uses up the time for which events are held, so they are fetched anew.
                     await Task.Delay(RedeliveryPause, time, cancellationToken);
+                    handedOut = 0;
+                    continue;
                 }
 
                 foreach (var next in events)
@@ -51,7 +54,16 @@ internal sealed class GroupConsumer(
 
     public async Task AcknowledgeAsync(Offset offset, CancellationToken cancellationToken)
     {
-        await RepeatAsync(() => topics.AcknowledgeAsync(topic, group, member, offset, cancellationToken), cancellationToken);
+        try
+        {
+            await RepeatAsync(() => topics.AcknowledgeAsync(topic, group, member, offset, cancellationToken), cancellationToken);
+        }
+        catch (CommandFailedException lost) when (lost.Code == Failure.Types.Code.Conflict)
+        {
+            _fetched = 0; // There is nothing to release, and a fetch would make a deleted group again.
+            throw;
+        }
+
         _acknowledged = Math.Max(_acknowledged, offset.Value);
     }
 
@@ -90,17 +102,11 @@ internal sealed class GroupConsumer(
     }
 
     /// <summary>Goes on where a leader is lost, or too much is asked of the cluster for a while.</summary>
-    private async Task<Answer> RepeatAsync(Func<Task<Answer>> call, CancellationToken cancellationToken)
-    {
-        while (true)
+    private Task<Answer> RepeatAsync(Func<Task<Answer>> call, CancellationToken cancellationToken) => topics.Calls.RepeatAsync(
+        async mayBeDone =>
         {
-            var answer = await call();
-            if (!GroupCalls.IsPassing(answer.Failure?.Code) || signals.IsClosed)
-            {
-                return answer.EnsureSuccess();
-            }
-
-            await Task.Delay(GroupCalls.RetryPause, time, cancellationToken);
-        }
-    }
+            await (mayBeDone ? topics.Calls.CatchUpAsync(topic, cancellationToken) : Task.CompletedTask);
+            return (await call()).EnsureSuccess();
+        },
+        cancellationToken);
 }

@@ -76,6 +76,7 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
                 Reason = reason,
                 DelayMs = (long?)delay?.TotalMilliseconds,
             };
+            _rules.Extend(outcome == Settlement.Extend ? delay : null);
             try
             {
                 await calls.RepeatAsync(_ => calls.ChangeAsync(settle, cancellationToken), cancellationToken);

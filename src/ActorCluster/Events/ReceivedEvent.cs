@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Events;
 
@@ -70,9 +71,18 @@ public sealed class ReceivedEvent
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
         _batch.SettleAsync(Settlement.Extend, _batch.From(Offset), "", time, cancellationToken);
 
-    private Task SettleAsync(Settlement outcome, string reason, TimeSpan? delay, CancellationToken cancellationToken)
+    private async Task SettleAsync(Settlement outcome, string reason, TimeSpan? delay, CancellationToken cancellationToken)
     {
+        var before = Outcome;
         Outcome = outcome;
-        return _batch.SettleAsync(outcome, [Offset.Value], reason, delay, cancellationToken);
+        try
+        {
+            await _batch.SettleAsync(outcome, [Offset.Value], reason, delay, cancellationToken);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or CommandFailedException { Code: Code.Invalid })
+        {
+            Outcome = before; // If this ends the loop, the attempt must count: otherwise the event would end it again and again.
+            throw;
+        }
     }
 }

@@ -44,7 +44,9 @@ public sealed partial class Topics
     public async IAsyncEnumerable<Event> SubscribeFromAsync(
         string topic, StartAt from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var start = await Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, from), Consistency.Linearizable, cancellationToken);
+        var start = await Calls.RepeatAsync(
+            _ => Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, from), Consistency.Linearizable, cancellationToken),
+            cancellationToken);
         await foreach (var page in PagesAsync(topic, start.Offset, skipsRemoved: from.Kind == StartKind.First, cancellationToken))
         {
             foreach (var each in page)

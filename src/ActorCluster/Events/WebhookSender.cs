@@ -79,11 +79,10 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         {
             RedeliverAfterMs = Math.Min(group.TimeoutMs + SettleWithinMs, EventRules.MaxRedeliverAfterMs),
             OnePerKey = true,
-            Rejoin = _generation == 0,
             CreateAt = null,
         };
         var wait = _room is null ? Wait : TimeSpan.Zero;
-        var received = await calls.RepeatAsync(_ => calls.ReceiveAsync(receive, wait, cancellationToken), cancellationToken);
+        var received = await calls.RepeatAsync(mayBeDone => ReceiveAsync(receive, wait, mayBeDone, cancellationToken), cancellationToken);
         var isOvertaking = received.Generation != _generation && _requests.Count > 0;
         _generation = received.Generation;
 
@@ -102,6 +101,19 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         // After a seek the group no longer knows which keys have a request under way.
         await EndRequestsAsync(left: isOvertaking && current is not null ? 0 : MaxRequests);
         return current;
+    }
+
+    /// <summary>A lost answer may have held events that were never posted. Leaving gives them back without using an attempt.</summary>
+    private async Task<Received> ReceiveAsync(ReceiveEvents receive, TimeSpan wait, bool isAnswerLost, CancellationToken cancellationToken)
+    {
+        if (isAnswerLost)
+        {
+            await EndRequestsAsync(left: 0);
+            await calls.ChangeAsync(new LeaveGroup(first.Topic, first.Group, Webhook.Member, _generation), cancellationToken);
+            _generation = 0;
+        }
+
+        return await calls.ReceiveAsync(receive with { Rejoin = _generation == 0 }, wait, cancellationToken);
     }
 
     private async Task<WebhookGroup?> CurrentAsync(CancellationToken cancellationToken) =>

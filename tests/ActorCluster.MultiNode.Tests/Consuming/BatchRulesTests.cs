@@ -26,6 +26,14 @@ public sealed class BatchRulesTests
     }
 
     [Fact]
+    public void An_extension_that_shortens_the_time_shortens_the_batch()
+    {
+        _rules.Extend(TimeSpan.FromMilliseconds(300));
+        Offer(["a", "b", "c", "d"], () => _clock.NowMs += 100);
+        Assert.Equal([2, 3], _rules.Skipped);
+    }
+
+    [Fact]
     public void The_rest_is_skipped_after_a_failed_settlement()
     {
         Offer(["a", "b", "c"], _rules.Lose);

@@ -1,0 +1,118 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using ActorCluster.Settings;
+using ActorCluster.Tests.Client;
+using ActorCluster.Tests.Sagas;
+using Akka.TestKit.Xunit2;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Xunit;
+using Answer = ActorCluster.Machine.Wire.Answer;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Tests.Events;
+
+/// <summary>Members in a node whose calls fail. With one attempt, any attempt that is charged shows as a dead letter.</summary>
+public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
+{
+    private static readonly EventSettings Settings = new(TimeSpan.FromSeconds(30), 10, 1000);
+
+    private readonly FakeReplica _replica;
+    private readonly Topics _topics;
+
+    public LostAnswersSpec()
+    {
+        _replica = new FakeReplica(Sys);
+        _topics = new Topics(_replica, new Signals(), Settings, TimeProvider.System);
+    }
+
+    public async Task InitializeAsync()
+    {
+        await _topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 1 });
+        (await _topics.PublishAsync("t", [new NewEvent("", "", "1"u8.ToArray())])).EnsureSuccess();
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    [Fact]
+    public async Task A_member_at_a_node_that_is_far_behind_uses_no_attempts()
+    {
+        var behind = new Topics(new FarBehind(_replica, calls: 3), new Signals(), Settings, TimeProvider.System);
+        await using var events = behind.ReceiveAsync("t", "g").GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(LocalCluster.Patience));
+        Assert.Equal(1, events.Current.Delivery);
+    }
+
+    [Fact]
+    public async Task A_subscription_waits_for_a_node_that_is_far_behind()
+    {
+        var behind = new Topics(new FarBehind(_replica, calls: 1), new Signals(), Settings, TimeProvider.System);
+        Assert.Equal(1, (await behind.SubscribeFromAsync("t", StartAt.First).FirstAsync()).Offset.Value);
+    }
+
+    [Fact]
+    public async Task A_refusal_that_is_wrong_and_ends_the_loop_counts_as_a_failed_attempt()
+    {
+        await Assert.ThrowsAsync<CommandFailedException>(async () =>
+        {
+            await foreach (var each in _topics.ReceiveAsync("t", "g"))
+            {
+                await each.RefuseAsync("later", TimeSpan.FromSeconds(-1));
+            }
+        });
+        Assert.Equal(1, Assert.Single(await _topics.ListGroupsAsync("t")).DeadLetters);
+    }
+
+    [Fact]
+    public async Task An_exclusive_member_that_ends_does_not_make_its_deleted_group_again()
+    {
+        await Assert.ThrowsAsync<CommandFailedException>(async () =>
+        {
+            await foreach (var each in _topics.ConsumeAsync("t", "alone"))
+            {
+                await _topics.DeleteGroupAsync("t", "alone");
+                await each.AcknowledgeAsync();
+            }
+        });
+        Assert.Equal("g", Assert.Single(await _topics.ListGroupsAsync("t")).Group);
+    }
+
+    [Fact]
+    public async Task A_web_hook_posts_the_events_of_a_lost_answer()
+    {
+        await using var hook = await ScriptedNode.StartAsync(HttpProtocols.Http1, _ => Task.CompletedTask);
+        await _topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 1, Webhook = new($"http://{hook.Address}/", "secret") });
+        var group = _replica.Ask<WebhookResult>(new WebhookQuery("t", "g")).Group!;
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var stop = new CancellationTokenSource();
+        _replica.FailNext(Code.OutcomeUnknown, isApplied: true);
+
+        var sending = new WebhookSender(_topics.Calls, http, NoGuard.Instance, group).RunAsync(stop.Token);
+
+        await Eventually.HoldsAsync("the event is done", async () => await _topics.ListGroupsAsync("t") is [{ Lag: 0 }]);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
+        Assert.Single(hook.Calls);
+    }
+
+    /// <summary>For some calls it confirms no read, and its commands are committed without an answer.</summary>
+    private sealed class FarBehind(FakeReplica replica, int calls) : IReplica
+    {
+        public NodeId Name => replica.Name;
+
+        public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+        {
+            if (calls-- > 0)
+            {
+                replica.FailNext(Code.OutcomeUnknown, isApplied: true);
+            }
+
+            return replica.ExecuteAsync(command, cancellationToken);
+        }
+
+        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+            level.Consistency != Consistency.Local && calls-- > 0
+                ? throw new ReadUnavailableException("far behind")
+                : replica.ReadAsync(query, level, cancellationToken);
+    }
+}
