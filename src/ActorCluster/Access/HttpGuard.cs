@@ -68,7 +68,7 @@ internal sealed class HttpGuard(ClusterNode node)
             : Consistency.Linearizable;
         try
         {
-            await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, null));
+            await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, null), rule.IsDiagnosis);
         }
         catch (AccessRefusedException refusal)
         {

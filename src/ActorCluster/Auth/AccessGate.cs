@@ -60,16 +60,18 @@ internal sealed class AccessGate
     /// <param name="certificate">Its client certificate, if this node's authorities have vouched for it.</param>
     /// <param name="level">How fresh the request's data are.</param>
     /// <param name="check">What it needs.</param>
+    /// <param name="isDiagnosis">It only shows how the node is, so the users that a node without a majority knows are good enough.</param>
     /// <exception cref="AccessRefusedException">It is not admitted.</exception>
     /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
-    public async ValueTask AdmitAsync(HttpContext context, X509Certificate2? certificate, ReadDemand level, AccessCheck check)
+    public async ValueTask AdmitAsync(
+        HttpContext context, X509Certificate2? certificate, ReadDemand level, AccessCheck check, bool isDiagnosis = false)
     {
         level = level.Consistency == Consistency.Linearizable ? level with { Consistency = Consistency.Lease } : level;
         if (level.Consistency != Consistency.Lease && !_node.WhenServing.IsCompletedSuccessfully)
         {
             // A local read waits for the disk.
             await _node.CatchUpAsync(Consistency.Local, context.RequestAborted);
-            level = await _view.WhenRecovered ? level : Consistency.Lease;
+            level = isDiagnosis || await _view.WhenRecovered ? level : Consistency.Lease;
         }
 
         if (level != Consistency.Local)

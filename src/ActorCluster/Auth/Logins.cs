@@ -24,9 +24,13 @@ internal sealed class Logins(Passwords passwords, Tokens tokens)
 {
     private const string Basic = "Basic ";
     private const string Bearer = "Bearer ";
+    private const int MaxRefused = 1000;
 
     // A password comes with each request, and bcrypt is slow on purpose. So each user's last right password is kept, as a keyed hash.
     private readonly ConcurrentDictionary<string, (Login Login, byte[] Digest)> _verified = new(StringComparer.Ordinal);
+
+    // After a change of password, clients that still send the old one would fill the queue for bcrypt, and keep all others waiting.
+    private readonly ConcurrentDictionary<string, bool> _refused = new(StringComparer.Ordinal);
     private readonly byte[] _digestKey = RandomNumberGenerator.GetBytes(32);
 
     /// <exception cref="AccessRefusedException">The request has no credentials, or wrong ones.</exception>
@@ -56,8 +60,14 @@ internal sealed class Logins(Passwords passwords, Tokens tokens)
     public async ValueTask<Login> ByPasswordAsync(string user, string password, AuthState state, CancellationToken cancellation)
     {
         var digest = HMACSHA256.HashData(_digestKey, Encoding.UTF8.GetBytes(password));
-        return Remembered()
-            ?? await passwords.InTurnAsync(() => Remembered() ?? Verify(), cancellation)
+        if (Remembered() is { } known)
+        {
+            return known;
+        }
+
+        var hash = state.Users.TryGetValue(user, out var found) ? found.PasswordHash : default;
+        var attempt = Convert.ToHexString(SHA256.HashData([.. digest, .. SHA256.HashData(hash.Span), .. Encoding.UTF8.GetBytes(user)]));
+        return (_refused.ContainsKey(attempt) ? null : await passwords.InTurnAsync(() => Remembered() ?? Verify(), cancellation))
             ?? throw AccessRefusedException.WrongPassword();
 
         Login? Remembered() => _verified.TryGetValue(user, out var last)
@@ -65,8 +75,14 @@ internal sealed class Logins(Passwords passwords, Tokens tokens)
 
         Login? Verify()
         {
-            if (!passwords.Matches(password, state.Users.TryGetValue(user, out var found) ? found.PasswordHash.Span : default))
+            if (_refused.ContainsKey(attempt) || !passwords.Matches(password, hash.Span))
             {
+                if (_refused.Count >= MaxRefused)
+                {
+                    _refused.Clear();
+                }
+
+                _refused[attempt] = true;
                 return null;
             }
 

@@ -22,15 +22,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     public override async Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context)
     {
         var (state, _) = await ReadAsync(context);
-        var roots = state.Users.Values.Where(user => user.Roles.Contains(AuthState.Root)).ToList();
-        if (roots.Count > 0 && roots.All(root => root.PasswordHash.IsEmpty)
-            && node.Settings.Tls.Clients is null or { Certificates: ClientCertificates.None })
-        {
-            throw new GrpcException(
-                GrpcStatusCode.FailedPrecondition,
-                "no user with the role root could log in: none has a password, and this node asks for no client certificates");
-        }
-
+        RequireLoginOfRoot(state.Users.Values);
         var key = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(AuthRules.TokenKeyBytes));
         var change = new ChangeAuth { Kind = Kind.Enable, TokenKey = key };
         await ChangeAsync(change, context);
@@ -83,8 +75,11 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         return new() { Header = header, Users = { state.Users.Keys } };
     }
 
-    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeAsync(new() { Kind = Kind.DeleteUser, User = request.Name }, context) };
+    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context)
+    {
+        await RequireOtherRootAsync(request.Name, context);
+        return new() { Header = await ChangeAsync(new() { Kind = Kind.DeleteUser, User = request.Name }, context) };
+    }
 
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
@@ -103,8 +98,11 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     public override async Task<AuthUserGrantRoleResponse> UserGrantRole(AuthUserGrantRoleRequest request, ServerCallContext context) =>
         new() { Header = await ChangeAsync(new() { Kind = Kind.GrantRole, User = request.User, Role = request.Role }, context) };
 
-    public override async Task<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeAsync(new() { Kind = Kind.RevokeRole, User = request.Name, Role = request.Role }, context) };
+    public override async Task<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, ServerCallContext context)
+    {
+        await (request.Role == AuthState.Root ? RequireOtherRootAsync(request.Name, context) : Task.CompletedTask);
+        return new() { Header = await ChangeAsync(new() { Kind = Kind.RevokeRole, User = request.Name, Role = request.Role }, context) };
+    }
 
     public override async Task<AuthRoleAddResponse> RoleAdd(AuthRoleAddRequest request, ServerCallContext context) =>
         new() { Header = await ChangeAsync(new() { Kind = Kind.AddRole, Role = request.Name }, context) };
@@ -152,5 +150,27 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     {
         var answer = await node.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
         return (node.View.Auth.Current.State, node.Header(answer));
+    }
+
+    /// <summary>The rules keep the user root, who may have no password.</summary>
+    private async Task RequireOtherRootAsync(string user, ServerCallContext context)
+    {
+        if (user != AuthState.Root && (await ReadAsync(context)).State is { IsEnabled: true } state
+            && state.Users.TryGetValue(user, out var leaving) && leaving.Roles.Contains(AuthState.Root))
+        {
+            RequireLoginOfRoot(state.Users.Where(each => each.Key != user).Select(each => each.Value));
+        }
+    }
+
+    private void RequireLoginOfRoot(IEnumerable<AuthUser> users)
+    {
+        var roots = users.Where(user => user.Roles.Contains(AuthState.Root)).ToList();
+        if (roots.Count > 0 && roots.All(root => root.PasswordHash.IsEmpty)
+            && node.Settings.Tls.Clients is null or { Certificates: ClientCertificates.None })
+        {
+            throw new GrpcException(
+                GrpcStatusCode.FailedPrecondition,
+                "no user with the role root could log in: none has a password, and this node asks for no client certificates");
+        }
     }
 }

@@ -108,6 +108,37 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     }
 
     [Fact]
+    public async Task The_last_root_with_a_password_stays()
+    {
+        await using var served = await ServedNode.AloneAsync("actorcluster.auth.bcrypt-cost = 4");
+        await served.Node.ChangeAsync(new() { Kind = Kind.AddUser, User = "root" });
+        await served.Node.ChangeAsync(new() { Kind = Kind.GrantRole, User = "root", Role = "root" });
+        await served.Node.AddUserAsync("ann");
+        await served.Node.ChangeAsync(new() { Kind = Kind.GrantRole, User = "ann", Role = "root" });
+        await served.Node.EnableAuthAsync();
+
+        foreach (var change in new[] { "user delete ann", "user revoke-role ann root" })
+        {
+            var command = Server.Nodes.OwnProcess.Command([.. change.Split(' '), "--user", "ann", "-e", served.Client]);
+            command.Environment[Credentials.PasswordVariable] = TestUsers.Password;
+            Assert.Contains("could log in", (await Processes.Tool.RunAsync(command)).Error);
+        }
+    }
+
+    [Fact]
+    public async Task A_wrong_password_that_is_sent_again_does_not_wait_for_bcrypt()
+    {
+        var passwords = new Auth.Passwords(cost: 4);
+        var logins = new Auth.Logins(passwords, new Auth.Tokens(TimeSpan.FromMinutes(1), TimeProvider.System));
+        var state = guarded.Node.View.Auth.Current.State;
+        await Assert.ThrowsAsync<Auth.AccessRefusedException>(async () => await logins.ByPasswordAsync("root", "old", state, default));
+
+        // Waiting for a turn would end with the canceled token.
+        await Assert.ThrowsAsync<Auth.AccessRefusedException>(async () => await logins.ByPasswordAsync("root", "old", state, new(true)));
+        Assert.Equal("root", (await logins.ByPasswordAsync("root", TestUsers.Password, state, default)).User);
+    }
+
+    [Fact]
     public async Task The_time_that_a_caller_has_asked_to_wait_is_no_latency()
     {
         await using var served = await ServedNode.AloneAsync();

@@ -49,6 +49,32 @@ public sealed class RestartedNodeTests
         }
     }
 
+    [Fact]
+    public async Task A_node_without_a_majority_shows_its_status_to_a_user_that_its_snapshot_knows()
+    {
+        var members = ServedNode.Member("n1") + ServedNode.Member("n2");
+        await using var first = new ServedNode("n1", members);
+        await using var second = new ServedNode("n2", members);
+        await Task.WhenAll(first.StartAsync("actorcluster.snapshot.entries = 100"), second.StartAsync());
+        await first.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        await first.Node.EnableAuthAsync();
+        await Eventually.HoldsAsync("it has a snapshot", async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => first.Node.Keys.PutAsync("k", "v")));
+            return first.Node.Status().Snapshot.Value > 0;
+        });
+        await first.Node.AddUserAsync("later");
+        await Task.WhenAll(first.StopAsync(), second.StopAsync());
+
+        await first.StartAsync();
+
+        await Eventually.HoldsAsync("it knows of logins", () => first.Node.View.Auth.Current.State.IsEnabled);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var login = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes($"root:{TestUsers.Password}"));
+        http.DefaultRequestHeaders.Authorization = new("Basic", login);
+        Assert.Contains("n1", await http.GetStringAsync($"http://{first.Http}/status"));
+    }
+
     /// <returns>The code with which reads over gRPC and HTTP fail; null if they work.</returns>
     private static async Task<string?> LocalReadAsync(ServedNode node, string? user)
     {
