@@ -63,7 +63,7 @@ internal static class LockCommand
         var lost = Task.Delay(Timeout.Infinite, held.Lost);
         if (program.Length > 0)
         {
-            return await RunAsync(program, held, lost, stop.WhenSignalled) ?? throw Lost($"'{name}' is lost, so {program[0]} was killed");
+            return await RunAsync(program, held, lost, stop) ?? throw Lost($"'{name}' is lost, so {program[0]} was killed");
         }
 
         Console.WriteLine($"{held.Key}\t{held.Token}");
@@ -74,21 +74,22 @@ internal static class LockCommand
         new(ErrorCodes.Unavailable, $"{what}: its key was deleted, or no node renewed its lease in time");
 
     /// <returns>The program's exit code; null if the lock was lost first.</returns>
-    private static async Task<int?> RunAsync(string[] program, HeldLock held, Task lost, Task signalled)
+    private static async Task<int?> RunAsync(string[] program, HeldLock held, Task lost, StopSignal stop)
     {
         using var process = Start(new ProcessStartInfo(program[0], program[1..])
         {
             Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
         });
         var ended = process.WaitForExitAsync();
-        var first = await Task.WhenAny(ended, lost, signalled);
+        var first = await Task.WhenAny(ended, lost, stop.WhenSignalled);
         if (first == ended)
         {
             return process.ExitCode;
         }
 
-        var tree = new ProcessTree(process);
-        first = first == lost ? lost : await Task.WhenAny(tree.StopAsync(ended), lost, Task.Delay(EndsWithin));
+        // Ctrl-C has reached the program's children too, so those that run now are cleaning up.
+        var (tree, grace) = (new ProcessTree(process), stop.IsInterrupted ? EndsWithin : EndsWithin / 2);
+        first = first == lost ? lost : await Task.WhenAny(tree.StopAsync(ended, grace), lost, Task.Delay(EndsWithin));
         if (!await tree.KillAsync())
         {
             await Console.Error.WriteLineAsync($"warning: {program[0]} cannot be killed; waiting until it ends");

@@ -19,25 +19,32 @@ internal sealed class ProcessTree
     private readonly Process _root;
     private readonly HashSet<int> _asked = [];
 
+    /// <summary>Children that this process has from the one that it replaced, such as the <c>tee</c> of <c>&gt;(tee log)</c>.</summary>
+    private readonly List<int> _inherited;
+
     /// <summary>Make it only when the program is to end: nobody collects the adopted processes that have ended.</summary>
     public ProcessTree(Process root)
     {
-        _root = root;
+        (_root, _inherited) = (root, [.. ByParent()[Environment.ProcessId].Except([root.Id])]);
         if (OperatingSystem.IsLinux())
         {
             _ = Control(AdoptOrphans, 1, 0, 0, 0); // If it fails, orphans go on as they do on other systems.
         }
     }
 
-    /// <summary>Asks the program and its children to end, then those that it has started meanwhile, and waits for them.</summary>
-    public async Task StopAsync(Task rootEnded)
+    /// <summary>Asks the program to end, then its children, and waits for them.</summary>
+    /// <param name="rootEnded">Ends with the program.</param>
+    /// <param name="grace">After this time children are asked though the program runs: a shell runs its trap only after its job.</param>
+    public async Task StopAsync(Task rootEnded, TimeSpan grace)
     {
-        // A shell runs its trap only when its job has ended, so the job cannot wait for the shell.
+        var jobs = Below();
         if (!OperatingSystem.IsWindows())
         {
-            Ask([_root.Id, .. Below()]);
+            Ask([_root.Id]);
         }
 
+        await Task.WhenAny(rootEnded, Task.Delay(grace));
+        Ask([.. Below().Intersect(jobs)]);
         await rootEnded;
         while (Ask(Below()))
         {
@@ -65,13 +72,14 @@ internal sealed class ProcessTree
         }
     }
 
-    /// <summary>The running processes below this one.</summary>
-    private static List<int> Below()
+    private static ILookup<int?, int> ByParent() => (OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [])
+        .Select(folder => int.TryParse(Path.GetFileName(folder), out var id) ? id : 0).Where(id => id > 0).ToLookup(ParentOf);
+
+    /// <summary>The running processes of the program.</summary>
+    private List<int> Below()
     {
-        var all = OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [];
-        var byParent = all.Select(folder => int.TryParse(Path.GetFileName(folder), out var id) ? id : 0).Where(id => id > 0)
-            .ToLookup(ParentOf);
-        List<int> below = [.. byParent[Environment.ProcessId]];
+        var byParent = ByParent();
+        List<int> below = [.. byParent[Environment.ProcessId].Except(_inherited)];
         for (var i = 0; i < below.Count; i++)
         {
             below.AddRange(byParent[below[i]]);

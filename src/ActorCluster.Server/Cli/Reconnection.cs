@@ -32,10 +32,10 @@ internal sealed class Reconnection(ClusterClient client)
         {
             (_wasConnected, _lostAt) = (true, null);
         }
-        else if (_lostAt is not null
+        else if (_lostAt is not null && response.Content.Headers.ContentType?.MediaType?.EndsWith("json", StringComparison.Ordinal) == true
             && response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout or HttpStatusCode.TooManyRequests)
         {
-            // The node lives, and waits for a leader or for room.
+            // The node lives, and waits for a leader or for room. A proxy without its node answers no JSON.
             _lostAt = Stopwatch.GetTimestamp();
         }
 

@@ -14,7 +14,7 @@ internal sealed class StopSignal : IDisposable
     {
         _registrations =
         [
-            On(PosixSignal.SIGINT, onlyInput ? null : Stop),
+            On(PosixSignal.SIGINT, onlyInput ? null : Interrupt),
             On(PosixSignal.SIGHUP, onlyInput ? null : hangUp ?? Stop),
             On(PosixSignal.SIGTERM, Stop),
         ];
@@ -29,6 +29,9 @@ internal sealed class StopSignal : IDisposable
 
     public Task WhenSignalled => _signalled.Task;
 
+    /// <summary>Whether the signal was Ctrl-C.</summary>
+    public bool IsInterrupted { get; private set; }
+
     public void Dispose() => Array.ForEach(_registrations, registration => registration.Dispose());
 
     private static PosixSignalRegistration On(PosixSignal signal, Action? act) => PosixSignalRegistration.Create(signal, context =>
@@ -38,6 +41,12 @@ internal sealed class StopSignal : IDisposable
     });
 
     private void Stop() => _signalled.TrySetResult();
+
+    private void Interrupt()
+    {
+        IsInterrupted = true;
+        Stop();
+    }
 
     private void WaitForInput()
     {

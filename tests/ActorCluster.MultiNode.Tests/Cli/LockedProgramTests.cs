@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
@@ -21,7 +22,7 @@ public sealed class LockedProgramTests : IAsyncLifetime
     [InlineData($"trap '{Child}; exit' TERM; kill -TERM $PPID; while :; do :; done")]
     public async Task The_lock_is_released_only_after_the_children_of_a_stopped_program_have_ended(string job)
     {
-        var status = $"/proc/{int.Parse((await RunAsync(job)).Output, System.Globalization.CultureInfo.InvariantCulture)}/stat";
+        var status = $"/proc/{int.Parse((await RunAsync(job)).Output, CultureInfo.InvariantCulture)}/stat";
         Assert.Matches(@"^$|\) Z ", (await Tool.RunAsync("cat", "", status)).Output);
     }
 
@@ -30,6 +31,17 @@ public sealed class LockedProgramTests : IAsyncLifetime
     {
         var run = await RunAsync("trap 'echo cleaned' TERM; sh -c \"kill -TERM $PPID; exec tail -f /dev/null\"; :");
         Assert.Equal("cleaned\n", run.Output);
+    }
+
+    [Fact]
+    public async Task A_process_that_the_lock_has_inherited_is_left_alone()
+    {
+        var own = OwnProcess.Command("lock", "a", "-e", _node.Client, "--", "sh", "-c", "kill -TERM $PPID; exec tail -f /dev/null");
+        var run = await Tool.RunAsync("sh", "", ["-c", $"{Child}; exec \"$@\"", "sh", own.FileName, .. own.ArgumentList]);
+        using var inherited = System.Diagnostics.Process.GetProcessById(int.Parse(run.Output, CultureInfo.InvariantCulture));
+        var status = (await Tool.RunAsync("cat", "", $"/proc/{inherited.Id}/stat")).Output;
+        inherited.Kill();
+        Assert.DoesNotContain(") Z ", status);
     }
 
     [Fact]
