@@ -51,13 +51,14 @@ public sealed partial class ClusterNode
             : ChangeAsync(change, cancellationToken);
     }
 
-    /// <summary>Before a voter may go every register must be accepted by a majority of the present ones, and shared data be copied.</summary>
+    /// <summary>Before a member may go, others must have what it holds beside the log: shared data, tables and registers.</summary>
     private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange.Remove change, CancellationToken cancellationToken)
     {
         var id = Members.Find(change.Name)?.Id;
         if (id is not null && await _features.PrepareRemovalAsync(System, change.Name) is { } problem)
         {
-            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, $"nothing was changed: {problem}", Members);
+            // Clients take this kind for one that passes, and may ask another member.
+            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);
         }
 
         if (!await Registers.MoveAsync())

@@ -49,6 +49,10 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         {
             using var file = new SharedFile(_parts.File);
             (self, _parts.IsFilled) = (file.Begin(), file.IsFilled());
+            if (file.WasGreeted())
+            {
+                _parts.WasGreeted = true;
+            }
         }
         catch (SqliteException cause)
         {

@@ -19,7 +19,7 @@ internal sealed class SharedFile : IDisposable
         PRAGMA synchronous = FULL;
         CREATE TABLE IF NOT EXISTS replica (id TEXT NOT NULL, start INTEGER NOT NULL);
         CREATE TABLE IF NOT EXISTS states (key TEXT NOT NULL PRIMARY KEY, state BLOB NOT NULL) WITHOUT ROWID;
-        CREATE TABLE IF NOT EXISTS unfilled (mark INTEGER);
+        CREATE TABLE IF NOT EXISTS unfilled (greeted INTEGER NOT NULL);
         """;
 
     /// <summary>The messages of the log wait behind a page.</summary>
@@ -61,6 +61,23 @@ internal sealed class SharedFile : IDisposable
         }
     }
 
+    /// <summary>Whether, while it is not filled, a member whose copy counts has greeted or answered this node.</summary>
+    public bool WasGreeted()
+    {
+        lock (_gate)
+        {
+            return Number("SELECT COUNT(*) FROM unfilled WHERE greeted") > 0;
+        }
+    }
+
+    public void MarkGreeted()
+    {
+        lock (_gate)
+        {
+            Execute("UPDATE unfilled SET greeted = 1 WHERE NOT greeted");
+        }
+    }
+
     public void MarkFilled()
     {
         lock (_gate)
@@ -88,7 +105,7 @@ internal sealed class SharedFile : IDisposable
             if (Execute("UPDATE replica SET start = start + 1") == 0)
             {
                 Execute("INSERT INTO replica (id, start) VALUES ($0, 1)", id);
-                Execute("INSERT INTO unfilled VALUES (1)");
+                Execute("INSERT INTO unfilled VALUES (0)");
             }
             else if (Number("PRAGMA user_version") != 0)
             {

@@ -45,7 +45,11 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
-        _parts.WasGreeted |= message is SharedHello && Sender.Path.Address.HasGlobalScope;
+        if (message is SharedHello && Sender.Path.Address.HasGlobalScope)
+        {
+            _parts.WasGreeted = true;
+        }
+
         if (message is not SharedProbe)
         {
             (_actor ?? Start()).Forward(message);

@@ -34,7 +34,7 @@ internal sealed record SharedCopy(bool Exists, bool Counts) : ISharedWire;
 /// <summary>Send me the next <see cref="SharedPage"/> of all that you have.</summary>
 internal sealed record SharedFetch(string After) : ISharedWire;
 
-/// <summary>States in the order of their keys; none after the last. Sent as a request: merge these, and answer once they are on disk.</summary>
+/// <summary>States in the order of their keys; none after the last. As a request: merge these, and answer once they are stored.</summary>
 internal sealed record SharedPage(IReadOnlyList<SharedRow> Rows) : ISharedWire;
 
 /// <summary>Answers a page, or a fetch that has failed.</summary>

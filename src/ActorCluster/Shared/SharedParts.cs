@@ -18,7 +18,7 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     /// <summary>An attempt to fill the copy has failed.</summary>
     public bool IsStalled { get; set; }
 
-    /// <summary>A member whose copy counts has greeted this node.</summary>
+    /// <summary>A member whose copy counts has greeted or answered this node.</summary>
     public bool WasGreeted { get; set; }
 
     /// <summary>Whether the copy counts for reads at a majority. A founder has been part of the count for every write so far.</summary>

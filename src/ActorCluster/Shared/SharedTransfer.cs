@@ -26,6 +26,13 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
             if (parts is { KnowsMembers: true, IsOutside: false })
             {
                 var found = await FindAsync(cancellation);
+                if (parts.WasGreeted || found.Values.Any(copy => copy is { Exists: true, Counts: true }))
+                {
+                    parts.WasGreeted = true;
+                    using var file = new SharedFile(parts.File);
+                    file.MarkGreeted();
+                }
+
                 foreach (var (member, copy) in found.Where(each => !sources.TryGetValue(each.Key, out var known) || known != each.Value))
                 {
                     if (!copy.Exists || await CopyAsync(member, Self, cancellation))
@@ -71,6 +78,11 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
         }
 
         var unread = await FailuresAsync(sources, source => CopyAsync(source, Self, CancellationToken.None));
+        if (unread.Contains(leaving))
+        {
+            return $"the shared data of {leaving} could not be copied to {Self}: see their logs. To give them up, stop {leaving} first";
+        }
+
         List<NodeId> targets = [.. found.Keys.Except([leaving])];
         var unwritten = await FailuresAsync(targets, target => CopyAsync(Self, target, CancellationToken.None));
         if (unread.Union(unwritten).ToList() is [_, ..] failed && !parts.IsMajorityWith([.. found.Keys.Except(failed)]))

@@ -87,19 +87,29 @@ public sealed class SharedTransferTests : IAsyncLifetime
     public async Task New_members_that_have_heard_of_the_only_holder_do_not_only_fill_each_other()
     {
         // A holder without its pages greets, but cannot be copied.
-        var pages = await _nodes[0].Node.System.ActorSelection("/user/shared/data/pages").ResolveOne(ServedNode.Patience);
-        await pages.GracefulStop(ServedNode.Patience);
+        await (await PagesOfAsync(_nodes[0].Node)).GracefulStop(ServedNode.Patience);
         ClusterNode[] added = [await AddAsync("n2"), await AddAsync("n3")];
-        await Eventually.HoldsAsync("both vote, and have been greeted", () => Task.FromResult(added.All(node =>
-            node.Members is { Voters.Count: 3, IsJoint: false } && File.Exists(Settings.DataDirectory.SharedFile(node.Settings)))));
+        foreach (var node in added)
+        {
+            await Eventually.HoldsAsync("it votes, and has opened its copy", async () =>
+                node.Members is { Voters.Count: 3, IsJoint: false } && await Record.ExceptionAsync(() => PagesOfAsync(node)) is null);
+            using var file = new SharedFile(Settings.DataDirectory.SharedFile(node.Settings));
+            await Eventually.HoldsAsync("it has heard of the holder", file.WasGreeted);
+        }
+
         await _nodes[0].StopAsync();
 
-        await Eventually.HoldsAsync("both warn", () => Task.FromResult(added.All(node =>
-            node.Status().Warnings.Any(text => text.Contains("too few members answer", StringComparison.Ordinal)))));
+        await Eventually.HoldsAsync("both warn", () => added.All(Warns));
+        await _nodes[1].StopAsync();
+        await _nodes[1].StartAsync();
+        added[0] = _nodes[1].Node;
+        await Eventually.HoldsAsync("it warns again after a restart", () => Warns(added[0]));
         Assert.False((await added[0].Shared.Counter("c0").GetAsync(new(SharedLevel.Majority, TimeSpan.FromSeconds(3)))).IsReached);
 
         await _nodes[0].StartAsync();
         Assert.Equal(5, (await added[0].Shared.Counter("c2999").GetAsync(Patiently(SharedLevel.Majority))).Value);
+
+        static bool Warns(ClusterNode node) => node.Status().Warnings.Any(text => text.Contains("too few members answer"));
     }
 
     [Fact]
@@ -113,6 +123,9 @@ public sealed class SharedTransferTests : IAsyncLifetime
 
         Assert.Equal(ChangeOutcome.Done, removal.Outcome);
     }
+
+    private static Task<IActorRef> PagesOfAsync(ClusterNode node) =>
+        node.System.ActorSelection("/user/shared/data/pages").ResolveOne(ServedNode.Patience);
 
     private static SharedDemand Patiently(SharedLevel level) => new(level, ServedNode.Patience);
 
