@@ -43,8 +43,11 @@ internal sealed class AccessGate
         && (_node.View.Member.Leader is not null || !state.Users.ContainsKey(AuthState.Root));
 
     /// <summary>Whether causes of failures are shown without a login. A node that has just started may not know of logins yet.</summary>
-    public bool ShowsCauses => !_view.Current.State.IsEnabled
-        && (_node.WhenServing.IsCompletedSuccessfully || _view.WhenRecovered is { IsCompletedSuccessfully: true, Result: true });
+    public bool ShowsCauses => !_view.Current.State.IsEnabled && KnowsUsers;
+
+    /// <summary>False while the log of a node that has just started may hold changes of users that it has not applied.</summary>
+    private bool KnowsUsers =>
+        _node.WhenServing.IsCompletedSuccessfully || _view.WhenRecovered is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Whether an answer to an admitted request may show any data.</summary>
     public bool MayReadAll(HttpContext context) => IsOpen || context.Features.Get<Caller>() is { Grants.IsRoot: true };
@@ -53,7 +56,7 @@ internal sealed class AccessGate
     public Grants? GrantsOf(HttpContext context) => context.Features.Get<Caller>()?.Grants;
 
     /// <summary>Whether an answer must leave out causes of failures and URLs of services: they can quote data or hold keys.</summary>
-    public bool HidesDetails(HttpContext context) => !ShowsCauses && !MayReadAll(context);
+    public bool HidesDetails(HttpContext context) => !ShowsCauses && !(MayReadAll(context) && KnowsUsers);
 
     /// <summary>Admits a request, and notes its caller in it.</summary>
     /// <param name="context">The request.</param>
