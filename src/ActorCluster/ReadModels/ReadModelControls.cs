@@ -103,11 +103,15 @@ public sealed class ReadModelControls
     internal async Task<string?> ObjectionToRemovalAsync(NodeId leaving, TimeSpan patience)
     {
         var (question, time) = (new ModelQuestion(_parts.ClusterId(), ModelMove.None, null, IsSharedDone: false), _parts.Progress.Time);
+        string? objection = null;
         for (var began = time.GetTimestamp(); ; await Task.Delay(LookAgain, time))
         {
             var peers = AskPeersAsync(question, ReportWithin, CancellationToken.None);
             var own = await new LocalControls(_parts).AnswerAsync(question);
-            var objection = RemovalGuard.Objection(leaving, [(_parts.Replica.Name, own), .. await peers]);
+            List<(NodeId Node, ModelAnswer? Answer)> all = [(_parts.Replica.Name, own), .. await peers];
+
+            // A member that has just objected is only slow if it is silent now.
+            objection = all.Contains((leaving, null)) ? objection : RemovalGuard.Objection(leaving, all);
             if (objection is null || time.GetElapsedTime(began) > patience)
             {
                 return objection;

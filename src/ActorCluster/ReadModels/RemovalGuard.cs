@@ -14,19 +14,22 @@ internal static class RemovalGuard
     {
         var own = answers.FirstOrDefault(each => each.Node == leaving).Answer;
         var others = answers.Where(each => each.Node != leaving).SelectMany(each => each.Answer?.Models ?? []).ToLookup(each => each.Name);
+        if (own?.Code is not null)
+        {
+            return $"{leaving} cannot tell yet what its read models hold";
+        }
+
         var only = own?.Models.FirstOrDefault(model =>
-            own.LostThrough.GetValueOrDefault(model.Name) is var lost && Math.Min(lost, model.Position) > model.Skipped
-            && !others[model.Name].Any(other => HasAllOf(other, model, lost)));
+            Irreplaceable(model, own.LostThrough.GetValueOrDefault(model.Name)) is > 0 and var through
+            && !others[model.Name].Any(other => other.Position >= through && other.Skipped <= model.Skipped));
         return only is null ? null
             : $"only {leaving} has the rows of read model {only.Name} whose source is gone. "
-                + (others.Contains(only.Name)
-                    ? "Repeat this once 'actorcluster readmodel list' shows them at another member"
-                    : "Declare it at another member, and start that one without read-models.db")
-                + $"; or give them up with 'actorcluster readmodel rebuild {only.Name} --force'";
+                + "Another member copies them if it declares that read model and starts without read-models.db: "
+                + "see 'actorcluster readmodel list', and repeat this. "
+                + $"To give them up, restart {leaving} without the declaration";
     }
 
-    /// <summary>Tables that are ahead may have skipped the events in between for their content.</summary>
-    private static bool HasAllOf(ReadModelReport other, ReadModelReport model, long lostThrough) =>
-        other.Position >= Math.Min(lostThrough, model.Position)
-        && (other.Declaration != model.Declaration || other.Skipped - model.Skipped <= Math.Max(0, other.Position - model.Position));
+    /// <summary>The last position that the tables have taken and the source has lost. Tables that are not open yet may have all.</summary>
+    private static long Irreplaceable(ReadModelReport model, long lostThrough) =>
+        model.State == "starting" ? lostThrough : Math.Min(lostThrough, model.Position);
 }

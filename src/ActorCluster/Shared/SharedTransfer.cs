@@ -80,7 +80,7 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
         var unread = await FailuresAsync(sources, source => CopyAsync(source, Self, CancellationToken.None));
         if (unread.Contains(leaving))
         {
-            return $"the shared data of {leaving} could not be copied to {Self}: see their logs. To give them up, stop {leaving} first";
+            return $"the shared data of {leaving} could not be copied to {Self}: see their logs, or ask another member";
         }
 
         List<NodeId> targets = [.. found.Keys.Except([leaving])];

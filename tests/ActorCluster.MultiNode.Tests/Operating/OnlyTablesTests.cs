@@ -28,6 +28,8 @@ public sealed class OnlyTablesTests
         await added.StopAsync();
         await added.StartAsync(Model);
         await added.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        await Eventually.HoldsAsync("it has the row", async () =>
+            (await added.RunAsync("query", "select id from kept", "-o", "json")).Output.Contains("\"a\"", StringComparison.Ordinal));
         await Eventually.HoldsAsync("it is removed", async () =>
         {
             await added.Node.ChangeMembersAsync(removal, default);

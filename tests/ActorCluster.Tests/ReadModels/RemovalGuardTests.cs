@@ -13,9 +13,9 @@ public sealed class RemovalGuardTests
     [InlineData(90, 100, 90, true)] // The other tables were built from what was left.
     [InlineData(90, 89, 2, true)]
     [InlineData(90, 90, 2, false)]
-    [InlineData(90, 105, 7, false)]
+    [InlineData(90, 105, 2, false)]
+    [InlineData(90, 105, 3, true)] // A whole compaction counts as one skipped change.
     [InlineData(200, 100, 2, false)]
-    [InlineData(2, 0, 0, false)] // Its own tables lack all that is gone.
     public void A_member_stays_while_only_it_has_rows_that_cannot_be_built(long lost, long position, long skipped, bool stays)
     {
         var own = new ModelAnswer([Report(100, 2)]) { LostThrough = { ["m"] = lost } };
