@@ -110,7 +110,7 @@ internal sealed class GrpcClient : IDisposable
         {
             socket.NoDelay = true;
             await socket.ConnectAsync(new IPEndPoint(IPAddress.Parse(address.Host), address.Port), cancellation);
-            return new NetworkStream(socket, ownsSocket: true);
+            return HostConnections.StreamOf(socket);
         }
         catch
         {

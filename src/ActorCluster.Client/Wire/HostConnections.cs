@@ -17,7 +17,25 @@ internal sealed class HostConnections(HttpMessageHandler inner) : DelegatingHand
     public static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
         var addresses = await HostAddresses.System.OfAsync(context.DnsEndPoint.Host, cancellation).ConfigureAwait(false);
-        return new NetworkStream(await FirstAsync(addresses, context.DnsEndPoint.Port, cancellation).ConfigureAwait(false), true);
+        return StreamOf(await FirstAsync(addresses, context.DnsEndPoint.Port, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>
+    /// The handler asks a new socket for its peer, and lets the <see cref="SocketException"/> of one that was just reset reach its caller.
+    /// Here it is a failed connection, and the socket remembers the answer.
+    /// </summary>
+    public static NetworkStream StreamOf(Socket socket)
+    {
+        try
+        {
+            _ = socket.RemoteEndPoint;
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     /// <summary>A connection to the address that answers first.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using ActorCluster.Client.Wire;
 
@@ -47,6 +46,6 @@ internal sealed class ServiceClient : DelegatingHandler
     {
         var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
         var addresses = IPAddress.TryParse(host, out var given) ? [given] : await Dns.GetHostAddressesAsync(host, cancellation);
-        return new NetworkStream(await HostConnections.FirstAsync(addresses, port, cancellation), ownsSocket: true);
+        return HostConnections.StreamOf(await HostConnections.FirstAsync(addresses, port, cancellation));
     }
 }

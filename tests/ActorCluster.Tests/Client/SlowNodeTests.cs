@@ -27,6 +27,32 @@ public sealed class SlowNodeTests
     }
 
     [Fact]
+    public async Task A_connection_that_is_reset_as_it_opens_fails_like_any_other()
+    {
+        using var dying = new TcpListener(IPAddress.Loopback, 0);
+        dying.Start();
+        var resetting = Task.Run(async () =>
+        {
+            while (true)
+            {
+                using var socket = await dying.AcceptSocketAsync();
+                socket.LingerState = new LingerOption(true, 0);
+            }
+        });
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            using var client = new ActorClusterClient($"{dying.LocalEndpoint}", TimeSpan.Zero);
+            for (var i = 0; i < 150; i++)
+            {
+                await Assert.ThrowsAsync<ActorClusterException>(() => client.Keys.GetAsync("k"));
+                await Assert.ThrowsAsync<ActorClusterException>(() => client.Registers.GetAsync("k"));
+            }
+        }));
+        Assert.False(resetting.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_node_that_holds_a_call_until_its_caller_gives_up_loses_its_turn()
     {
         await using var cut = await ScriptedNode.StartAsync(Never);
