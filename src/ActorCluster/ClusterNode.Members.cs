@@ -57,7 +57,7 @@ public sealed partial class ClusterNode
         var id = Members.Find(change.Name)?.Id;
         if (id is not null && await _features.PrepareRemovalAsync(System, change.Name) is { } problem)
         {
-            // Clients take this kind for one that passes, and may ask another member.
+            // This refusal is UNAVAILABLE on the wire, so 'member repair' asks another member.
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);
         }
 

@@ -129,8 +129,8 @@ internal sealed class NodeFeatures
         _ => [],
     };
 
-    /// <summary>Sees to what a member holds beside the log: shared data, and the tables of read models.</summary>
-    /// <returns>Why it must stay for now; null if it may go.</returns>
+    /// <summary>Copies a leaving member's shared data, and checks that another member has its tables of read models.</summary>
+    /// <returns>Why the member must stay for now; null if it may go.</returns>
     public async Task<string?> PrepareRemovalAsync(ActorSystem system, NodeId leaving)
     {
         if (_sharedParts is null)

@@ -21,8 +21,8 @@ internal sealed class HostConnections(HttpMessageHandler inner) : DelegatingHand
     }
 
     /// <summary>
-    /// The handler asks a new socket for its peer, and lets the <see cref="SocketException"/> of one that was just reset reach its caller.
-    /// Here it is a failed connection, and the socket remembers the answer.
+    /// Reads the socket's peer, which the socket then caches. If the connection was just reset, the read fails here, as a failed
+    /// connection. In the handler of .NET the same read would throw a bare <see cref="SocketException"/> at the caller.
     /// </summary>
     public static NetworkStream StreamOf(Socket socket)
     {

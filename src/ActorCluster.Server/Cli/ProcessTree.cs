@@ -22,7 +22,7 @@ internal sealed class ProcessTree
     /// <summary>Children that this process has from the one that it replaced, such as the <c>tee</c> of <c>&gt;(tee log)</c>.</summary>
     private readonly List<int> _inherited;
 
-    /// <summary>Make it only when the program is to end: nobody collects the adopted processes that have ended.</summary>
+    /// <summary>Create the tree only when the program is to end: adopted processes stay zombies until this one exits.</summary>
     public ProcessTree(Process root)
     {
         (_root, _inherited) = (root, [.. ByParent()[Environment.ProcessId].Except([root.Id])]);

@@ -21,7 +21,7 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     /// <summary>A member whose copy counts has greeted or answered this node.</summary>
     public bool WasGreeted { get; set; }
 
-    /// <summary>Whether the copy counts for reads at a majority. A founder has been part of the count for every write so far.</summary>
+    /// <summary>Whether the copy counts for reads at a majority. A founder's does at once: all writes counted it as a member.</summary>
     public bool Counts => IsFilled || IsFounder;
 
     /// <summary>Where this node keeps its copy.</summary>
