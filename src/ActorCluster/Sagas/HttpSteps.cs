@@ -110,7 +110,7 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
     private static string? FillBody(HttpStepRequest request, List<(string Name, string Value)> headers, SagaStepContext context)
     {
         var type = headers.Find(header => HttpStepHeader.IsContentType(header.Name)).Value?.Split(';')[0].Trim();
-        if (type is null || type.EndsWith("json", StringComparison.OrdinalIgnoreCase) || request.Body?.GetValueKind() != JsonValueKind.String)
+        if (type is null || IsOneJsonValue(type) || request.Body?.GetValueKind() != JsonValueKind.String)
         {
             return SagaTemplate.FillJson(request.Body, context)?.ToJsonString();
         }
@@ -120,6 +120,10 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
             ? SagaTemplate.FillForm(text, context)
             : SagaTemplate.FillText(text, context);
     }
+
+    /// <summary>Types such as application/x-ndjson are lines of JSON.</summary>
+    private static bool IsOneJsonValue(string type) =>
+        type.Split('/', '+', '-', '.')[^1].Equals("json", StringComparison.OrdinalIgnoreCase);
 
     private async Task<HttpResponseMessage> SendAsync(FilledCall call, SagaStepContext context, CancellationToken cancellationToken)
     {

@@ -160,6 +160,7 @@ public sealed class HttpSagaSpec : TestKit
     }
 
     [Theory]
+    [InlineData("application/x-ndjson", "[1]\\n[2]", "[1]\n[2]")]
     [InlineData("text/plain", "Dear {input.name}", "Dear J & \"B\"")]
     [InlineData("application/x-www-form-urlencoded", "to={input.name}&n=1", "to=J%20%26%20%22B%22&n=1")]
     [InlineData("Application/X-WWW-Form-Urlencoded; charset=utf-8", "{input.form}", "a=1&b=2")]
