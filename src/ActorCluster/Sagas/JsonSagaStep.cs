@@ -134,7 +134,7 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         }
 
         Check(key, $"{at}.key", []);
-        return Waiting(SagaWait.Event) with { Subject = (Text(wanted, "topic", at), type, context => SagaTemplate.FillText(key, context)) };
+        return Waiting(SagaWait.Event) with { Subject = (Text(wanted, "topic", at), type, context => SagaTemplate.FillKey(key, context)) };
     }
 
     private SagaStep Child(string at)
@@ -142,20 +142,26 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         var child = Object(fields["saga"], at, ["definition", "input"]);
         var input = child["input"] ?? "{input}";
         Check(input, $"{at}.input", done);
-        var inline = child["definition"] is JsonObject json ? Inline(json, $"{at}.definition") : null;
+        var inline = child["definition"] is JsonObject json ? Inline(json, input, $"{at}.definition") : null;
         var name = inline?.Name ?? Text(child, "definition", at);
-        return Waiting(SagaWait.Child) with
-        {
-            Child = (name, inline, context => SagaTemplate.FillJson(input, context)?.ToJsonString() ?? "null"),
-        };
+        return Waiting(SagaWait.Child) with { Child = (name, inline, context => ChildInput(input, context)) };
     }
 
-    private SagaDefinition Inline(JsonObject json, string at)
+    private static string ChildInput(JsonNode template, SagaStepContext context) =>
+        SagaTemplate.FillJson(template, context)?.ToJsonString() ?? "null";
+
+    /// <returns>Null if it is not known before the parent's first step.</returns>
+    private static string? KnownChildInput(JsonNode template, string? input) =>
+        input is null || SagaTemplate.UsesOutputs(template.ToJsonString())
+            ? null
+            : ChildInput(template, new SagaStepContext("1", "", 1, "", input, new Dictionary<string, string>()));
+
+    private SagaDefinition Inline(JsonObject json, JsonNode childInput, string at)
     {
         try
         {
             var inline = JsonSagaDefinition.ParseRunning(Encoding.UTF8.GetBytes(json.ToJsonString()), http);
-            _checks.Add(input => input is null && inline.ProblemWith(null) is { } problem ? $"{at}: {problem}" : null);
+            _checks.Add(input => inline.ProblemWith(KnownChildInput(childInput, input)) is { } problem ? $"{at}: {problem}" : null);
             return inline;
         }
         catch (FormatException cause)

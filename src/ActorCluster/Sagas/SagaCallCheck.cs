@@ -92,7 +92,8 @@ internal static partial class SagaCallCheck
     };
 
     private static string? HeaderProblem(string name, string value, string? input) =>
-        (HttpStepHeader.NameProblem(name) ?? HttpStepHeader.ValueProblem(SagaTemplate.FillKnownText(value, input, ""))) is { } problem
+        (HttpStepHeader.NameProblem(name) ?? HttpStepHeader.ValueProblem(SagaTemplate.FillKnownText(value, input, ""))
+            ?? (HttpStepHeader.IsIdempotencyKey(name) ? SagaTemplate.KeyProblem(value, input) : null)) is { } problem
             ? $"{name}: {problem}"
             : null;
 

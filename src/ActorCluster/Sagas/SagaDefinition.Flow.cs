@@ -7,6 +7,9 @@ namespace ActorCluster.Sagas;
 // What makes a definition more than a row of calls.
 public sealed partial record SagaDefinition
 {
+    /// <summary>In a stored plan: the input had no key for the event of a step with a condition.</summary>
+    internal const string NoEventKey = "\0";
+
     /// <summary>
     /// Its version, from 1. New sagas take the highest one that is registered, and finish on the one that they began with.
     /// </summary>
@@ -170,7 +173,15 @@ public sealed partial record SagaDefinition
         SagaSubscription SubscriptionOf(int step)
         {
             var (topic, name, key) = Steps[step].Subject!.Value;
-            return new SagaSubscription(step, topic, name, KeyOf(key));
+            try
+            {
+                return new SagaSubscription(step, topic, name, KeyOf(key));
+            }
+            catch (SagaStepFailedException) when (Steps[step].Condition is not null)
+            {
+                // The step fails later, if its condition holds.
+                return new SagaSubscription(step, topic, name, NoEventKey);
+            }
         }
     }
 

@@ -26,6 +26,12 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     /// <summary>Somebody has done a step by hand, or undone it where the saga is being undone.</summary>
     public Task<Answer> SkipAsync(string id, string step, string output, CancellationToken cancellationToken)
     {
+        // Plain words count as a text. Broken JSON would too, and the next step that reads it would undo the saga.
+        if (output.TrimStart().TrimStart('\'') is ['{' or '[', ..] && JsonProblemOf(Encoding.UTF8.GetBytes(output)) is { } why)
+        {
+            return Task.FromResult(Failures.Invalid($"the output of step '{step}' is not JSON: {why}"));
+        }
+
         var json = SagaJson.OutputOf(output);
         return MoveAsync(
             id,
@@ -61,10 +67,9 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     public async Task<Answer> SignalAsync(string id, string name, string data, CancellationToken cancellationToken)
     {
         ReadOnlyMemory<byte> json = Encoding.UTF8.GetBytes(data.Trim());
-        if (!json.IsEmpty && !SagaJson.IsJson(json))
+        if (!json.IsEmpty && JsonProblemOf(json) is { } why)
         {
-            return Failures.Invalid(
-                $"the data of signal '{name}' is not JSON: {JsonText.ProblemIn(json.Span) ?? "it is nested too deeply"}");
+            return Failures.Invalid($"the data of signal '{name}' is not JSON: {why}");
         }
 
         json = SagaText.Mend(json);
@@ -125,6 +130,9 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             },
             cancellationToken);
     }
+
+    private static string? JsonProblemOf(ReadOnlyMemory<byte> json) =>
+        SagaJson.IsJson(json) ? null : JsonText.ProblemIn(json.Span) ?? "it is nested too deeply";
 
     private static bool IsFirstAttemptAtAction(OpenStep open) => open is { Wait: SagaWait.None, Compensating: false, Attempt: 1 };
 

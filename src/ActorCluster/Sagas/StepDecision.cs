@@ -50,6 +50,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
                 { Wait: SagaWait.None } when child is null && IsPassedOver() => Move(Skipped("its condition does not hold")),
                 _ when saga.Status == SagaStatus.Compensating => Fail("the saga is undone", child),
                 _ when _step.Wait == SagaWait.None => Act(_step.Write, refusedUntilUnixMs),
+                _ when _step.Wait == SagaWait.Event && LacksEventKey() => FailWithoutEventKey(),
                 _ when saga.Flow!.MessageOf(open.Step) is { } message => Receive(Encoding.UTF8.GetString(message.Data.Span)),
                 { Wait: SagaWait.None } => BeginWait(child),
                 _ => EndWait(child),
@@ -64,6 +65,13 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     private static StepOutcome.Succeeded Skipped(string why) => new(default(ReadOnlyMemory<byte>)) { IsSkipped = true, Note = why };
 
     private bool IsPassedOver() => _step.Condition is { } condition && !attempt.MayHaveHappenedBefore() && !Evaluate(condition);
+
+    private bool LacksEventKey() =>
+        saga.Flow!.Plan.Subscriptions.Any(each => each.Step == open.Step && each.Key == SagaDefinition.NoEventKey);
+
+    /// <summary>The key's function throws with the missing value's name, unless the input was mended since.</summary>
+    private SagaTask.Commit FailWithoutEventKey() => Fail(
+        Evaluate(_step.Subject!.Value.Key) is null ? "a key is null" : "the saga was started without a key for this event", null);
 
     private T Evaluate<T>(Func<SagaStepContext, T> function) => attempt.Context().Evaluate(function);
 
