@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace ActorCluster.Core.Events;
 
@@ -41,6 +42,9 @@ public readonly record struct StartAt(StartKind Kind, long Value = 0)
         // People write a space for the T, and a query string turns the + of a zone into one.
         const int DateLength = 10;
         var iso = text.Length > DateLength && text[DateLength] == ' ' ? $"{text[..DateLength]}T{text[(DateLength + 1)..]}" : text;
+
+        // Go and Java write nanoseconds, and `date -Ins` puts a comma before them. .NET reads seven digits after a point.
+        iso = Regex.Replace(iso, "[.,]([0-9]{1,7})[0-9]*", ".$1");
         return DateTimeOffset.TryParseExact(
             iso.Replace(' ', '+'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? Time(time)

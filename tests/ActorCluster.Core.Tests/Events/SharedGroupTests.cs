@@ -161,6 +161,8 @@ public sealed class SharedGroupTests
     [InlineData("2", "2 3")]
     [InlineData("1970-01-01T00:00:01.001Z", "2 3")]
     [InlineData("1970-01-01 01:00:02 01:00", "2 3")]
+    [InlineData("1970-01-01T00:00:01.001999999Z", "2 3")]
+    [InlineData("1970-01-01T01:00:01,001000000+01:00", "2 3")]
     [InlineData("2030-01-01", "")]
     public void A_seek_moves_the_group_and_fences_its_members(string to, string expected)
     {
