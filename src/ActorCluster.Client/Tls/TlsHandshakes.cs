@@ -5,13 +5,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace ActorCluster.Client.Tls;
 
 /// <summary>Makes the options of each TLS handshake from what the PEM files hold at that moment.</summary>
-/// <param name="files">They must be usable at first.</param>
-/// <param name="warn">Told once when they have become unusable; their last good content then stays in use. Null: handshakes fail.</param>
-internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
+internal sealed class TlsHandshakes
 {
-    private readonly Lock _gate = new();
-    private PemContent _content = files.Read();
+    private readonly CertificatesInUse _certificates;
+    private readonly Action<string>? _warn;
     private string? _problem;
+
+    /// <param name="certificates">Their files must be usable at first.</param>
+    /// <param name="warn">Told once when earlier content of the files stays in use. Null: handshakes fail with unusable files.</param>
+    public TlsHandshakes(CertificatesInUse certificates, Action<string>? warn = null)
+    {
+        (_certificates, _warn) = (certificates, warn);
+        Reload();
+    }
 
     /// <summary>Whether the other side is also trusted if it has this side's own certificate, and so its key.</summary>
     public bool TrustsOwn { get; init; }
@@ -105,7 +111,7 @@ internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
         {
             SslPolicyErrors.None => Check?.Invoke(certificate),
             SslPolicyErrors.RemoteCertificateNameMismatch => $"is not issued for {host}",
-            _ => $"is not trusted by {files.Authorities ?? "the operating system"}: "
+            _ => $"is not trusted by {_certificates.Files.Authorities ?? "the operating system"}: "
                 + string.Join(", ", (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim())),
         };
         return problem is null ? true : throw new AuthenticationException($"the certificate of '{certificate.Subject}' {problem}");
@@ -113,23 +119,19 @@ internal sealed class TlsHandshakes(PemFiles files, Action<string>? warn = null)
 
     private PemContent Reload()
     {
-        lock (_gate)
+        var (content, unusable, passedOver) = _certificates.Refresh(DateTimeOffset.UtcNow);
+        if (content is null || (unusable is not null && _warn is null))
         {
-            try
-            {
-                (_content, _problem) = (files.Read(_content), null);
-            }
-            catch (FormatException e) when (warn is not null)
-            {
-                if (_problem != e.Message)
-                {
-                    _problem = e.Message;
-                    warn($"{e.Message}. The certificates that were read before stay in use");
-                }
-            }
-
-            return _content;
+            throw unusable!;
         }
+
+        var problem = unusable?.Message ?? passedOver;
+        if (Interlocked.Exchange(ref _problem, problem) != problem && problem is not null)
+        {
+            _warn?.Invoke($"{problem}. The certificates that were read before stay in use");
+        }
+
+        return content;
     }
 }
 

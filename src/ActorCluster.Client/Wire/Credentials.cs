@@ -34,7 +34,7 @@ internal sealed class Credentials
 
     /// <summary>The handshakes for these files; null if there is none.</summary>
     /// <exception cref="FormatException">A file is missing or wrong.</exception>
-    public static TlsHandshakes? TlsOf(PemFiles files) => files is (null, null, null) ? null : new TlsHandshakes(files);
+    public static TlsHandshakes? TlsOf(PemFiles files) => files is (null, null, null) ? null : new(new CertificatesInUse(files));
 
     /// <summary>Has all requests of a handler use these credentials.</summary>
     public HttpMessageHandler Apply(SocketsHttpHandler handler)

@@ -8,31 +8,32 @@ namespace ActorCluster.Tls;
 /// Checks a node's own certificates. Open connections outlive a certificate, so a bad one would otherwise show only at the next restart.
 /// </summary>
 /// <param name="section">The section of <c>tls</c> that names the files.</param>
-/// <param name="files">The files.</param>
+/// <param name="certificates">Each check refreshes them, so that a renewal counts before the next handshake.</param>
 /// <param name="warnBefore">How long before an expiry to warn.</param>
 /// <param name="peer">
 /// What the other members ask of the certificate. Null for clients, which may use other host names and authorities than the node.
 /// </param>
-internal sealed class CertificateCheck(string section, PemFiles files, TimeSpan warnBefore, (PeerTls Rules, string Host)? peer = null)
+internal sealed class CertificateCheck(
+    string section, CertificatesInUse certificates, TimeSpan warnBefore, (PeerTls Rules, string Host)? peer = null)
 {
-    private PemContent? _content;
-
     public CertificateFindings Run(DateTimeOffset now)
     {
         List<string> problems = [];
-        try
-        {
-            _content = files.Read(_content);
-        }
-        catch (FormatException unusable)
+        var (content, unusable, passedOver) = certificates.Refresh(now);
+        if (unusable is not null)
         {
             problems.Add($"the node would not start again: {unusable.Message}");
+        }
+
+        if (passedOver is not null)
+        {
+            problems.Add($"{passedOver}; the earlier certificate stays in use, but would not after a restart");
         }
 
         DateTimeOffset? expiry = null;
         try
         {
-            expiry = _content is null ? null : Inspect(_content, now, problems);
+            expiry = content is null ? null : Inspect(content, now, problems);
         }
         catch (Exception cause) when (cause is CryptographicException or ArgumentException)
         {

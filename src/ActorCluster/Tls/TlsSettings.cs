@@ -19,12 +19,12 @@ internal sealed record TlsSettings(ClientTls? Clients = null, PeerTls? Peers = n
     {
         if (Clients is not null)
         {
-            yield return new("clients", Clients.Files, WarnBefore);
+            yield return new("clients", Clients.InUse, WarnBefore);
         }
 
         if (Peers is not null)
         {
-            yield return new("peers", Peers.Files, WarnBefore, (Peers, remotingHost));
+            yield return new("peers", Peers.InUse, WarnBefore, (Peers, remotingHost));
         }
     }
 }
@@ -32,9 +32,11 @@ internal sealed record TlsSettings(ClientTls? Clients = null, PeerTls? Peers = n
 /// <summary>TLS at the client address and the HTTP address.</summary>
 internal sealed record ClientTls(PemFiles Files, ClientCertificates Certificates)
 {
+    public CertificatesInUse InUse { get; } = new(Files);
+
     /// <summary>For serving clients, and for the calls that are made in this node's name: to join, to repair, to see it start.</summary>
     public TlsHandshakes Handshakes(Action<string>? warn = null) =>
-        new(Files, warn) { TrustsOwn = true, ShowsOwn = Certificates == ClientCertificates.Required };
+        new(InUse, warn) { TrustsOwn = true, ShowsOwn = Certificates == ClientCertificates.Required };
 }
 
 /// <summary>TLS between nodes. Both sides show certificates. The transport finds this among the setups of its actor system.</summary>
@@ -45,9 +47,9 @@ internal sealed class PeerTls(PemFiles files, IReadOnlyList<string> allowedNames
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
 
-    public PemFiles Files => files;
+    public CertificatesInUse InUse { get; } = new(files);
 
-    public TlsHandshakes Handshakes(Action<string> warn) => new(files, warn) { Check = ProblemOf };
+    public TlsHandshakes Handshakes(Action<string> warn) => new(InUse, warn) { Check = ProblemOf };
 
     /// <summary>Why a certificate is not one of a member; null if it may be.</summary>
     public string? ProblemOf(X509Certificate2 certificate) => UsageProblemOf(certificate)

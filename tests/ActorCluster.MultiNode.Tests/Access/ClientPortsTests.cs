@@ -76,14 +76,14 @@ public sealed class ClientPortsTests : IDisposable
     [Fact]
     public async Task A_client_says_why_it_does_not_trust_a_node()
     {
-        await using var node = await StartAsync("optional");
+        await using var node = await StartAsync("optional", days: -1);
 
+        Assert.Contains("expired", await FailureAsync(node, _authority.Trust));
+        _authority.Issue("n1");
         Assert.Null(await FailureAsync(node, _authority.Trust));
         Assert.Contains($"is not trusted by {_other.CaFile}", await FailureAsync(node, _other.Trust));
         _authority.Issue("n1", address: "127.0.0.2");
         Assert.Contains("is not issued for 127.0.0.1", await FailureAsync(node, _authority.Trust));
-        _authority.Issue("n1", days: -1);
-        Assert.Contains("expired", await FailureAsync(node, _authority.Trust));
     }
 
     [Fact]
@@ -111,9 +111,9 @@ public sealed class ClientPortsTests : IDisposable
         _other.Dispose();
     }
 
-    private Task<ServedNode> StartAsync(string certificates)
+    private Task<ServedNode> StartAsync(string certificates, int days = 1)
     {
-        _authority.Issue("n1");
+        _authority.Issue("n1", days: days);
         return ServedNode.AloneAsync($"actorcluster.tls.clients {{ {_authority.Hocon}, client-certificates = {certificates} }}");
     }
 

@@ -50,7 +50,7 @@ public sealed class PeerTlsTests : IDisposable
 
         Assert.False(await IsAcceptedAsync(_authority.Issue("n2"), _authority.Issue("n1", address: "10.0.0.1"), own.Authorities));
         own = _authority.Issue("n1") with { Authorities = _authority.IntermediateFile };
-        var check = new CertificateCheck("peers", own, TimeSpan.Zero, (new PeerTls(own, []), "127.0.0.1"));
+        var check = new CertificateCheck("peers", new(own), TimeSpan.Zero, (new PeerTls(own, []), "127.0.0.1"));
         Assert.Empty(check.Run(DateTimeOffset.UtcNow).Warnings);
 
         Task<bool> IsAcceptedByOwnAsync(PemFiles files) => IsAcceptedAsync(files, own, own.Authorities);

@@ -47,7 +47,7 @@ internal sealed class TestAuthority : IDisposable
     /// <summary>The settings of a section of <c>tls</c> for certificates that bear the nodes' names.</summary>
     public string Hocon => $$"""cert-file = "{{Folder}}/{name}.pem", key-file = "{{Folder}}/{name}.key", ca-file = "{{CaFile}}" """;
 
-    public PemFiles Issue(string name, string? onlyFor = null, string address = "127.0.0.1", int days = 1)
+    public PemFiles Issue(string name, string? onlyFor = null, string address = "127.0.0.1", int days = 1, int fromDay = -7)
     {
         using var key = NewKey();
         var request = new CertificateRequest($"CN={name}, O=tests", key, HashAlgorithmName.SHA256);
@@ -58,7 +58,7 @@ internal sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
         var signer = X509SignatureGenerator.CreateForECDsa(_intermediate.GetECDsaPrivateKey()!);
         using var issued = request.Create(
-            _intermediate.SubjectName, signer, _now.AddDays(-7), _now.AddDays(days), RandomNumberGenerator.GetBytes(8));
+            _intermediate.SubjectName, signer, _now.AddDays(fromDay), _now.AddDays(days), RandomNumberGenerator.GetBytes(8));
         var files = new PemFiles(Path.Combine(Folder, name + ".pem"), Path.Combine(Folder, name + ".key"), CaFile);
         File.WriteAllLines(files.Certificate!, [issued.ExportCertificatePem(), _intermediate.ExportCertificatePem()]);
         File.WriteAllText(files.Key!, key.ExportPkcs8PrivateKeyPem());
