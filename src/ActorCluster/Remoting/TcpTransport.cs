@@ -83,9 +83,14 @@ internal sealed class TcpTransport : Transport
                 async stop => _wrong.Without(remoteAddress, await HostAddresses.System.OfAsync(host, stop)),
                 remoteAddress.Port!.Value,
                 giveUp.Token);
-            var tls = _encryption is null ? null
-                : await _encryption.ConnectAsync(socket, host, _stopping.Token)
-                    ?? throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
+            var dialled = (IPEndPoint)socket.RemoteEndPoint!;
+            var tls = _encryption is null ? null : await _encryption.ConnectAsync(socket, host, _stopping.Token);
+            if (_encryption is not null && tls is null)
+            {
+                _wrong.NoteFailedTls(remoteAddress, dialled.Address);
+                throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
+            }
+
             return Begin(socket, tls, remoteAddress, isDialled: true);
         }
         catch (Exception cause) when (cause is IOException or SocketException or OperationCanceledException)

@@ -20,16 +20,20 @@ internal sealed class WrongAddresses(ITimeProvider clock, Func<IPEndPoint, bool>
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<(Address Peer, IPAddress Address), TimeSpan> _noted = new();
+    private readonly ConcurrentDictionary<(Address Peer, IPAddress Address), TimeSpan> _tlsFailedAt = new();
 
     public void Note(Address peer, IPAddress address) => _noted[(peer, address)] = clock.HighResMonotonicClock;
 
-    /// <summary>Those of a peer's addresses that are worth dialling.</summary>
+    /// <summary>TLS fails at a stale address, but also at the right one with a bad certificate. So the address is tried last.</summary>
+    public void NoteFailedTls(Address peer, IPAddress address) => _tlsFailedAt[(peer, address)] = clock.HighResMonotonicClock;
+
+    /// <summary>Those of a peer's addresses that are worth dialling, the best first.</summary>
     /// <exception cref="SocketException">All of them lead to other members.</exception>
     public IPAddress[] Without(Address peer, IPAddress[] addresses)
     {
         var left = Array.FindAll(addresses, address => !IsWrong(peer, address));
         return left.Length > 0 || addresses.Length == 0
-            ? left
+            ? [.. left.OrderBy(address => _tlsFailedAt.GetValueOrDefault((peer, address), TimeSpan.MinValue))]
             : throw new SocketException((int)SocketError.HostUnreachable, "another member answers there");
     }
 

@@ -11,6 +11,19 @@ public sealed class WrongAddressesTests
     private static readonly Address Peer = new("tcp", "shop", "n2", 4053);
     private static readonly IPAddress Stale = IPAddress.Parse("10.0.0.3");
 
+    [Fact]
+    public void Addresses_at_which_TLS_fails_take_turns()
+    {
+        var clock = new HandClock();
+        var wrong = new WrongAddresses(clock, _ => false);
+        wrong.NoteFailedTls(Peer, Stale);
+        Assert.Equal([IPAddress.Loopback, Stale], wrong.Without(Peer, [Stale, IPAddress.Loopback]));
+
+        clock.HighResMonotonicClock += TimeSpan.FromSeconds(1);
+        wrong.NoteFailedTls(Peer, IPAddress.Loopback);
+        Assert.Equal([Stale, IPAddress.Loopback], wrong.Without(Peer, [IPAddress.Loopback, Stale]));
+    }
+
     [Theory]
     [InlineData(false, 9)]
     [InlineData(true, 299)]
