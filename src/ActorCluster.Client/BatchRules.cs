@@ -16,9 +16,12 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     /// <summary>How long a member that ends tries to tell its group.</summary>
     public static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
+    /// <summary>Before a member asks again, if the group is busy or the node knows no leader.</summary>
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+
     private readonly List<long> _skipped = [];
     private readonly long _began = time.GetTimestamp();
-    private double _offeredForMs = holdMs / 2;
+    private readonly Dictionary<long, double> _extendedUntilMs = [];
     private volatile bool _isLost;
 
     /// <summary>The offsets that <see cref="Offer"/> has left out. The member gives them back to the group.</summary>
@@ -33,7 +36,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         foreach (var next in events)
         {
             var (offset, key, _) = stateOf(next);
-            var isLate = lastOfKey.Count > 0 && time.GetElapsedTime(_began).TotalMilliseconds > _offeredForMs;
+            var isLate = lastOfKey.Count > 0 && time.GetElapsedTime(_began).TotalMilliseconds > holdMs / 2;
             var waits = key.Length > 0 && lastOfKey.TryGetValue(key, out var last) && !stateOf(last).IsAcknowledged;
             lastOfKey[key] = next;
             if (_isLost || isLate || waits)
@@ -47,9 +50,25 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         }
     }
 
-    /// <summary>An extension sets the time of all later events too, and can shorten it.</summary>
-    public void Extend(TimeSpan? hold) =>
-        _offeredForMs = Math.Min(_offeredForMs, (time.GetElapsedTime(_began) + (hold / 2))?.TotalMilliseconds ?? _offeredForMs);
+    /// <summary>The offsets that an extension names: its own, and the later ones whose time it does not shorten.</summary>
+    /// <param name="offsets">Of the answer's events, in order.</param>
+    /// <param name="own">The event that the application extends.</param>
+    /// <param name="hold">From now; null for the group's time.</param>
+    public long[] Extend(IEnumerable<long> offsets, long own, TimeSpan? hold)
+    {
+        lock (_extendedUntilMs)
+        {
+            var untilMs = time.GetElapsedTime(_began).TotalMilliseconds + (hold?.TotalMilliseconds ?? holdMs);
+            var later = offsets.SkipWhile(each => each != own).Skip(1);
+            long[] extended = [own, .. later.Where(each => _extendedUntilMs.GetValueOrDefault(each, holdMs) <= untilMs)];
+            Array.ForEach(extended, each => _extendedUntilMs[each] = untilMs);
+            return extended;
+        }
+    }
+
+    /// <summary>Why an extension has failed that the group took for the later events only.</summary>
+    public static string NotHeld(string member, long offset) =>
+        $"member '{member}' does not hold offset {offset}: its time is over, or an earlier event of its key was refused";
 
     /// <summary>A settlement has failed, so the member may have lost the batch: no further event is offered.</summary>
     public void Lose() => _isLost = true;

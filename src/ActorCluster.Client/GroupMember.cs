@@ -11,32 +11,31 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
 {
     private readonly string _name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
     private readonly Attempts _fetches = new(calls, Repetition.Idempotent) { Waits = true };
-    private long _fetched;
-    private long _acknowledged;
+    private readonly ExclusiveRules _rules = new(options.RedeliverAfter, TimeProvider.System);
 
     /// <summary>
     /// Gets the group's next events, or after a while none. The same name gets the same events again until they are acknowledged, so that
     /// a lost answer does no harm.
     /// </summary>
-    /// <returns>The events, and whether another member has some.</returns>
-    public async Task<(IReadOnlyList<ConsumedEvent> Events, bool IsBusy)> FetchAsync(CancellationToken cancellation)
+    public async Task<IEnumerable<ConsumedEvent>> FetchAsync(CancellationToken cancellation)
     {
         var (turn, attempts) = (calls.Turn, 0);
         var answer = await _fetches.RunAsync(AskAsync, cancellation).ConfigureAwait(false);
-        if (answer.TryGetProperty("noLeader", out _))
+        var hasNoLeader = answer.TryGetProperty("noLeader", out _);
+        if (hasNoLeader)
         {
             calls.MoveOn(turn);
             _fetches.SpareOneRound();
         }
 
         ConsumedEvent[] events = [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this))];
-        if (events is [var first, ..])
+        var offered = _rules.Take(events, each => each.Offset);
+        if (offered is null || hasNoLeader || answer.GetProperty("busyWith").ValueKind == JsonValueKind.String)
         {
-            // After a seek these may be events that were acknowledged before.
-            (_fetched, _acknowledged) = (events[^1].Offset, Math.Min(_acknowledged, first.Offset - 1));
+            await Task.Delay(offered is null ? ExclusiveRules.RedeliveryPause : BatchRules.RetryPause, cancellation).ConfigureAwait(false);
         }
 
-        return (events, answer.GetProperty("busyWith").ValueKind == JsonValueKind.String);
+        return offered ?? [];
 
         // A repeated request does not wait: the time for repetitions would pass at a node that is well.
         Task<JsonElement> AskAsync(NodeCalls node) => node.SendAsync(
@@ -54,21 +53,20 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
         var request = new ApiRequest(HttpMethod.Post, $"{path}/ack", body);
         try
         {
-            await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+            var answer = await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+            _rules.Acknowledged(answer.GetProperty("position").GetInt64());
         }
         catch (ActorClusterException lost) when (lost.Code == ErrorCodes.Conflict)
         {
-            _fetched = 0; // There is nothing to release, and a fetch would make a deleted group again.
+            _rules.Lose();
             throw;
         }
-
-        _acknowledged = Math.Max(_acknowledged, offset);
     }
 
     /// <summary>Lets others have what this member was handed and has not done: it fetches that again for a moment only.</summary>
     public async Task ReleaseAsync()
     {
-        if (_acknowledged >= _fetched)
+        if (!_rules.HoldsEvents)
         {
             return;
         }

@@ -19,6 +19,7 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
                 if (answer.TryGetProperty("noLeader", out _))
                 {
                     calls.MoveOn(turn);
+                    await Task.Delay(BatchRules.RetryPause, cancellation).ConfigureAwait(false);
                 }
 
                 var batch = new Batch(this, member, answer);
@@ -44,12 +45,13 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
     /// </summary>
     private Task<JsonElement> AskAsync(bool isFirst, CancellationToken cancellation)
     {
-        var rejoin = isFirst;
+        var (rejoin, attempts) = (isFirst, 0);
         return new Attempts(calls, Repetition.Idempotent) { Waits = true }.RunAsync(AskAtAsync, cancellation);
 
         async Task<JsonElement> AskAtAsync(NodeCalls node)
         {
-            var waitMs = rejoin ? 0 : (int)BatchRules.Wait.TotalMilliseconds;
+            // A repeated request hardly waits: the time for repetitions would pass at a node that is well. With 0 it would need a leader.
+            var waitMs = rejoin ? 0 : attempts++ > 0 ? 1 : (int)BatchRules.Wait.TotalMilliseconds;
             var body = new { member, max, rejoin, create = isFirst, waitMs, onePerKey = false };
             try
             {
@@ -98,16 +100,24 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         public IEnumerable<ReceivedEvent> Events() =>
             _rules.Offer(All.Select(json => new ReceivedEvent(json, this)), each => (each.Offset, each.Key, each.IsAcknowledged));
 
-        public long[] From(long first) => [.. All.Select(json => json.GetProperty("offset").GetInt64()).SkipWhile(each => each != first)];
+        public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)
+        {
+            var offsets = _rules.Extend(All.Select(json => json.GetProperty("offset").GetInt64()), offset, hold);
+            var settled = await SettleAsync("extend", offsets, null, hold, cancellation).ConfigureAwait(false);
+            if (settled.GetProperty("notHeld").EnumerateArray().Any(each => each.GetInt64() == offset))
+            {
+                throw new ActorClusterException(ErrorCodes.Conflict, BatchRules.NotHeld(member, offset));
+            }
+        }
 
-        public async Task SettleAsync(
+        public async Task<JsonElement> SettleAsync(
             string verb, IReadOnlyList<long> offsets, string? reason, TimeSpan? delay, CancellationToken cancellation)
         {
             var (generation, delayMs) = (answer.GetProperty("generation").GetInt64(), (long?)delay?.TotalMilliseconds);
-            _rules.Extend(verb == "extend" ? delay : null);
             try
             {
-                await receiver.SendAsync(verb, new { member, generation, offsets, reason, delayMs }, cancellation).ConfigureAwait(false);
+                var body = new { member, generation, offsets, reason, delayMs };
+                return await receiver.SendAsync(verb, body, cancellation).ConfigureAwait(false);
             }
             catch
             {

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ActorCluster.Client;
 
 /// <summary>
-/// An event that a member of a group holds. Each call throws an <see cref="ActorClusterException"/> with
+/// An event that a member of a group holds. An acknowledgement or extension throws an <see cref="ActorClusterException"/> with
 /// <see cref="ErrorCodes.Conflict"/> if the member has lost the event meanwhile.
 /// </summary>
 public sealed class ReceivedEvent : Event
@@ -37,9 +37,9 @@ public sealed class ReceivedEvent : Event
     public Task DeadLetterAsync(string reason, CancellationToken cancellationToken = default) =>
         SettleAsync("dead-letter", reason, null, cancellationToken);
 
-    /// <summary>Keeps the event, and those that wait behind it at this member, for so long from now; null: the group's time.</summary>
+    /// <summary>Keeps the event for so long from now, and those behind it at least as long; null: the group's time.</summary>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
-        _batch.SettleAsync("extend", _batch.From(Offset), null, time, cancellationToken);
+        _batch.ExtendAsync(Offset, time, cancellationToken);
 
     private async Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
     {

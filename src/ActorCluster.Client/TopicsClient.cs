@@ -7,9 +7,6 @@ namespace ActorCluster.Client;
 /// <summary>Topics, which are lists of events, and the groups that consume them.</summary>
 public sealed partial class TopicsClient
 {
-    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan RedeliveryPause = TimeSpan.FromSeconds(1);
-
     private readonly ClusterCalls _calls;
     private readonly PublishBatcher _batcher;
 
@@ -106,30 +103,14 @@ public sealed partial class TopicsClient
         string topic, string group, ConsumerOptions options, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var member = new GroupMember(_calls, PathOf(topic, group), options);
-        var handedOut = 0L;
         try
         {
             while (true)
             {
-                var (events, isBusy) = await member.FetchAsync(cancellationToken).ConfigureAwait(false);
-                var fetched = Stopwatch.GetTimestamp();
-                if (isBusy || events is [var first, ..] && first.Offset <= handedOut)
-                {
-                    // The pause uses up the time for which events are held, so they are fetched anew.
-                    await Task.Delay(isBusy ? BusyPause : RedeliveryPause, cancellationToken).ConfigureAwait(false);
-                    handedOut = 0;
-                    continue;
-                }
-
-                foreach (var next in events)
+                foreach (var next in await member.FetchAsync(cancellationToken).ConfigureAwait(false))
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     yield return next;
-                    handedOut = next.Offset;
-                    if (Stopwatch.GetElapsedTime(fetched) > options.RedeliverAfter / 2)
-                    {
-                        break; // The others may soon be another member's: fetching them again keeps them.
-                    }
                 }
             }
         }

@@ -12,37 +12,18 @@ namespace ActorCluster.Events;
 internal sealed class GroupConsumer(
     Topics topics, Signals signals, EventSettings settings, TimeProvider time, string topic, string group, string member)
 {
-    private static readonly TimeSpan RedeliveryPause = TimeSpan.FromSeconds(1);
-
-    private long _fetched;
-    private long _acknowledged;
+    private readonly Client.ExclusiveRules _rules = new(settings.RedeliverAfter, time);
 
     public async IAsyncEnumerable<ConsumedEvent> ConsumeAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var handedOut = 0L;
         try
         {
             while (true)
             {
-                var events = await FetchAsync(cancellationToken);
-                var began = time.GetTimestamp();
-                if (events is [var first, ..] && first.Offset <= handedOut)
-                {
-                    // The pause uses up the time for which events are held, so they are fetched anew.
-                    await Task.Delay(RedeliveryPause, time, cancellationToken);
-                    handedOut = 0;
-                    continue;
-                }
-
-                foreach (var next in events)
+                foreach (var next in await FetchAsync(cancellationToken))
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     yield return new ConsumedEvent(next, this);
-                    handedOut = next.Offset;
-                    if (time.GetElapsedTime(began) > settings.RedeliverAfter / 2)
-                    {
-                        break; // The others may soon be another member's: fetching them again keeps them.
-                    }
                 }
             }
         }
@@ -56,36 +37,35 @@ internal sealed class GroupConsumer(
     {
         try
         {
-            await RepeatAsync(() => topics.AcknowledgeAsync(topic, group, member, offset, cancellationToken), cancellationToken);
+            var answer =
+                await RepeatAsync(() => topics.AcknowledgeAsync(topic, group, member, offset, cancellationToken), cancellationToken);
+            _rules.Acknowledged(answer.Results[0].Acknowledged.Position);
         }
         catch (CommandFailedException lost) when (lost.Code == Failure.Types.Code.Conflict)
         {
-            _fetched = 0; // There is nothing to release, and a fetch would make a deleted group again.
+            _rules.Lose();
             throw;
         }
-
-        _acknowledged = Math.Max(_acknowledged, offset.Value);
     }
 
-    private async Task<IReadOnlyList<Wire.Event>> FetchAsync(CancellationToken cancellationToken)
+    private async Task<IEnumerable<Wire.Event>> FetchAsync(CancellationToken cancellationToken)
     {
         var answer = await RepeatAsync(
             () => topics.FetchAsync(topic, group, member, settings.MaxFetchEvents, Client.BatchRules.Wait, null, cancellationToken),
             cancellationToken);
-        var events = answer.Results[0].Fetched.Events;
-        if (events is [var first, ..])
+        if (_rules.Take(answer.Results[0].Fetched.Events, each => each.Offset) is { } offered)
         {
-            // After a seek these may be events that were acknowledged before.
-            (_fetched, _acknowledged) = (events[^1].Offset, Math.Min(_acknowledged, first.Offset - 1));
+            return offered;
         }
 
-        return events;
+        await Task.Delay(Client.ExclusiveRules.RedeliveryPause, time, cancellationToken);
+        return [];
     }
 
     /// <summary>Lets other members have what this one was handed and has not done: it fetches that again for a moment only.</summary>
     private async Task ReleaseAsync()
     {
-        if (_acknowledged >= _fetched || signals.IsClosed)
+        if (!_rules.HoldsEvents || signals.IsClosed)
         {
             return;
         }

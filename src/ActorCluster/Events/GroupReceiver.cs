@@ -65,10 +65,16 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
             received.Events.Select(each => new ReceivedEvent(each, this)),
             each => (each.Offset.Value, each.Key, each.Outcome == Settlement.Acknowledge));
 
-        public long[] From(Offset first) =>
-            [.. received.Events.Select(each => each.Event.Offset.Value).SkipWhile(each => each != first.Value)];
+        public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellationToken)
+        {
+            var offsets = _rules.Extend(received.Events.Select(each => each.Event.Offset.Value), offset, hold);
+            if ((await SettleAsync(Settlement.Extend, offsets, "", hold, cancellationToken)).NotHeld.Contains(offset))
+            {
+                throw new CommandFailedException(new() { Code = Code.Conflict, Message = BatchRules.NotHeld(request.Member, offset) });
+            }
+        }
 
-        public async Task SettleAsync(
+        public async Task<TopicChanged> SettleAsync(
             Settlement outcome, IReadOnlyList<long> offsets, string reason, TimeSpan? delay, CancellationToken cancellationToken)
         {
             var settle = new SettleEvents(request.Topic, request.Group, request.Member, received.Generation, outcome, offsets)
@@ -76,10 +82,9 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
                 Reason = reason,
                 DelayMs = (long?)delay?.TotalMilliseconds,
             };
-            _rules.Extend(outcome == Settlement.Extend ? delay : null);
             try
             {
-                await calls.RepeatAsync(_ => calls.ChangeAsync(settle, cancellationToken), cancellationToken);
+                return await calls.RepeatAsync(_ => calls.ChangeAsync(settle, cancellationToken), cancellationToken);
             }
             catch
             {

@@ -6,8 +6,8 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Events;
 
 /// <summary>
-/// An event that a member of a group holds. Each call is repeated until the cluster has taken it, and throws a
-/// <see cref="CommandFailedException"/> if the member has lost the event meanwhile.
+/// An event that a member of a group holds. Each call is repeated until the cluster has taken it. An acknowledgement or extension
+/// throws a <see cref="CommandFailedException"/> if the member has lost the event meanwhile.
 /// </summary>
 public sealed class ReceivedEvent
 {
@@ -67,9 +67,9 @@ public sealed class ReceivedEvent
     public Task DeadLetterAsync(string reason, CancellationToken cancellationToken = default) =>
         SettleAsync(Settlement.DeadLetter, reason, null, cancellationToken);
 
-    /// <summary>Keeps the event, and those that wait behind it at this member, for so long from now; null: the group's time.</summary>
+    /// <summary>Keeps the event for so long from now, and those behind it at least as long; null: the group's time.</summary>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
-        _batch.SettleAsync(Settlement.Extend, _batch.From(Offset), "", time, cancellationToken);
+        _batch.ExtendAsync(Offset.Value, time, cancellationToken);
 
     private async Task SettleAsync(Settlement outcome, string reason, TimeSpan? delay, CancellationToken cancellationToken)
     {

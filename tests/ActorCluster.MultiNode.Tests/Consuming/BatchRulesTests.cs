@@ -26,11 +26,15 @@ public sealed class BatchRulesTests
     }
 
     [Fact]
-    public void An_extension_that_shortens_the_time_shortens_the_batch()
+    public void An_extension_covers_the_later_events_whose_time_it_does_not_shorten()
     {
-        _rules.Extend(TimeSpan.FromMilliseconds(300));
-        Offer(["a", "b", "c", "d"], () => _clock.NowMs += 100);
-        Assert.Equal([2, 3], _rules.Skipped);
+        long[] offsets = [7, 2, 3, 4];
+        Assert.Equal([7], _rules.Extend(offsets, 7, TimeSpan.FromMilliseconds(300)));
+        Assert.Equal([3, 4], _rules.Extend(offsets, 3, TimeSpan.FromSeconds(2)));
+        _clock.NowMs = 900;
+        Assert.Equal([7, 2], _rules.Extend(offsets, 7, null));
+        _clock.NowMs = 1800;
+        Assert.Equal([2, 3, 4], _rules.Extend(offsets, 2, null));
     }
 
     [Fact]

@@ -13,6 +13,8 @@ public sealed class SlowNodeTests
         {"events": [{"offset": 1, "at": "2030-01-31T12:00:00Z", "type": "", "key": "", "data": 1}], "busyWith": null}
         """;
 
+    private const string NoEvents = """{"generation": 1, "redeliverAfterMs": 30000, "events": [], "busyWith": null}""";
+
     private static readonly Func<HttpContext, Task> Never = context => new TaskCompletionSource().Task.WaitAsync(context.RequestAborted);
 
     [Fact]
@@ -106,6 +108,34 @@ public sealed class SlowNodeTests
         using var client = new ActorClusterClient(node.Address);
         await client.Topics.ConsumeAsync("t", "g").FirstAsync();
         Assert.Equal([false, true, false], node.Calls.Take(3).Select(call => call.Contains("\"waitMs\":0")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_member_pauses_while_no_node_knows_a_leader(bool isExclusive)
+    {
+        using var deadline = new CancellationTokenSource();
+        var firstCall = new Lazy<Func<HttpContext, Task>>(() =>
+        {
+            deadline.CancelAfter(TimeSpan.FromSeconds(1));
+            return ScriptedNode.Json(200, NoEvents.Replace("}", ", \"noLeader\": true}"));
+        });
+        await using var node = await ScriptedNode.StartAsync(context => firstCall.Value(context));
+        using var client = new ActorClusterClient(node.Address);
+        IAsyncEnumerable<Event> events = isExclusive ? client.Topics.ConsumeAsync("t", "g") : client.Topics.ReceiveAsync("t", "g");
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await events.FirstAsync(deadline.Token));
+        Assert.InRange(node.Calls.Count, 1, 20);
+    }
+
+    [Fact]
+    public async Task A_repeated_receive_hardly_waits_so_that_its_success_ends_the_failure()
+    {
+        var busy = ScriptedNode.Json(429, $$"""{"error": "busy", "code": "{{ErrorCodes.TooManyRequests}}"}""");
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, NoEvents), busy, ScriptedNode.Json(400, "{}"));
+        using var client = new ActorClusterClient(node.Address);
+        await Assert.ThrowsAnyAsync<ActorClusterException>(async () => await client.Topics.ReceiveAsync("t", "g").FirstAsync());
+        Assert.Contains("\"waitMs\":1,", node.Calls.ElementAt(2));
     }
 
     [Fact]

@@ -104,6 +104,45 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
             || until.GetDateTimeOffset() < DateTimeOffset.UtcNow.AddSeconds(1)), $"{next}");
     }
 
+    [Theory]
+    [InlineData("forward-embedded")]
+    [InlineData("forward-client")]
+    public async Task An_exclusive_member_drops_the_events_that_a_seek_has_passed(string topic)
+    {
+        ITopics topics = node.Node.Topics;
+        await node.CallAsync(201, $"POST {topic}/events", """{"events": [1, 2, 3, 4]}""");
+        var events = topic == "forward-client"
+            ? node.Client.Topics.ConsumeAsync(topic, "g").Select(each => (each.Offset, (Func<Task>)(() => each.AcknowledgeAsync())))
+            : topics.ConsumeAsync(topic, "g").Select(each => (each.Offset.Value, (Func<Task>)(() => each.AcknowledgeAsync())));
+        await using IAsyncEnumerator<(long Offset, Func<Task> Acknowledge)> member = events.GetAsyncEnumerator(_patience.Token);
+        Assert.True(await member.MoveNextAsync());
+        await topics.SeekAsync(topic, "g", StartAt.Last);
+        await member.Current.Acknowledge();
+        Assert.True(await member.MoveNextAsync());
+        Assert.Equal(4, member.Current.Offset);
+    }
+
+    [Theory]
+    [InlineData("extend-embedded")]
+    [InlineData("extend-client")]
+    public async Task An_extension_shortens_no_other_hold_and_fails_once_its_own_event_is_lost(string topic)
+    {
+        ITopics topics = node.Node.Topics;
+        await topics.ConfigureGroupAsync(topic, "g", new() { RedeliverAfterMs = 600_000 });
+        await node.CallAsync(201, $"POST {topic}/events", """{"events": [1, 2]}""");
+        var extensions = topic == "extend-client"
+            ? node.Client.Topics.ReceiveAsync(topic, "g").Select(each => (Func<TimeSpan, Task>)(time => each.ExtendAsync(time)))
+            : topics.ReceiveAsync(topic, "g").Select(each => (Func<TimeSpan, Task>)(time => each.ExtendAsync(time)));
+        await using var member = extensions.GetAsyncEnumerator(_patience.Token);
+        Assert.True(await member.MoveNextAsync());
+
+        await member.Current(TimeSpan.FromMilliseconds(1));
+        await Eventually.HoldsAsync("it expires", async () => await topics.ListGroupsAsync(topic) is not [{ Members: [{ Held: 2 }] }]);
+
+        Assert.True(await topics.ListGroupsAsync(topic) is [{ Members: [{ Held: 1 }] }]);
+        Assert.Contains("does not hold offset 1", (await Record.ExceptionAsync(() => member.Current(TimeSpan.FromHours(1))))?.Message);
+    }
+
     [Fact]
     public async Task A_put_and_its_events_happen_together_or_not_at_all()
     {
