@@ -11,14 +11,15 @@ internal static class GatewayResponses
     /// <summary>HTTP's status for each of gRPC's, by its number.</summary>
     private static readonly int[] Statuses = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
 
-    /// <summary>Leaves the '+' of base64 as it is.</summary>
-    private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    /// <summary>Leaves the '+' of base64 as it is. The answer to a transaction is nested deeper than its request.</summary>
+    private static readonly JsonSerializerOptions Json =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = JsonText.MaxDepth };
 
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
     public static string Of(IMessage response, GatewayRoute route)
     {
-        var json = JsonSerializer.Serialize(JsonElement.Parse(Formatter.Format(response)), Json);
+        var json = JsonSerializer.Serialize(JsonElement.Parse(Formatter.Format(response), new() { MaxDepth = Json.MaxDepth }), Json);
         return route.GivesMany ? $"{{\"result\":{json}}}" : json;
     }
 

@@ -18,6 +18,11 @@ internal sealed class CommandsApi(ClusterNode node)
     {
         var command = Parse(await JsonBodies.TextAsync(context));
         if (command.Operations.Count == 0) throw new BadRequestException("\"operations\" must have at least one operation");
+        if (command.Operations.IndexOf(new Operation()) is >= 0 and var empty)
+        {
+            throw new BadRequestException($"operations[{empty}] is empty: give it a field such as \"put\" or \"publish\"");
+        }
+
         CommandCost.Check(command, node.Settings.Memory.AnswerBytes);
         foreach (var operation in command.Operations)
         {

@@ -71,7 +71,9 @@ internal sealed record ReceivedReply(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool NoLeader = false);
 
 internal sealed record TopicsReply(
-    IEnumerable<TopicStatus> Topics, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Next = null);
+    IEnumerable<TopicStatus> Topics,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Next = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string[]? Warnings = null);
 
 internal sealed record GroupsReply(
     IEnumerable<GroupReply> Groups, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Next = null);

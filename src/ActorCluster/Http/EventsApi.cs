@@ -15,7 +15,8 @@ internal sealed class EventsApi(ClusterNode node)
         var page = NamePage.Of(context);
         var answer = await node.ReadAsync(context, new TopicStatusQuery { Prefix = page.Prefix, From = page.From, Limit = page.ToRead });
         var topics = ((TopicStatuses)answer.Result!).Topics;
-        await HttpReads.WriteAsync(context, answer, new TopicsReply(topics.Take(page.Limit), page.Next(topics, each => each.Topic)));
+        var reply = new TopicsReply(topics.Take(page.Limit), page.Next(topics, each => each.Topic), IgnoredNames.InDescribedQuery(context));
+        await HttpReads.WriteAsync(context, answer, reply);
     }
 
     public async Task TopicAsync(HttpContext context)

@@ -24,7 +24,9 @@ internal sealed class QueryApi(ClusterNode node)
             : int.TryParse(query["maxRows"], CultureInfo.InvariantCulture, out var rows) && rows >= 1 && rows <= MaxRows ? rows
             : throw new BadRequestException($"the query parameter maxRows must be from 1 to {MaxRows}");
         var parameters = query.Where(each => each.Key.StartsWith(ParameterPrefix, StringComparison.Ordinal))
-            .ToDictionary(each => each.Key[ParameterPrefix.Length..], object? (each) => each.Value.ToString());
+            .ToDictionary(each => each.Key[ParameterPrefix.Length..], object? (each) => each.Value.Count == 1
+                ? each.Value.ToString()
+                : throw new BadRequestException($"the query parameter {PlainText.OneLine(each.Key)} is given {each.Value.Count} times"));
         return AnswerAsync(context, sql, parameters, maxRows);
     }
 
