@@ -139,7 +139,7 @@ internal sealed class NodeFeatures
         }
 
         // Asking a dead member takes time. An added member's settings may only lack the read models of the others.
-        var mayHaveTables = settings.ReadModelStore is null && (models.Count > 0 || !_sharedParts.IsFounder);
+        var mayHaveTables = models.Count > 0 || !_sharedParts.IsFounder;
         var problems = await Task.WhenAll(
             new SharedTransfer(_sharedParts, system).HandOverAsync(leaving),
             mayHaveTables

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Net.Sockets;
 using ActorCluster.Client;
-using ActorCluster.Core.Kv;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
@@ -67,7 +66,8 @@ internal sealed class LocalControls(ReadModelParts parts)
         }
     }
 
-    private async Task<(string, long)> LossOfAsync(ModelState state) => (state.Model.Name, await LostThroughAsync(state.Model));
+    private async Task<(string, long)> LossOfAsync(ModelState state) =>
+        (state.Model.Name, await (state.Live.Record is { } live ? SourceLoss.Of(live) : SourceLoss.Of(state.Model)).ThroughAsync(parts));
 
     private static FailedChange? FailedOf(ModelState state) =>
         (state.Live.Problem is { ChangeId: not null } live ? live : state.Next.Problem) is { ChangeId: { } id } problem
@@ -85,7 +85,7 @@ internal sealed class LocalControls(ReadModelParts parts)
             ModelMove.Pause or ModelMove.Resume when known.Cluster != parts.Owner => ProjectionLane.Foreign,
             ModelMove.Skip when failed is null => "it does not stand still at an event",
             ModelMove.Skip when changeId is not null && failed != changeId => "another member stands still at an earlier event",
-            ModelMove.Rebuild when await LostAsync(state.Model) is { } lost =>
+            ModelMove.Rebuild when await SourceLoss.Of(state.Model).DescribeAsync(parts) is { } lost =>
                 $"{lost}, so new tables would lack what those have added; force the rebuild to go on",
             _ => null,
         };
@@ -130,25 +130,6 @@ internal sealed class LocalControls(ReadModelParts parts)
         // The lane is in the middle of a long batch.
         state.Control = state.Control!.Build < wanted.Build ? wanted : state.Control;
     }
-
-    /// <summary>The last position whose change the source has lost; 0 for none. A mirror of keys needs no old changes.</summary>
-    public async Task<long> LostThroughAsync(IReadModel model) => model.Source.Kind switch
-    {
-        SourceKind.Topic => await new TopicSource(model.Source.Name, parts).RemovedAsync(),
-        SourceKind.Keys when model is not ReadModelSettings { Rules.IsMirror: true } =>
-            Math.Max(0, (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Compacted.Value - 1),
-        _ => 0,
-    };
-
-    /// <summary>What new tables could not get from the source any more; null if it has everything.</summary>
-    public async Task<string?> LostAsync(IReadModel model) => (model.Source.Kind, await LostThroughAsync(model)) switch
-    {
-        (SourceKind.Topic, > 0 and var last) => $"the events through offset {last} are removed from {model.Source}",
-        (SourceKind.Keys, > 0 and var last) => $"the changes before revision {last + 1} are compacted",
-        (SourceKind.Sagas, _) when model is ProjectionClass && await ChangeSource.Of(model.Source, parts).HeadAsync(default) > 0 =>
-            "deleted sagas and earlier states of sagas are not kept",
-        _ => null,
-    };
 
     private async Task<ReadModelReport> ReportAsync(ModelState state)
     {

@@ -21,13 +21,18 @@ internal static class RemovalGuard
 
         var only = own?.Models.FirstOrDefault(model =>
             Irreplaceable(model, own.LostThrough.GetValueOrDefault(model.Name)) is > 0 and var through
-            && !others[model.Name].Any(other => other.Position >= through && other.Skipped <= model.Skipped));
+            && !others[model.Name].Any(other => other.Position >= through && LacksNoMore(other, model)));
         return only is null ? null
             : $"only {leaving} has the rows of read model {only.Name} whose source is gone. "
-                + "Another member copies them if it declares that read model and starts without read-models.db: "
+                + "Another member copies them if it declares that read model alike and starts without read-models.db: "
                 + "see 'actorcluster readmodel list', and repeat this. "
                 + $"To give them up, restart {leaving} without the declaration";
     }
+
+    /// <summary>Unfit and removed events count alike, and another declaration finds other events unfit.</summary>
+    private static bool LacksNoMore(ReadModelReport other, ReadModelReport model) =>
+        (other.Source, other.From) == (model.Source, model.From)
+        && other.Skipped <= (other.Declaration == model.Declaration ? model.Skipped : 0);
 
     /// <summary>The last position that the tables have taken and the source has lost. Tables that are not open yet may have all.</summary>
     private static long Irreplaceable(ReadModelReport model, long lostThrough) =>

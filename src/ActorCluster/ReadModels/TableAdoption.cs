@@ -33,8 +33,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
     public async Task RunAsync(CancellationToken stop)
     {
         await parts.CatchUpAsync(Consistency.Linearizable, stop);
-        var controls = new LocalControls(parts);
-        var losses = await Task.WhenAll(parts.Progress.Models.Select(state => controls.LostAsync(state.Model)));
+        var losses = await Task.WhenAll(parts.Progress.Models.Select(state => SourceLoss.Of(state.Model).DescribeAsync(parts)));
         if (losses.FirstOrDefault(loss => loss is not null) is { } lost && !await TryAdoptAsync(lost, stop))
         {
             log.Warning("The read models are built from what is left, because {0} and no member has handed over its tables", lost);
@@ -88,7 +87,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         var lostThrough = new Dictionary<string, long>();
         foreach (var state in parts.Progress.Models)
         {
-            lostThrough[state.Model.Name] = await new LocalControls(parts).LostThroughAsync(state.Model);
+            lostThrough[state.Model.Name] = await SourceLoss.Of(state.Model).ThroughAsync(parts);
         }
 
         var reports = all.ReadModels.Where(model => model is { Database: "sqlite", Position: > 0 } && lostThrough.ContainsKey(model.Name))

@@ -51,6 +51,21 @@ public sealed class LossyRebuildTests(PostgresServer server)
         Assert.Equal("2 0", await node.SettledAsync("select id, (select count(*) from m) from later"));
     }
 
+    [Theory, BothDatabases]
+    public async Task Another_source_replaces_such_tables_only_if_the_rebuild_is_forced(string database)
+    {
+        using var bench = await AfterRetentionAsync(database, ModelBench.Declare(Plain));
+        using var node = await HeldAsync(bench.Start($"{Plain}, m.topic = typo"));
+        Assert.Equal("1; 2", await node.RowsAsync(All));
+
+        // The check before a removal must know of these rows too.
+        var answer = await new LocalControls(node.Parts).AnswerAsync(new(0, ModelMove.None, null, false));
+        Assert.Equal(database == "sqlite" ? 1 : 0, answer.LostThrough.GetValueOrDefault("m"));
+
+        Assert.Null(await node.MoveAsync(ModelMove.RebuildFromRest));
+        Assert.Equal("", await node.SettledAsync(All));
+    }
+
     [Fact]
     public async Task A_class_says_why_it_is_behind_and_its_old_version_finds_its_rows_again()
     {

@@ -23,6 +23,17 @@ public sealed class RemovalGuardTests
         Assert.Equal(stays, objection is not null);
     }
 
+    [Theory]
+    [InlineData("t", 0, false)]
+    [InlineData("t", 1, true)] // It may take the events that the leaving member skips, and lack a removed one.
+    [InlineData("other", 0, true)]
+    public void Tables_of_another_declaration_count_only_if_they_have_all_of_the_same_source(string topic, long skipped, bool stays)
+    {
+        var own = new ModelAnswer([Report(100, 2) with { From = "t" }]) { LostThrough = { ["m"] = 1 } };
+        var other = new ModelAnswer([Report(100, skipped) with { From = topic, Declaration = "changed" }]);
+        Assert.Equal(stays, RemovalGuard.Objection(new("a"), [(new("a"), own), (new("b"), other)]) is not null);
+    }
+
     [Fact]
     public void A_silent_member_may_go() =>
         Assert.Null(RemovalGuard.Objection(new("a"), [(new("a"), null), (new("b"), new([Report(0, 0)]))]));
