@@ -16,7 +16,8 @@ internal sealed record Declaration(string Hash, string Json)
         if (model is ReadModelSettings settings)
         {
             var columns = settings.Columns.Select(column => $"\n{column.Name} {column.Path} {column.Type}{Beyond(column.Rules)}");
-            var text = $"1 {settings.Topic} {settings.Table} {settings.Key}{Beyond(settings.Rules)}{string.Concat(columns)}";
+            var text = $"{VersionOf(settings)} {settings.Topic} {settings.Table} {settings.Key}{Beyond(settings.Rules)}"
+                + string.Concat(columns);
             return new Declaration(Digest.Of(text), JsonSerializer.Serialize(settings, Options));
         }
 
@@ -34,6 +35,15 @@ internal sealed record Declaration(string Hash, string Json)
 
     /// <summary>Null for a class.</summary>
     public ReadModelSettings? ToSettings() => Json == "" ? null : JsonSerializer.Deserialize<ReadModelSettings>(Json, Options);
+
+    /// <summary>
+    /// Version 1 compared times as texts. A mirror takes back by its conditions what it has added, so it must be built again.
+    /// </summary>
+    private static int VersionOf(ReadModelSettings settings) =>
+        settings.Rules.IsMirror && settings.Columns.SelectMany(column => new[] { column.Rules.Filter, column.Rules.Subtract })
+            .Concat([settings.Rules.Filter, settings.Rules.Delete]).Any(filter => EventFilter.Of(filter) is { ComparesTimes: true })
+            ? 2
+            : 1;
 
     /// <summary>Rules that are not used leave the hash as it was before they existed.</summary>
     private static string Beyond<T>(T rules) => JsonSerializer.Serialize(rules, Options) is var json and not "{}" ? json : "";

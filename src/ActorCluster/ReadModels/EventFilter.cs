@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
@@ -7,12 +8,15 @@ namespace ActorCluster.ReadModels;
 /// <summary>
 /// Chooses events by type and value. A missing value counts as null; values of different kinds are unequal and have no order.
 /// </summary>
-internal sealed class EventFilter(FilterSettings settings)
+internal sealed partial class EventFilter(FilterSettings settings)
 {
     private readonly (EventPath Path, ConditionText Text)[] _conditions =
         [.. settings.Where.Select(ConditionText.Parse).Select(text => (new EventPath(text!.Path), text))];
 
     public static EventFilter? Of(FilterSettings? settings) => settings is null ? null : new EventFilter(settings);
+
+    /// <summary>Whether a condition has a date with a time of day.</summary>
+    public bool ComparesTimes => _conditions.SelectMany(each => each.Text.Values).OfType<string>().Any(text => TimeOf(text) is not null);
 
     /// <param name="view">The event.</param>
     /// <param name="withItem">False leaves out the conditions on an element of a list.</param>
@@ -38,10 +42,18 @@ internal sealed class EventFilter(FilterSettings settings)
         (JsonElement { ValueKind: JsonValueKind.String } text, _) => Compare(text.GetString(), value),
         (JsonElement { ValueKind: JsonValueKind.Number } json, decimal other) =>
             json.TryGetDecimal(out var number) ? number.CompareTo(other) : Math.Sign(json.GetDouble()),
+        (string text, string other) when TimeOf(other) is { } limit && TimeOf(text) is { } time => time.CompareTo(limit),
         (string text, string other) => string.CompareOrdinal(text, other),
         (string text, decimal other) when decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) =>
             number.CompareTo(other),
         (long number, decimal other) => decimal.Compare(number, other),
         _ => null,
     };
+
+    private static DateTimeOffset? TimeOf(string text) =>
+        DateAndTime().IsMatch(text)
+        && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
+
+    [GeneratedRegex("^[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}")]
+    private static partial Regex DateAndTime();
 }

@@ -62,6 +62,39 @@ public sealed class RulesTests(PostgresServer server)
         Assert.Equal((rows, ""), (await node.SettledAsync("select * from m"), await node.RowsAsync("select * from _skipped")));
     }
 
+    [Theory]
+    [InlineData("$.t > '2027-01-01T00:00:00Z'", "a")]
+    [InlineData("$.t < '2027-01-01 00:00'", "b")]
+    [InlineData("$.t = '2027-01-01T02:00:00+02:00'", "c")]
+    [InlineData("$.t >= '2027-01-01'", "a; b; c")]
+    public async Task A_condition_compares_times_however_they_are_written(string condition, string rows)
+    {
+        using var bench = server.Bench("sqlite");
+        bench.Publish("x", "{'id':'a','t':'2027-01-01T00:00:00.500000001Z'}", "{'id':'b','t':'2027-01-01T00:30:00+01:00'}");
+        bench.Publish("x", "{'id':'c','t':'2027-01-01 00:00:00'}", "{'id':'d'}");
+        Assert.Equal(rows, await bench.Start($$"""m { topic = t, {{ById}}, where = "{{condition}}" }""").SettledAsync("select * from m"));
+    }
+
+    [Theory, BothDatabases]
+    public async Task A_mirror_that_has_compared_times_as_texts_is_built_again(string database)
+    {
+        const string EarlierHash = "156A7FE2EEACCA6ECDFB28C18D13371CD31A241601DEDBA04E89028410568A7D";
+        const string Model = """
+            m { keys = "", table = m, key = id, columns.id { path = "@key", type = TEXT }, where = "$ > '2027-01-01T00:00:00Z'" }
+            """;
+        using var bench = server.Bench(database);
+        bench.Put("a", "'2027-01-01T00:00:00.5Z'");
+        using (var earlier = bench.Start(Model))
+        {
+            await earlier.SettleAsync();
+            earlier.Parts.Store.Use(tables => tables.Execute("DELETE FROM m"));
+            earlier.Parts.Store.Use(tables => tables.Execute("UPDATE _projections SET declaration = $0", EarlierHash));
+            earlier.Parts.Store.Use(tables => tables.Execute("UPDATE _controls SET declaration = $0, known = $0", EarlierHash));
+        }
+
+        Assert.Equal("a", await bench.Start(Model).SettledAsync("select * from m"));
+    }
+
     [Theory, BothDatabases]
     public async Task Sums_are_exact_and_an_event_that_overflows_one_is_skipped_whole(string database)
     {
