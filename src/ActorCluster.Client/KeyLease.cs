@@ -18,16 +18,16 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>Canceled with <see cref="Lost"/>, but without the application's callbacks, which may block.</summary>
     private readonly CancellationTokenSource _ended = new();
     private readonly Task _keeping;
-    private readonly Lock _renewed = new();
+    private readonly Lock _gate = new();
 
     /// <summary>The time counts from the request, not from the answer: the lease is lost here before it ends in the cluster.</summary>
     private long _askedAt;
     private volatile bool _isObserved;
+    private bool _hasEnded;
 
     internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
     {
         (_calls, Id, TimeToLive, _askedAt) = (calls, id, timeToLive, askedAt);
-        LeaseClock.Add(this);
         _keeping = keepAlive ? KeepAsync() : Task.CompletedTask;
     }
 
@@ -44,7 +44,11 @@ public sealed class KeyLease : IAsyncDisposable
     {
         get
         {
-            _isObserved = true;
+            if (!Interlocked.Exchange(ref _isObserved, true))
+            {
+                WatchTime();
+            }
+
             return _lost.Token;
         }
     }
@@ -123,18 +127,42 @@ public sealed class KeyLease : IAsyncDisposable
         }
     }
 
+    /// <summary>Only if somebody waits for the end: the clock would keep each lease that is left to run out.</summary>
+    private void WatchTime()
+    {
+        if (Left <= TimeSpan.Zero)
+        {
+            End();
+            _ = _lost.CancelAsync();
+        }
+
+        lock (_gate)
+        {
+            if (!_hasEnded)
+            {
+                LeaseClock.Add(this);
+            }
+        }
+    }
+
     /// <returns>False if it had ended before.</returns>
     private bool End()
     {
-        var isFirst = LeaseClock.Remove(this);
-        _ = _ended.CancelAsync();
-        return isFirst;
+        lock (_gate)
+        {
+            var isFirst = !_hasEnded;
+            _hasEnded = true;
+            LeaseClock.Remove(this);
+            _ = _ended.CancelAsync();
+            return isFirst;
+        }
     }
 
     private TimeSpan AtMostLeft(TimeSpan wanted) => new(Math.Clamp(Math.Min(wanted.Ticks, Left.Ticks), 0, LongestWait.Ticks));
 
     private async Task KeepAsync()
     {
+        WatchTime();
         var third = TimeToLive / 3;
         while (Left > TimeSpan.Zero && !Ended.IsCancellationRequested)
         {
@@ -181,7 +209,7 @@ public sealed class KeyLease : IAsyncDisposable
                 return;
             }
 
-            lock (_renewed)
+            lock (_gate)
             {
                 Volatile.Write(ref _askedAt, Math.Max(_askedAt, asked));
             }

@@ -35,11 +35,11 @@ internal static class LeaseClock
         }
     }
 
-    public static bool Remove(KeyLease lease)
+    public static void Remove(KeyLease lease)
     {
         lock (Gate)
         {
-            return Leases.Remove(lease);
+            Leases.Remove(lease);
         }
     }
 

@@ -201,6 +201,21 @@ public sealed class SlowNodeTests
         }
     }
 
+    [Fact]
+    public async Task A_lease_that_is_left_to_run_out_is_not_kept_in_memory()
+    {
+        await using var node = await ScriptedNode.StartAsync(Lease(120));
+        using var client = new ActorClusterClient(node.Address);
+        List<WeakReference> leases = [];
+        for (var i = 0; i < 20; i++)
+        {
+            leases.Add(new(await client.Leases.GrantAsync(TimeSpan.FromMinutes(2), keepAlive: false)));
+        }
+
+        GC.Collect();
+        Assert.Contains(leases, lease => !lease.IsAlive);
+    }
+
     /// <summary>The answer to a grant or a renewal of lease 1.</summary>
     private static Func<HttpContext, Task> Lease(byte seconds) => async context =>
     {
