@@ -56,6 +56,9 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private readonly List<OpenStep> _doubts = [.. doubts];
     private readonly HashSet<OpenStep> _calls = [];
 
+    /// <summary>The steps in C# that a breaker has cut short. The history does not have these attempts.</summary>
+    private readonly HashSet<int> _interrupted = [];
+
     /// <summary>The steps in doubt of which no call of this runner has ended.</summary>
     private readonly HashSet<int> _unanswered = [.. doubts.Select(doubt => doubt.Step)];
     private readonly List<(OpenStep Step, StepOutcome Outcome)> _results = [];
@@ -183,6 +186,10 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
         if (cause is BreakerOpenException open)
         {
             _refusals.Add((call.Step, open.Dependency, call.Attempt.DueAfter(open, now).ToUnixTimeMilliseconds()));
+            if (_definition.Json.IsEmpty)
+            {
+                _interrupted.Add(call.Step.Step);
+            }
         }
         else
         {
@@ -303,6 +310,6 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 
         var isRepeated = _doubts.Exists(doubt => (doubt.Step, doubt.Compensating) == (step.Step, step.Compensating));
         var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time, leader.Calls);
-        return new StepDecision(leader, _definition, Saga, step, attempt);
+        return new StepDecision(leader, _definition, Saga, step, attempt) { WasInterrupted = _interrupted.Contains(step.Step) };
     }
 }

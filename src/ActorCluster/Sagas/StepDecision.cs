@@ -12,6 +12,9 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
     private readonly SagaStep _step = definition.Steps[open.Step];
 
+    /// <summary>The step may have done anything before a breaker refused one of its calls.</summary>
+    public bool WasInterrupted { get; init; }
+
     /// <summary>The id of the child that a step starts: <c>order-1:ship</c>, or a hash if that is no name.</summary>
     public static string ChildId(SagaState saga, int step) =>
         $"{saga.Id}:{saga.Steps[step]}" is var id && Names.Check("saga", id) is null
@@ -88,7 +91,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     private SagaTask.Commit Fail(string why, SagaState? child) => Move(new StepOutcome.Failed(SagaText.Short(why, SagaAttempt.MaxErrorText))
     {
         MayHaveHappened = _step.IsCall
-            ? _step.Compensation is not null && attempt.IsInDoubt
+            ? _step.Compensation is not null && (attempt.IsInDoubt || WasInterrupted)
             : child is { Status: not SagaStatus.Compensated },
     });
 
