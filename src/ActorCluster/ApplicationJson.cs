@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Collections.ObjectModel;
 using System.Reflection;
 using System.Runtime.ExceptionServices;
 using System.Text.Json;
@@ -30,20 +32,26 @@ internal static class ApplicationJson
     private static readonly Type[] s_collections =
     [
         typeof(List<>), typeof(IList<>), typeof(ICollection<>), typeof(HashSet<>), typeof(ISet<>),
-        typeof(Dictionary<,>), typeof(IDictionary<,>),
+        typeof(Dictionary<,>), typeof(IDictionary<,>), typeof(ConcurrentDictionary<,>),
+        typeof(Collection<>), typeof(ObservableCollection<>), typeof(LinkedList<>), typeof(Queue<>),
     ];
+
+    /// <summary>They are read without their comparer, so their keys need an order of their own.</summary>
+    private static readonly Type[] s_sorted = [typeof(SortedSet<>), typeof(SortedDictionary<,>), typeof(SortedList<,>)];
 
     /// <summary>
     /// Converts with the first options, or else with the plain ones. A type may work only because those ignore a member, such as a list
     /// of an interface. If both fail, the first failure is thrown.
     /// </summary>
-    public static T Convert<T>(Func<JsonSerializerOptions, T> convert, JsonSerializerOptions options, JsonSerializerOptions plain)
+    /// <param name="isNew">The data can still be refused, so a value that does not fit its member is a failure.</param>
+    public static T Convert<T>(
+        Func<JsonSerializerOptions, T> convert, JsonSerializerOptions options, JsonSerializerOptions plain, bool isNew = false)
     {
         try
         {
             return convert(options);
         }
-        catch (Exception first) when (IsOfJson(first))
+        catch (Exception first) when (IsOfJson(first) && !(isNew && first is JsonException))
         {
             try
             {
@@ -76,13 +84,16 @@ internal static class ApplicationJson
 
     /// <summary>Replaces a get-only collection. Adding to it would repeat the items of its initializer at each read.</summary>
     private static Action<object, object?>? CollectionSetter(PropertyInfo member) =>
-        member.PropertyType.IsGenericType && s_collections.Contains(member.PropertyType.GetGenericTypeDefinition())
+        IsCollection(member.PropertyType)
         && member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } stored
             ? (owner, items) => stored.SetValue(owner, Replacement(stored.GetValue(owner), items))
             : null;
 
+    private static bool IsCollection(Type type) => type.IsGenericType && (s_collections.Contains(type.GetGenericTypeDefinition())
+        || (s_sorted.Contains(type.GetGenericTypeDefinition()) && type.GenericTypeArguments[0].IsAssignableTo(typeof(IComparable))));
+
     private static object? Replacement(object? present, object? items) =>
-        items is not null && present?.GetType() is { Namespace: "System.Collections.Generic" } type
+        items is not null && present?.GetType() is { Namespace: "System.Collections.Generic" or "System.Collections.Concurrent" } type
         && type.GetProperty(nameof(HashSet<>.Comparer))?.GetValue(present) is { } comparer
             ? Activator.CreateInstance(type, items, comparer)
             : items ?? present;

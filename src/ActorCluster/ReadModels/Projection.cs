@@ -78,11 +78,23 @@ public abstract class Projection<T> : Projection
         var text = ParsedEvent.WithoutMark(source.Data);
         var data = isOfKey && typeof(T) == typeof(string)
             ? (T)(object)Encoding.UTF8.GetString(text.Span)
-            : ApplicationJson.Convert(json => JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(text).Span, json), Json, PlainJson)
-                ?? throw new JsonException("its data is null");
+            : Deserialize(JsonText.EscapeHalves(text)) ?? throw new JsonException("its data is null");
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
         var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
         return retracts ? tables => Retract(next, tables) : tables => Apply(next, tables);
+    }
+
+    private static T? Deserialize(ReadOnlyMemory<byte> text)
+    {
+        try
+        {
+            return ApplicationJson.Convert(json => JsonSerializer.Deserialize<T>(text.Span, json), Json, PlainJson, isNew: true);
+        }
+        catch (NotSupportedException cause) when (cause.Message.Contains("must specify a type discriminator", StringComparison.Ordinal))
+        {
+            // Only the message tells this fault of one event from a type that can never be read, which must stop the read model.
+            throw new JsonException(cause.Message, cause);
+        }
     }
 }
 

@@ -15,19 +15,19 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
         where !JsonNode.DeepEquals(before[name], after[name])
         select KeyValuePair.Create(name, after[name]?.DeepClone()));
 
-    public JsonObject Write(TState state) => Writing(json => JsonSerializer.SerializeToNode(state, json)) as JsonObject
+    public JsonObject Write(TState state) => Parse(Writing(json => JsonSerializer.Serialize(state, json)))
         ?? throw new InvalidOperationException($"the state of saga definition '{definition}' must be an object in JSON");
 
     public string TextOf(object value) => Writing(json => JsonSerializer.Serialize(value, json));
 
-    public T Read<T>(string text) =>
-        Reading(ApplicationJson.ReadingInput, json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json))
+    public T Read<T>(string text, bool isNew = false) =>
+        Reading(ApplicationJson.ReadingInput, json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json), isNew)
         ?? throw new JsonException($"a {typeof(T).Name} is needed");
 
     public TState Merge(TState state, string output)
     {
         var fields = Write(state);
-        foreach (var (name, value) in output.Length == 0 ? [] : Read<JsonObject>(output))
+        foreach (var (name, value) in output.Length == 0 ? [] : Parse(output) ?? throw new JsonException("an object is needed"))
         {
             // A property that is left out for having its default value cannot always be null.
             if (value is null && IsValueType(name))
@@ -60,10 +60,13 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
         }
     }
 
+    /// <summary>The serializer's own nodes ignore case, which the keys of a dictionary do not.</summary>
+    private static JsonObject? Parse(string json) => JsonNode.Parse(json, null, new() { MaxDepth = JsonText.MaxDepth }) as JsonObject;
+
     private TState StateOf(JsonObject fields) => Reading(ApplicationJson.Reading, json => fields.Deserialize<TState>(json))!;
 
-    private T Reading<T>(JsonSerializerOptions standard, Func<JsonSerializerOptions, T> read) =>
-        options is null ? ApplicationJson.Convert(read, standard, JsonSerializerOptions.Web) : read(options);
+    private T Reading<T>(JsonSerializerOptions standard, Func<JsonSerializerOptions, T> read, bool isNew = false) =>
+        options is null ? ApplicationJson.Convert(read, standard, JsonSerializerOptions.Web, isNew) : read(options);
 
     private T Writing<T>(Func<JsonSerializerOptions, T> write) =>
         options is null ? ApplicationJson.Convert(write, ApplicationJson.Writing, JsonSerializerOptions.Web) : write(options);

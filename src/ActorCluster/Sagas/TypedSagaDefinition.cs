@@ -56,7 +56,9 @@ public sealed class SagaDefinition<TState>
         async Task<string> DoAsync(SagaStepContext context, CancellationToken cancellationToken)
         {
             var state = State(context);
-            var before = _json.Write(state);
+
+            // A default such as Guid.NewGuid() differs in a second reading. So it counts as a change, and is stored.
+            var before = _json.Write(IsFirstSingleAction(context) ? State(context) : state);
             var after = _json.Write(await action(state, context, cancellationToken));
             var changes = StateJson<TState>.Changes(before, after);
             if (changes.Count > 0 && _json.LossOf(changes, after) is { } loss)
@@ -160,6 +162,14 @@ public sealed class SagaDefinition<TState>
     // Only the finished definition knows the later steps, whose changes a compensation sees.
     private static TState State(SagaStepContext context) => (TState)context.Evaluate(context.Definition!.State!);
 
+    /// <summary>A parallel step does not count: its defaults would replace the changes of the steps beside it.</summary>
+    private static bool IsFirstSingleAction(SagaStepContext context)
+    {
+        var steps = context.Definition!.Steps;
+        return steps.Where((step, at) => step.IsCall && !step.IsParallel && steps.ElementAtOrDefault(at + 1) is not { IsParallel: true })
+            .FirstOrDefault(step => step.Name == context.Step || context.Outputs.ContainsKey(step.Name))?.Name == context.Step;
+    }
+
     private static Func<SagaStepContext, T> Of<T>(Func<TState, T> function) => context => function(State(context));
 
     private SagaDefinition<TState> Changing(string step, Func<TState, string, TState> apply)
@@ -176,7 +186,7 @@ public sealed class SagaDefinition<TState>
     {
         try
         {
-            _ = input is null ? null : _json.Read<TState>(input);
+            _ = input is null ? null : _json.Read<TState>(input, isNew: true);
             return null;
         }
         catch (Exception cause) when (cause is JsonException or ArgumentException or NotSupportedException or TargetInvocationException)

@@ -33,6 +33,17 @@ public sealed class ClassValuesTests(PostgresServer server)
         Assert.Equal("5", await node.RowsAsync("select day from m"));
     }
 
+    [Theory]
+    [InlineData("{'day':5}")]
+    [InlineData("{'$type':'card','day':5,'amounts':['many']}")]
+    public async Task An_event_without_its_type_or_with_an_unfit_member_is_skipped(string data)
+    {
+        using var bench = server.Bench("sqlite");
+        var node = Start(bench, data);
+        await node.StepUntilAsync(() => node.State.Word is "running" or "failed");
+        Assert.Equal(("running", 1), (node.State.Word, node.State.Live.Record!.Skipped.Count));
+    }
+
     private static SteppedNode Start(ModelBench bench, string data)
     {
         bench.Publish("x", data);
@@ -42,7 +53,10 @@ public sealed class ClassValuesTests(PostgresServer server)
     [JsonDerivedType(typeof(Card), "card")]
     private abstract record Payment(DayOfWeek Day);
 
-    private sealed record Card(DayOfWeek Day) : Payment(Day);
+    private sealed record Card(DayOfWeek Day) : Payment(Day)
+    {
+        public List<int> Amounts { get; } = [];
+    }
 
     private sealed record Row(DayOfWeek Day, DateTimeOffset At, DateTime? Clock);
 

@@ -21,6 +21,58 @@ public sealed class CodeStepTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_step_that_is_canceled_while_a_breaker_refuses_its_second_call_is_undone_itself()
+    {
+        var paid = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var ended = RunAsync(SagaDefinition.Named(_name).WithVersion(2).Step("pay", Pay, (_, _) => Task.FromResult("")));
+        await paid.Task.WaitAsync(Patience);
+        await host.Client.Sagas.CancelAsync(_name);
+        Assert.Contains((await ended).History, entry => entry is { Outcome: "succeeded", Compensating: true });
+
+        Task<string> Pay(SagaStepContext step, CancellationToken token)
+        {
+            paid.TrySetResult();
+            throw new BreakerOpenException("ledger", DateTimeOffset.UtcNow.AddHours(1));
+        }
+    }
+
+    [Fact]
+    public async Task A_generated_default_stays_as_the_first_action_has_seen_it()
+    {
+        List<Guid> seen = [];
+        await RunAsync(SagaDefinition.Named<Payment>(_name).Step("a", See, See).Step("b", See)
+            .Step("c", (_, _, _) => throw new SagaStepFailedException("no")).Build());
+        Assert.Equal([seen[0], seen[0], seen[0]], seen);
+
+        Task<Payment> See(Payment payment, SagaStepContext step, CancellationToken token)
+        {
+            seen.Add(payment.Id);
+            return Task.FromResult(payment);
+        }
+    }
+
+    [Fact]
+    public async Task A_generated_default_does_not_replace_the_change_of_a_parallel_step()
+    {
+        var definition = SagaDefinition.Named<Payment>(_name).Parallel(both => both
+            .Step("a", (payment, _, _) => Task.FromResult(payment with { Id = Guid.AllBitsSet }))
+            .Step("b", (payment, _, _) => Task.FromResult(payment)));
+        Assert.Equal(Guid.AllBitsSet, definition.StateOf(await RunAsync(definition.Build())).Id);
+    }
+
+    [Fact]
+    public async Task Keys_of_a_dictionary_may_differ_only_in_case()
+    {
+        var definition = Changing(cart => cart.Codes["AB"] = 3).With(saga => saga.WithMaxAttempts(1));
+        var saga = await RunAsync(definition.Build(), """{"codes": {"aB": 1, "Ab": 2}}""");
+        Assert.Equal([1, 2, 3], definition.StateOf(saga).Codes.Values);
+    }
+
+    [Fact]
+    public void An_input_that_does_not_fit_a_field_is_refused() =>
+        Assert.Contains("$.points", Changing(_ => { }).Build().ProblemWith("""{"points": "many"}"""));
+
+    [Fact]
     public async Task Private_setters_fields_tuples_and_get_only_lists_are_kept()
     {
         var definition = Changing(cart => cart.Fill()).Step("again", (cart, _, _) => Task.FromResult(cart));
@@ -131,6 +183,11 @@ public sealed class CodeStepTests(SagaHost host)
         return (await host.Node.Sagas.WhenEndedAsync(_name).WaitAsync(Patience))!;
     }
 
+    private sealed record Payment
+    {
+        public Guid Id { get; init; } = Guid.NewGuid();
+    }
+
     private sealed class Cart
     {
         public int Points;
@@ -142,6 +199,8 @@ public sealed class CodeStepTests(SagaHost host)
         public (int Row, int Place) Shelf { get; set; }
 
         public DayOfWeek Day { get; set; }
+
+        public Dictionary<string, int> Codes { get; set; } = [];
 
         public List<string> Lines { get; } = ["bag"];
 

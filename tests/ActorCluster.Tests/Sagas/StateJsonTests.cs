@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Collections.ObjectModel;
 using ActorCluster.Sagas;
 using Xunit;
 
@@ -23,6 +25,13 @@ public sealed class StateJsonTests
     }
 
     [Fact]
+    public void Other_get_only_collections_are_read_too()
+    {
+        var order = _json.Read<Order>("""{"lines": [1], "sizes": ["S"], "stock": {"A": 2}}""");
+        Assert.Equal((1, true, 2), (order.Lines.Count, order.Sizes.Contains("s"), order.Stock.GetValueOrDefault("a")));
+    }
+
+    [Fact]
     public void Members_that_earlier_releases_ignored_stop_no_saga() =>
         Assert.Equal(3, new StateJson<Auction>("auction", null).Merge(new Auction(), """{"bids": 3}""").Bids);
 
@@ -31,6 +40,12 @@ public sealed class StateJsonTests
         public bool IsApproved { get; private set; }
 
         public Dictionary<string, int> Rates { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public Collection<int> Lines { get; } = [];
+
+        public SortedSet<string> Sizes { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public ConcurrentDictionary<string, int> Stock { get; } = new(StringComparer.OrdinalIgnoreCase);
 
         public HashSet<string> Tags { get; } = new(StringComparer.OrdinalIgnoreCase);
     }
