@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
 namespace ActorCluster.Client.Tls;
@@ -26,19 +27,20 @@ internal sealed class CertificatesInUse(PemFiles files)
                 unusable = cause;
             }
 
-            var passedOver = _used?.Own is { } own && DateProblemOf(own.TargetCertificate, now) is null
-                ? DateProblemOf(_read!.Own!.TargetCertificate, now)
-                : null;
+            var passedOver = _used?.Own is { } own && DateProblemOf(own, now) is null ? DateProblemOf(_read!.Own!, now) : null;
             _used = passedOver is null ? _read : _read! with { Own = _used!.Own };
             return new(_used, unusable, passedOver);
         }
     }
 
+    private string? DateProblemOf(SslStreamCertificateContext own, DateTimeOffset now) => own.IntermediateCertificates
+        .Prepend(own.TargetCertificate).Select(each => DateProblemOf(each, now)).FirstOrDefault(problem => problem is not null);
+
     private string? DateProblemOf(X509Certificate2 certificate, DateTimeOffset now)
     {
         var (start, end) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
-        return start > now ? $"{files.Certificate} is not valid before {start:u}"
-            : end <= now ? $"{files.Certificate} has expired at {end:u}"
+        return start > now ? $"the certificate of '{certificate.Subject}' in {files.Certificate} is not valid before {start:u}"
+            : end <= now ? $"the certificate of '{certificate.Subject}' in {files.Certificate} has expired at {end:u}"
             : null;
     }
 }

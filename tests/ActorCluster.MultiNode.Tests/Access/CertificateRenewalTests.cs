@@ -32,6 +32,20 @@ public sealed class CertificateRenewalTests : IDisposable
     }
 
     [Fact]
+    public void The_dates_of_an_intermediate_authority_count_too()
+    {
+        using var expired = new TestAuthority(sibling: _authority, days: -1);
+        expired.Issue("n1", days: 5);
+        foreach (var file in Directory.GetFiles(expired.Folder, "n1.*"))
+        {
+            File.Copy(file, Path.Combine(_authority.Folder, Path.GetFileName(file)), overwrite: true);
+        }
+
+        Assert.Equal(2, ShownDaysLeft);
+        Assert.Contains("CN=intermediate", Assert.Single(_logged));
+    }
+
+    [Fact]
     public void An_early_certificate_is_used_once_its_time_has_come()
     {
         _authority.Issue("n1", days: 5, fromDay: 1);
