@@ -33,6 +33,9 @@ internal sealed record Declaration(string Hash, string Json)
         return Array.Find(known, model => model is not null && Of(model).Hash == Hash);
     }
 
+    /// <summary>The same for tables that differ only in their indexes.</summary>
+    public string HashOfRows() => ToSettings() is { } model ? Of(model with { Rules = model.Rules with { Indexes = null } }).Hash : Hash;
+
     /// <summary>Null for a class.</summary>
     public ReadModelSettings? ToSettings() => Json == "" ? null : JsonSerializer.Deserialize<ReadModelSettings>(Json, Options);
 

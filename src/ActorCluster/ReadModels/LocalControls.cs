@@ -33,6 +33,9 @@ internal sealed record ModelAnswer(IReadOnlyList<ReadModelReport> Models, string
 
     /// <summary>For each read model in SQLite: the last position whose change its source has lost. An earlier release tells none.</summary>
     public Dictionary<string, long> LostThrough { get; init; } = [];
+
+    /// <summary>For each read model with tables: their <see cref="Declaration.HashOfRows"/>. An earlier release tells none.</summary>
+    public Dictionary<string, string> RowHashes { get; init; } = [];
 }
 
 /// <param name="Position">Of the tables that cannot take it.</param>
@@ -57,6 +60,8 @@ internal sealed class LocalControls(ReadModelParts parts)
             {
                 Failed = states is [var only] ? FailedOf(only) : null,
                 LostThrough = (await Task.WhenAll(states.Where(_ => !parts.Store.IsShared).Select(LossOfAsync))).ToDictionary(),
+                RowHashes = states.Select(state => state.Live.Record).OfType<ModelRecord>()
+                    .ToDictionary(live => live.Name, live => live.Declaration.HashOfRows()),
             };
         }
         catch (Exception cause) when (

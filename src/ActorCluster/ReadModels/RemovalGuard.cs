@@ -13,7 +13,7 @@ internal static class RemovalGuard
     public static string? Objection(NodeId leaving, IReadOnlyList<(NodeId Node, ModelAnswer? Answer)> answers)
     {
         var own = answers.FirstOrDefault(each => each.Node == leaving).Answer;
-        var others = answers.Where(each => each.Node != leaving).SelectMany(each => each.Answer?.Models ?? []).ToLookup(each => each.Name);
+        var others = answers.Where(each => each.Node != leaving).Select(each => each.Answer).OfType<ModelAnswer>();
         if (own?.Code is not null)
         {
             return $"{leaving} cannot tell yet what its read models hold";
@@ -21,7 +21,7 @@ internal static class RemovalGuard
 
         var only = own?.Models.FirstOrDefault(model =>
             Irreplaceable(model, own.LostThrough.GetValueOrDefault(model.Name)) is > 0 and var through
-            && !others[model.Name].Any(other => other.Position >= through && LacksNoMore(other, model)));
+            && !others.Any(other => HasCopy(other, own, model, through)));
         return only is null ? null
             : $"only {leaving} has the rows of read model {only.Name} whose source is gone. "
                 + "Another member copies them if it declares that read model alike and starts without read-models.db: "
@@ -30,9 +30,16 @@ internal static class RemovalGuard
     }
 
     /// <summary>Unfit and removed events count alike, and another declaration finds other events unfit.</summary>
-    private static bool LacksNoMore(ReadModelReport other, ReadModelReport model) =>
-        (other.Source, other.From) == (model.Source, model.From)
-        && other.Skipped <= (other.Declaration == model.Declaration ? model.Skipped : 0);
+    private static bool HasCopy(ModelAnswer other, ModelAnswer own, ReadModelReport model, long through)
+    {
+        return other.Models.Any(copy => (copy.Name, copy.Source, copy.From) == (model.Name, model.Source, model.From)
+            && copy.Position >= through && copy.Skipped <= (IsAlike(copy) ? model.Skipped : 0));
+
+        bool IsAlike(ReadModelReport copy) =>
+            other.RowHashes.TryGetValue(model.Name, out var theirs) && own.RowHashes.TryGetValue(model.Name, out var ours)
+                ? theirs == ours
+                : copy.Declaration == model.Declaration;
+    }
 
     /// <summary>The last position that the tables have taken and the source has lost. Tables that are not open yet may have all.</summary>
     private static long Irreplaceable(ReadModelReport model, long lostThrough) =>

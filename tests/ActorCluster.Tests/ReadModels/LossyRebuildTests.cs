@@ -66,6 +66,24 @@ public sealed class LossyRebuildTests(PostgresServer server)
         Assert.Equal("", await node.SettledAsync(All));
     }
 
+    [Theory]
+    [InlineData("m.indexes = id")]
+    [InlineData("m.columns.n.count = on")]
+    public async Task The_same_tables_under_changed_settings_are_a_copy_for_a_removal(string change)
+    {
+        using var bench = await AfterRetentionAsync("sqlite", ModelBench.Declare(Plain));
+        bench.Publish("x", "no JSON");
+        var (own, other) = (await AnswerAsync(Plain), await AnswerAsync($"{Plain}, {change}"));
+        Assert.Null(RemovalGuard.Objection(new("a"), [(new("a"), own), (new("b"), other)]));
+
+        async Task<ModelAnswer> AnswerAsync(string models)
+        {
+            using var node = bench.Start(models);
+            await node.StepUntilAsync(() => node.State.Live.Record?.Skipped.Count == 1);
+            return await new LocalControls(node.Parts).AnswerAsync(new(0, ModelMove.None, null, false));
+        }
+    }
+
     [Fact]
     public async Task A_class_says_why_it_is_behind_and_its_old_version_finds_its_rows_again()
     {
