@@ -32,8 +32,13 @@ internal static class ApplicationJson
     private static readonly Type[] s_collections =
     [
         typeof(List<>), typeof(IList<>), typeof(ICollection<>), typeof(HashSet<>), typeof(ISet<>),
-        typeof(Dictionary<,>), typeof(IDictionary<,>), typeof(ConcurrentDictionary<,>),
-        typeof(Collection<>), typeof(ObservableCollection<>), typeof(LinkedList<>), typeof(Queue<>),
+        typeof(Dictionary<,>), typeof(IDictionary<,>),
+    ];
+
+    /// <summary>Read only if their elements are not abstract: a failure would cost stored states all other added members.</summary>
+    private static readonly Type[] s_rarer =
+    [
+        typeof(Collection<>), typeof(LinkedList<>), typeof(Queue<>), typeof(ConcurrentDictionary<,>),
     ];
 
     /// <summary>They are read without their comparer, so their keys need an order of their own.</summary>
@@ -89,8 +94,12 @@ internal static class ApplicationJson
             ? (owner, items) => stored.SetValue(owner, Replacement(stored.GetValue(owner), items))
             : null;
 
-    private static bool IsCollection(Type type) => type.IsGenericType && (s_collections.Contains(type.GetGenericTypeDefinition())
-        || (s_sorted.Contains(type.GetGenericTypeDefinition()) && type.GenericTypeArguments[0].IsAssignableTo(typeof(IComparable))));
+    private static bool IsCollection(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() switch
+    {
+        var kind when s_collections.Contains(kind) => true,
+        _ when Array.Exists(type.GenericTypeArguments, element => element.IsAbstract) => false,
+        var kind => s_rarer.Contains(kind) || (s_sorted.Contains(kind) && type.GenericTypeArguments[0].IsAssignableTo(typeof(IComparable))),
+    };
 
     private static object? Replacement(object? present, object? items) =>
         items is not null && present?.GetType() is { Namespace: "System.Collections.Generic" or "System.Collections.Concurrent" } type

@@ -74,7 +74,7 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
             {
                 if (model.Declaration.EventType is not { } type || source.Type == type)
                 {
-                    calls.Add((index, projection.Read(source, model.Source.Kind == SourceKind.Keys, retracts, changes[index].IsDeletion)));
+                    calls.Add((index, projection.Read(source, model.Source.Kind, retracts, changes[index].IsDeletion)));
                 }
 
                 return null;

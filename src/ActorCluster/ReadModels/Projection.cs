@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
+using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
 
@@ -20,7 +21,7 @@ public abstract class Projection
     /// <summary>Reads an event, outside of the transaction.</summary>
     /// <returns>What the event changes.</returns>
     /// <exception cref="JsonException">Its data are no such object.</exception>
-    internal abstract Action<ProjectionTables> Read(Event source, bool isOfKey, bool retracts, bool isDeleted);
+    internal abstract Action<ProjectionTables> Read(Event source, SourceKind kind, bool retracts, bool isDeleted);
 }
 
 /// <summary>
@@ -68,7 +69,7 @@ public abstract class Projection<T> : Projection
     {
     }
 
-    internal sealed override Action<ProjectionTables> Read(Event source, bool isOfKey, bool retracts, bool isDeleted)
+    internal sealed override Action<ProjectionTables> Read(Event source, SourceKind kind, bool retracts, bool isDeleted)
     {
         if (!Utf8.IsValid(source.Data.Span))
         {
@@ -76,19 +77,21 @@ public abstract class Projection<T> : Projection
         }
 
         var text = ParsedEvent.WithoutMark(source.Data);
-        var data = isOfKey && typeof(T) == typeof(string)
+        var data = kind == SourceKind.Keys && typeof(T) == typeof(string)
             ? (T)(object)Encoding.UTF8.GetString(text.Span)
-            : Deserialize(JsonText.EscapeHalves(text)) ?? throw new JsonException("its data is null");
+            : Deserialize(JsonText.EscapeHalves(text), kind) ?? throw new JsonException("its data is null");
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
         var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
         return retracts ? tables => Retract(next, tables) : tables => Apply(next, tables);
     }
 
-    private static T? Deserialize(ReadOnlyMemory<byte> text)
+    private static T? Deserialize(ReadOnlyMemory<byte> text, SourceKind kind)
     {
         try
         {
-            return ApplicationJson.Convert(json => JsonSerializer.Deserialize<T>(text.Span, json), Json, PlainJson, isNew: true);
+            // A stored version of a key or a saga must be retracted as leniently as it was applied.
+            var isNew = kind == SourceKind.Topic;
+            return ApplicationJson.Convert(json => JsonSerializer.Deserialize<T>(text.Span, json), Json, PlainJson, isNew);
         }
         catch (NotSupportedException cause) when (cause.Message.Contains("must specify a type discriminator", StringComparison.Ordinal))
         {

@@ -44,6 +44,15 @@ public sealed class ClassValuesTests(PostgresServer server)
         Assert.Equal(("running", 1), (node.State.Word, node.State.Live.Record!.Skipped.Count));
     }
 
+    [Fact]
+    public async Task A_key_with_an_unfit_member_is_read_without_it_so_that_stored_versions_can_be_retracted()
+    {
+        using var bench = server.Bench("sqlite");
+        bench.Put("k", "{'$type':'card','day':5,'amounts':['many']}");
+        var node = bench.Start(new ProjectionClass(new("m", ProjectionSource.Keys, "k"), work => work(new Payments())));
+        Assert.Equal("5", await node.SettledAsync("select day from m"));
+    }
+
     private static SteppedNode Start(ModelBench bench, string data)
     {
         bench.Publish("x", data);

@@ -32,6 +32,10 @@ public sealed class StateJsonTests
     }
 
     [Fact]
+    public void A_queue_of_an_interface_costs_no_other_member() =>
+        Assert.True(_json.Merge(new Order(), """{"isApproved": true, "events": [{}]}""").IsApproved);
+
+    [Fact]
     public void Members_that_earlier_releases_ignored_stop_no_saga() =>
         Assert.Equal(3, new StateJson<Auction>("auction", null).Merge(new Auction(), """{"bids": 3}""").Bids);
 
@@ -40,6 +44,8 @@ public sealed class StateJsonTests
         public bool IsApproved { get; private set; }
 
         public Dictionary<string, int> Rates { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public Queue<IComparable> Events { get; } = [];
 
         public Collection<int> Lines { get; } = [];
 
