@@ -194,7 +194,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
         else
         {
             _unanswered.Remove(call.Step.Step);
-            _results.Add((call.Step, call.Attempt.OutcomeOf(cause, now)));
+            _results.Add((call.Step, Decide(call.Step).WithInterruption(call.Attempt.OutcomeOf(cause, now))));
         }
     }
 

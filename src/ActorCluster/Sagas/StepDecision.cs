@@ -24,6 +24,12 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     public SagaTask.Commit Move(StepOutcome outcome) =>
         new(saga, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome), definition.Topic);
 
+    /// <summary>An action that was interrupted earlier is undone, however cleanly its last attempt has failed.</summary>
+    public StepOutcome WithInterruption(StepOutcome outcome) =>
+        WasInterrupted && !open.Compensating && _step.Compensation is not null && outcome is StepOutcome.Failed failed
+            ? failed with { MayHaveHappened = true }
+            : outcome;
+
     /// <summary>Fails an action that has taken effect.</summary>
     public StepOutcome FailDone(string why) =>
         attempt.OutcomeOf(new SagaStepFailedException(why) { MayHaveHappened = true }, leader.Time.GetUtcNow());
@@ -72,7 +78,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     private bool LacksEventKey() =>
         saga.Flow!.Plan.Subscriptions.Any(each => each.Step == open.Step && each.Key == SagaDefinition.NoEventKey);
 
-    /// <summary>The key's function throws with the missing value's name, unless the input was mended since.</summary>
+    /// <summary>The key's function throws with the missing value's name if it can.</summary>
     private SagaTask.Commit FailWithoutEventKey() => Fail(
         Evaluate(_step.Subject!.Value.Key) is null ? "a key is null" : "the saga was started without a key for this event", null);
 

@@ -37,6 +37,14 @@ public sealed class CodeStepTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_step_that_fails_after_a_breaker_has_refused_its_second_call_is_undone_itself()
+    {
+        Queue<Exception> ends = new([new BreakerOpenException("ledger", DateTimeOffset.UtcNow), new SagaStepFailedException("no")]);
+        var saga = await RunAsync(SagaDefinition.Named(_name).Step("pay", (_, _) => throw ends.Dequeue(), (_, _) => Task.FromResult("")));
+        Assert.Equal([("failed", false), ("succeeded", true)], saga.History.Select(entry => (entry.Outcome, entry.Compensating)));
+    }
+
+    [Fact]
     public async Task A_generated_default_stays_as_the_first_action_has_seen_it()
     {
         List<Guid> seen = [];
