@@ -18,7 +18,7 @@ internal static class SagaRequests
         {
             (null, null) => null,
             ({ } delay, null) => now + (DurationText.Parse(delay) ?? throw Wrong("delay", delay, ADuration)),
-            (null, { } time) => SagaFields.ParseTime(time) ?? throw Wrong("startAt", time, ATime),
+            (null, { } time) => TimeText.Parse(time) ?? throw Wrong("startAt", time, ATime),
             _ => throw new BadRequestException("give a delay or a time to start at, not both"),
         },
     };
@@ -44,7 +44,7 @@ internal static class SagaRequests
 
         // The plus sign of an offset arrives as a space if it was not escaped.
         long? Time(string name) => Text(name) is { } text
-            ? (SagaFields.ParseTime(text) ?? SagaFields.ParseTime(text.Replace(' ', '+')) ?? now - DurationText.Parse(text)
+            ? (TimeText.Parse(text) ?? TimeText.Parse(text.Replace(' ', '+')) ?? now - DurationText.Parse(text)
                 ?? throw Wrong(name, text, $"{ATime}, or {ADuration} before now")).ToUnixTimeMilliseconds()
             : null;
     }

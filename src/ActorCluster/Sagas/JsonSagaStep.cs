@@ -41,7 +41,7 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         definition = kind switch
         {
             "sleep" => definition.Add(SagaStep.Waiting(Name, SagaWait.Timer) with { Duration = Duration(kind) }),
-            "sleepUntil" => definition.SleepUntil(Name, Value(kind, ParseTime, "a time such as 2030-01-31T12:00:00Z")),
+            "sleepUntil" => definition.SleepUntil(Name, Value(kind, TimeText.Parse, "a time such as 2030-01-31T12:00:00Z")),
             "signal" => definition.Add(Waiting(SagaWait.Signal) with { Subject = ("", Text(fields, kind, place), _ => "") }),
             "event" => definition.Add(Event($"{place}.event")),
             "saga" => definition.Add(Child($"{place}.saga")),
@@ -134,7 +134,8 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         }
 
         Check(key, $"{at}.key", []);
-        return Waiting(SagaWait.Event) with { Subject = (Text(wanted, "topic", at), type, context => SagaTemplate.FillKey(key, context)) };
+        var topic = Text(wanted, "topic", at);
+        return Waiting(SagaWait.Event) with { Subject = (topic, type, context => SagaTemplate.FillIdentity(key, context)) };
     }
 
     private SagaStep Child(string at)

@@ -93,7 +93,7 @@ internal static partial class SagaCallCheck
 
     private static string? HeaderProblem(string name, string value, string? input) =>
         (HttpStepHeader.NameProblem(name) ?? HttpStepHeader.ValueProblem(SagaTemplate.FillKnownText(value, input, ""))
-            ?? (HttpStepHeader.IsIdempotencyKey(name) ? SagaTemplate.KeyProblem(value, input) : null)) is { } problem
+            ?? (HttpStepHeader.IsIdempotencyKey(name) ? SagaTemplate.IdentityProblem(value, input) : null)) is { } problem
             ? $"{name}: {problem}"
             : null;
 

@@ -165,25 +165,32 @@ public sealed partial record SagaDefinition
             Subscriptions = [.. IndexesOf(step => step.Subject is not null).Select(SubscriptionOf)],
             Limit = Limit,
             KeyLimit = KeyLimit?.Limit ?? 0,
-            Key = KeyLimit is { } limit ? KeyOf(limit.Key) : "",
+            Key = KeyLimit is { } limit ? KeyOf(limit.Key, start) : "",
         };
-
-        string KeyOf(Func<SagaStepContext, string> key) => start.Evaluate(key) ?? throw new SagaStepFailedException("a key is null");
 
         SagaSubscription SubscriptionOf(int step)
         {
-            var (topic, name, key) = Steps[step].Subject!.Value;
-            try
-            {
-                return new SagaSubscription(step, topic, name, KeyOf(key));
-            }
-            catch (SagaStepFailedException) when (Steps[step].Condition is not null)
-            {
-                // The step fails later, if its condition holds.
-                return new SagaSubscription(step, topic, name, NoEventKey);
-            }
+            var (topic, name, _) = Steps[step].Subject!.Value;
+            return new SagaSubscription(step, topic, name, EventKeyOf(step, start));
         }
     }
+
+    /// <exception cref="SagaStepFailedException">The input has no key, and the step has no condition.</exception>
+    internal string EventKeyOf(int step, SagaStepContext start)
+    {
+        try
+        {
+            return KeyOf(Steps[step].Subject!.Value.Key, start);
+        }
+        catch (SagaStepFailedException) when (Steps[step].Condition is not null)
+        {
+            // The step fails later, if its condition holds.
+            return NoEventKey;
+        }
+    }
+
+    private static string KeyOf(Func<SagaStepContext, string> key, SagaStepContext start) =>
+        start.Evaluate(key) ?? throw new SagaStepFailedException("a key is null");
 
     /// <summary>Why the typed state cannot take an output that comes from outside; no later step or compensation could run then.</summary>
     internal string? ProblemWithOutput(SagaState saga, int step, ReadOnlyMemory<byte> output)

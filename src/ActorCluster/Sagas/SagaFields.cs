@@ -1,11 +1,9 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace ActorCluster.Sagas;
 
 /// <summary>Reads the fields of a definition in JSON. Each method throws a <see cref="FormatException"/> that names the place.</summary>
-internal static partial class SagaFields
+internal static class SagaFields
 {
     /// <summary>An object with none but the given fields; null: with any.</summary>
     public static JsonObject Object(JsonNode? node, string place, string[]? fields)
@@ -46,13 +44,6 @@ internal static partial class SagaFields
         DurationText.Parse(Text(parent, name, place))
         ?? throw new FormatException($"{place}: '{name}' must be a duration such as 200ms or 5s");
 
-    /// <summary>A date or a time as ISO 8601 writes it, in UTC unless it has an offset; null for any other text.</summary>
-    public static DateTimeOffset? ParseTime(string text) =>
-        DatePattern().IsMatch(text)
-            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? time
-            : null;
-
     /// <summary>The fields on attempts that a definition and a step have in common.</summary>
     public static SagaRetries Retries(JsonObject parent, string place, string backoffPlace, string timeout)
     {
@@ -79,7 +70,4 @@ internal static partial class SagaFields
             },
         };
     }
-
-    [GeneratedRegex("^[0-9]{4}-[0-9]{2}-[0-9]{2}")]
-    private static partial Regex DatePattern();
 }

@@ -37,10 +37,20 @@ public sealed record SagaMend
         }
 
         var (definition, problem) = registry.For(saga with { DefinitionJson = json });
-        problem ??= definition!.ProblemWith(null) ?? definition.ProblemWith(Encoding.UTF8.GetString(input.Span));
+        problem ??= definition!.ProblemWith(null) ?? definition.ProblemWith(Encoding.UTF8.GetString(input.Span))
+            ?? LateKeyProblem(saga with { Input = input }, definition);
         var url = FlowRules.IsBeingUndone(saga) ? $"URL {Url} for the compensation" : $"URL {Url}";
         var note = isSameUrl ? "new input" : SagaText.Short($"new {(isSameInput ? "" : "input and ")}{url}", SagaAttempt.MaxErrorText);
         return problem is null ? new(note, isSameInput ? default : input, isSameUrl ? default : json) : throw new FormatException(problem);
+    }
+
+    /// <summary>The keys of events are fixed at the start. A step that needs a later one would undo the saga.</summary>
+    private static string? LateKeyProblem(SagaState saga, SagaDefinition definition)
+    {
+        var keyless = FlowRules.IsBeingUndone(saga) ? null : saga.Flow?.Plan.Subscriptions.FirstOrDefault(each =>
+            each.Key == SagaDefinition.NoEventKey && each.Step >= saga.Step
+            && definition.EventKeyOf(each.Step, SagaAttempt.ContextOf(saga, false) with { Definition = definition }) != each.Key);
+        return keyless is null ? null : $"it was started without a key for the event of step '{saga.Steps[keyless.Step]}'";
     }
 
     private byte[] WithUrl(SagaState saga)

@@ -60,9 +60,8 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SecretSour
         var parts = Placeholder().Split(request.Headers[header]);
         return string.Concat(parts.Select((part, at) => at % 2 == 0 ? FillPart(part) : Use(part)));
 
-        // With the key "pay-null", a service would take the payments of different sagas for one.
         string FillPart(string part) =>
-            HttpStepHeader.IsIdempotencyKey(header) ? SagaTemplate.FillKey(part, context) : SagaTemplate.FillText(part, context);
+            HttpStepHeader.IsIdempotencyKey(header) ? SagaTemplate.FillIdentity(part, context) : SagaTemplate.FillText(part, context);
 
         string Use(string name)
         {

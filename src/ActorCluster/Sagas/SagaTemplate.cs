@@ -29,6 +29,16 @@ internal static partial class SagaTemplate
     public static string FillKey(string key, SagaStepContext context) =>
         Placeholder().Replace(key, match => Name(match, Value(match, context)));
 
+    /// <summary>Fills a text that tells sagas apart. With "pay-null", a service would take the payments of several for one.</summary>
+    /// <exception cref="SagaStepFailedException">A value is missing, or all are null or empty.</exception>
+    public static string FillIdentity(string text, SagaStepContext context) =>
+        IdentityProblem(text, match => Value(match, context)) is { } problem
+            ? throw SagaStepFailedException.Uncallable(problem)
+            : FillText(text, context);
+
+    /// <summary>Why <see cref="FillIdentity"/> must fail with an input that has all its values; null if it need not.</summary>
+    public static string? IdentityProblem(string text, string? input) => IdentityProblem(text, match => Known(match, input, "1"));
+
     /// <summary>Fills the fields of a form, as in <c>a=1&amp;b=2</c>: values are escaped, except one that is the whole form.</summary>
     /// <exception cref="SagaStepFailedException">A value is missing.</exception>
     public static string FillForm(string form, SagaStepContext context) => Placeholder().Replace(form, match =>
@@ -117,6 +127,11 @@ internal static partial class SagaTemplate
     private static string Name(Match match, JsonElement value) => value.ValueKind == JsonValueKind.Null
         ? throw SagaStepFailedException.Uncallable(NamesNothing(match))
         : Text(value);
+
+    private static string? IdentityProblem(string text, Func<Match, JsonElement> valueOf) =>
+        Placeholder().Matches(text) is [var first, ..] all && all.All(match => valueOf(match).GetRawText() is "null" or "\"\"")
+            ? $"{first.Value} is null or empty, so other sagas could have the same key"
+            : null;
 
     private static string NamesNothing(Match match) => $"{match.Value} is null, which names nothing";
 

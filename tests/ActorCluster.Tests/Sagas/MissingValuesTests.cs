@@ -15,8 +15,29 @@ public class MissingValuesTests(SagaHost host)
     [Theory]
     [InlineData("{'name':'pay','action':{'url':'@/pay','headers':{'idempotency-key':'pay-{input.invoice}'}}}")]
     [InlineData("{" + Paid + "}")]
-    public Task A_null_that_would_mix_sagas_up_is_refused_at_the_start(string step) =>
-        RefusedAsync("{input.invoice} is null", host.StartAsync(step, new { invoice = (string?)null }));
+    public async Task A_key_that_would_mix_sagas_up_is_refused_at_the_start(string step)
+    {
+        await RefusedAsync("{input.invoice} is null", host.StartAsync(step, new { invoice = (string?)null }));
+        await RefusedAsync("{input.invoice} is null or empty", host.StartAsync(step, new { invoice = "" }));
+    }
+
+    [Theory]
+    [InlineData("{saga.id}")]
+    [InlineData("{input.order}")]
+    public async Task A_key_may_have_a_null_beside_another_value(string other)
+    {
+        var step = "{'name':'pay','action':{'url':'@/pay','headers':{'Idempotency-Key':'" + other + "-{input.coupon}'}}}";
+        Assert.Equal(SagaStatus.Completed, (await host.RunAsync(step, new { order = 7, coupon = (string?)null })).Status);
+    }
+
+    [Fact]
+    public async Task A_mend_cannot_bring_the_key_that_an_event_lacked_at_the_start()
+    {
+        var id = await host.StartAsync(Go + ",{'when':{'value':'{input.invoice}','exists':true}," + Paid + "}", new { });
+        await host.WaitsAsync(id, "signal");
+        await RefusedAsync("without a key for the event of step 'paid'", host.Client.Sagas.MendAsync(id, input: new { invoice = 1 }));
+        Assert.Equal(SagaStatus.Running, await host.Client.Sagas.MendAsync(id, input: new { note = 1 }));
+    }
 
     [Fact]
     public async Task A_null_output_makes_no_idempotency_key()
