@@ -66,6 +66,10 @@ public sealed class RulesTests(PostgresServer server)
     [InlineData("$.t > '2027-01-01T00:00:00Z'", "a")]
     [InlineData("$.t < '2027-01-01 00:00'", "b")]
     [InlineData("$.t = '2027-01-01T02:00:00+02:00'", "c")]
+    [InlineData("$.t = '2027-01-01 0:00 UTC'", "c")]
+    [InlineData("$.t = '2027-01-01t00:00:00z'", "c")]
+    [InlineData("$.t = '2027-01-01T01:00+01:00[Europe/Paris]'", "c")]
+    [InlineData("$.id > '2027-01-01 00:00'", "")]
     [InlineData("$.t >= '2027-01-01'", "a; b; c")]
     public async Task A_condition_compares_times_however_they_are_written(string condition, string rows)
     {
