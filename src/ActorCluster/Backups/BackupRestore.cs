@@ -29,11 +29,22 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
     /// <exception cref="FormatException">It is damaged, or only a part of it was restored.</exception>
     public static BackupRestore? Find(NodeSettings settings)
     {
-        var path = Path.Combine(Path.GetDirectoryName(settings.DataDirectory)!, BackupFile.RestoreName);
+        var path = PathOf(settings);
         return File.Exists(path) ? new BackupRestore(settings, new BackupFile(path))
             : File.Exists(path + BackupFile.PartSuffix) ? throw new FormatException($"the restore of {path} has not finished")
             : null;
     }
+
+    /// <summary>
+    /// Why a node whose journal has entries must not start; null if it may. A journal in a server outlives the data directory, and
+    /// a restore that has taken place leaves a snapshot.
+    /// </summary>
+    public static string? ConflictWithJournal(NodeSettings settings) =>
+        !settings.Journal.IsFile && File.Exists(PathOf(settings)) && DataDirectory.SnapshotsFolder(settings) is var snapshots
+        && !(Directory.Exists(snapshots) && Directory.EnumerateFiles(snapshots).Any())
+            ? $"{PathOf(settings)} cannot be restored: the table {settings.Journal.Table} still has an earlier cluster's log. "
+                + "Save that table and drop it, or name another database in actorcluster.journal"
+            : null;
 
     /// <summary>
     /// A founder's log begins after the backup, so it cannot tell that its members are the first ones. The cluster's ID proves it.
@@ -72,4 +83,7 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
         part.Complete(id, members);
         return [.. founding, new HardStateChanged(new HardState(id.Last.Term, null)), new SnapshotInstalled(id, members)];
     }
+
+    private static string PathOf(NodeSettings settings) =>
+        Path.Combine(Path.GetDirectoryName(settings.DataDirectory)!, BackupFile.RestoreName);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using ActorCluster.Backups;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
@@ -71,6 +72,9 @@ internal sealed class JournalActor(
                 var lost = $"The journal ({DataDirectory.JournalPlace(settings)}) ends at event {LastSequenceNr}, though it had confirmed "
                     + $"{start.ConfirmedSequenceNr}: its database was restored, or has lost commits in a crash or a failover.";
                 fault.Report(DataDirectory.Refuse(settings, DataErrorMessages.Damaged(settings, lost)), null, NodeFailureKind.Damaged);
+                break;
+            case RecoveryCompleted when _recovered!.Log.Last != EntryId.Zero && BackupRestore.ConflictWithJournal(settings) is { } conflict:
+                fault.Report(conflict, null, NodeFailureKind.Refused);
                 break;
             case RecoveryCompleted when _recovered!.KnownPeers.Boot.Nonce != start.Nonce:
                 Write([Started], Begin);

@@ -32,6 +32,36 @@ public sealed class PostgresJournalSpec(PostgresServer server)
         Assert.All(cluster.Nodes, node => Assert.Equal(0, node.JournalBytes));
     }
 
+    [FactNeeding("postgres")]
+    public async Task A_restore_is_not_passed_over_for_the_old_log()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-");
+        var config = ConfigurationFactory.ParseString($$"""
+            actorcluster {
+              data-directory = "{{folder.FullName}}"
+              members.n1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:{{LocalCluster.FreePorts(1)[0]}}" }
+              journal { database = postgresql, connection-string = "{{server.NewDatabase()}}" }
+            }
+            akka.loggers = []
+            akka.stdout-loglevel = OFF
+            """);
+        Assert.Null(await FailureOfStartAsync());
+
+        Directory.Delete(Path.Combine(folder.FullName, "n1"), recursive: true);
+        await File.WriteAllTextAsync(Path.Combine(folder.FullName, "restore.backup"), "");
+
+        Assert.Contains("table journal_n1 still has", await FailureOfStartAsync());
+        folder.Delete(recursive: true);
+
+        async Task<string?> FailureOfStartAsync()
+        {
+            var node = ClusterNode.Start(config, new NodeId("n1"));
+            await Task.WhenAny(node.WhenServing, node.WhenTerminated).WaitAsync(LocalCluster.Patience);
+            await node.StopAsync();
+            return node.Failed?.What;
+        }
+    }
+
     /// <summary>Names that PostgreSQL takes between quotes alone.</summary>
     [FactNeeding("postgres")]
     public async Task A_member_of_any_name_has_its_table()
