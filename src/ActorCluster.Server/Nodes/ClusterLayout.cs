@@ -24,13 +24,15 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
     /// <summary>Why these nodes cannot start: they do not fit the data that is there, or the number that was asked for. A line each.</summary>
     public IReadOnlyList<string> Conflicts { get; init; } = [];
 
-    /// <summary>What people should know of members that are not started here, a line each.</summary>
+    /// <summary>What people should know of the journals and of members that are not started here, a line each.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>How each node encrypts for its clients, by its name; empty without TLS.</summary>
     internal IReadOnlyDictionary<string, ClientTls> Tls { get; init; } = new Dictionary<string, ClientTls>();
 
     private string? UserFile { get; init; }
+
+    private bool HasJournalsInServer { get; init; }
 
     /// <summary>The file with the settings that the node processes read.</summary>
     public string SettingsFile => Path.Combine(DataDirectory, "cluster.conf");
@@ -58,9 +60,12 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
             return layout with { Conflicts = [$"--nodes {count} does not fit {userFile}, which names {named.Length} members: leave out --nodes, or the members"] };
         }
 
+        string[] notes = !layout.HasJournalsInServer ? []
+            : fresh ? ["the journals are in a database server, and --fresh does not drop their tables: do that first, or old data return"]
+            : ["the journals are in a database server, so 'up' does not see changes of members: after one, start each node by itself"];
         if (fresh && (named is not null || count is not null))
         {
-            return layout;
+            return layout with { Notes = notes };
         }
 
         var earlier = EarlierNodes.In(layout.DataDirectory, layout.NodesFile);
@@ -75,7 +80,9 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
             layout = Checked(earlier.Nodes, dataDirectory, user, userFile);
         }
 
-        return fresh ? layout : layout with { Conflicts = [.. earlier.WhyNot(layout.Nodes)], Notes = [.. earlier.NotesFor(layout.Nodes)] };
+        return fresh
+            ? layout with { Notes = notes }
+            : layout with { Conflicts = [.. earlier.WhyNot(layout.Nodes)], Notes = [.. notes, .. earlier.NotesFor(layout.Nodes)] };
     }
 
     /// <summary>Lays out <paramref name="count"/> nodes on ports of 127.0.0.1 that are free now, beside whatever else runs.</summary>
@@ -111,6 +118,7 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
         return new ClusterLayout(nodes, Path.GetFullPath(directory), Render(nodes, userFile))
         {
             UserFile = userFile is null ? null : Path.GetFullPath(userFile),
+            HasJournalsInServer = !settings.Journal.IsFile,
             Tls = settings.Tls.Clients is null
                 ? []
                 : nodes.ToDictionary(node => node.Name, node => NodeSettings.Read(config, new NodeId(node.Name)).Tls.Clients!),

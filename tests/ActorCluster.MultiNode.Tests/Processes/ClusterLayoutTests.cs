@@ -22,6 +22,15 @@ public sealed class ClusterLayoutTests : IDisposable
         Assert.Equal(Path.GetFullPath("./data"), ClusterLayout.Of(3, null, null).DataDirectory);
     }
 
+    [Theory]
+    [InlineData(true, "--fresh does not drop their tables")]
+    [InlineData(false, "does not see changes of members")]
+    public void Journals_in_a_database_server_come_with_a_note(bool fresh, string note)
+    {
+        var file = Write("""actorcluster.journal { database = postgresql, connection-string = "Host=127.0.0.1" }""");
+        Assert.Contains(note, Assert.Single(ClusterLayout.Of(3, _folder, file, fresh).Notes));
+    }
+
     [Fact]
     public void Names_and_IPv6_addresses_of_this_machine_can_be_listened_at()
     {
