@@ -51,7 +51,7 @@ internal static class RouteCatalog
         ["POST /v1/sagas/{id}/retry"] = new("retrySaga", "Makes the next attempt now", typeof(SagaMoved)) { Query = ["undone"] },
         ["POST /v1/sagas/{id}/skip"] = new("skipSagaStep", "Skips a step; the body is its output", typeof(SagaMoved), typeof(JsonElement))
         {
-            Query = [Required("step")],
+            Query = [Required("step"), new("action", typeof(bool)) { Description = "true: refuse if the saga is being undone by now" }],
             IsBodyOptional = true,
         },
         ["POST /v1/sagas/{id}/cancel"] = new("cancelSaga", "Undoes a saga", typeof(SagaMoved)) { Query = ["reason"] },

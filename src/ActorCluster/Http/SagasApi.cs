@@ -163,7 +163,8 @@ internal sealed class SagasApi(ClusterNode node)
     /// <summary><c>POST /v1/sagas/{id}/skip?step=</c>: somebody has done the step by hand, or undone it; the body is its output, JSON or nothing.</summary>
     public async Task SkipAsync(HttpContext context)
     {
-        QueryParameters.AllowOnly(context, "step");
+        QueryParameters.AllowOnly(context, "step", "action");
+        var isOfAction = QueryParameters.Flag(context.Request, "action") ?? false;
         var step = context.Request.Query["step"].ToString();
         if (step.Length == 0)
         {
@@ -171,7 +172,7 @@ internal sealed class SagasApi(ClusterNode node)
         }
 
         var output = (await JsonBodies.TextAsync(context)).Trim();
-        await MovedAsync(context, await node.Sagas.SkipAsync(IdOf(context), step, output, context.RequestAborted));
+        await MovedAsync(context, await node.Sagas.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/cancel?reason=</c>: a running saga is undone.</summary>

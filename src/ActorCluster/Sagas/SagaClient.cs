@@ -100,7 +100,10 @@ public sealed class SagaClient : ISagas
 
     /// <inheritdoc/>
     public Task<Answer> SkipAsync(string id, string step, string output = "", CancellationToken cancellationToken = default) =>
-        interventions.SkipAsync(id, step, output, cancellationToken);
+        SkipAsync(id, step, output, isOfAction: false, cancellationToken);
+
+    internal Task<Answer> SkipAsync(string id, string step, string output, bool isOfAction, CancellationToken cancellationToken) =>
+        interventions.SkipAsync(id, step, output, isOfAction, cancellationToken);
 
     /// <inheritdoc/>
     public Task<Answer> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>

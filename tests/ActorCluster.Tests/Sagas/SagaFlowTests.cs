@@ -143,6 +143,20 @@ public class SagaFlowTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_skip_that_comes_too_late_for_the_action_does_not_pass_over_the_compensation()
+    {
+        var id = await host.StartAsync($"{Reserve.Replace("release", "release?code=503&after=600")},{Refused}");
+        await host.UntilAsync(id, saga => saga.History.Count == 3);
+
+        await RefusedAsync("too late to do step 'reserve'", Sagas.SkipAsync(id, "reserve", new { receipt = 7 }));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var late = await http.PostAsync($"http://{host.Node.Settings.Self.Http}/v1/sagas/{id}/skip?step=reserve&action=true", null);
+
+        Assert.Equal(409, (int)late.StatusCode);
+        Assert.Equal(SagaStatus.Compensated, await Sagas.SkipAsync(id, "reserve"));
+    }
+
+    [Fact]
     public async Task A_repeated_skip_does_not_pass_over_the_compensation()
     {
         var id = await host.StartAsync($"{Reserve.Replace("/re", "/re?code=503&after=600&to=")},{Refused}");

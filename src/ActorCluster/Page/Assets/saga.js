@@ -23,7 +23,7 @@ const skipButton = ({ id }, { step, compensating }) => confirmed('Skip', {
   effect: `${id} goes on as if this step was ${compensating ? 'undone' : 'done'}. Do that by hand first.`,
   input: !compensating && field('Its answer, if later steps need one (JSON)', 'output'),
   done: `${step} is skipped.`,
-}, ({ output }) => post(path`v1/sagas/${id}/skip`, { step }, output));
+}, ({ output }) => post(path`v1/sagas/${id}/skip`, { step, action: !compensating }, output));
 
 const signalButton = ({ id }, name) => confirmed('Signal', {
   question: `Send the signal ${name}?`,
