@@ -74,7 +74,7 @@ internal sealed class JournalActor(
                 fault.Report(DataDirectory.Refuse(settings, DataErrorMessages.Damaged(settings, lost)), null, NodeFailureKind.Damaged);
                 break;
             case RecoveryCompleted when _recovered!.Log.Last != EntryId.Zero && BackupRestore.ConflictWithJournal(settings) is { } conflict:
-                fault.Report(conflict, null, NodeFailureKind.Refused);
+                fault.Report(conflict, null, NodeFailureKind.NotAdmitted);
                 break;
             case RecoveryCompleted when _recovered!.KnownPeers.Boot.Nonce != start.Nonce:
                 Write([Started], Begin);
