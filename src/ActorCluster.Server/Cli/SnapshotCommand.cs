@@ -111,7 +111,7 @@ internal static class SnapshotCommand
             await using (file)
             {
                 await write(file);
-                file.Flush(flushToDisk: true);
+                file.FlushToDisk();
             }
 
             var backup = new BackupFile(part);

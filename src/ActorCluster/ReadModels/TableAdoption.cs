@@ -144,7 +144,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
                     await file.WriteAsync(piece, stop);
                     break;
                 case byte[]:
-                    file.Flush(flushToDisk: true);
+                    file.FlushToDisk();
                     stop.ThrowIfCancellationRequested();
                     return null;
                 case var refusal:

@@ -80,7 +80,7 @@ internal static class DataDirectory
         {
             using var file = File.Create(Path.Combine(settings.DataDirectory, RefusalFile));
             file.Write(Encoding.UTF8.GetBytes(reason + Environment.NewLine));
-            file.Flush(flushToDisk: true);
+            file.FlushToDisk();
             return reason;
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)

@@ -27,7 +27,7 @@ internal sealed partial class DiskFolder(string path) : ISnapshotFolder
     }
 
     /// <inheritdoc />
-    public void Flush(Stream file) => ((FileStream)file).Flush(flushToDisk: true);
+    public void Flush(Stream file) => ((FileStream)file).FlushToDisk();
 
     /// <inheritdoc />
     public void Rename(string from, string to)
