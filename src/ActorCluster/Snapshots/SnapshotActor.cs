@@ -71,7 +71,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 }
 
                 Try("snapshots that are not needed any more could not be deleted", () => _files.Prune(_whole, held));
-                Try("files of removed events could not be deleted", () => _events.Prune(_receiving?.Part.EventFiles ?? []));
+                PruneEvents(_receiving?.Part.EventFiles ?? []);
                 break;
             default:
                 Unhandled(message);
@@ -201,7 +201,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             if (chunk.Offset == 0)
             {
                 GiveUpReceiving();
-                _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot));
+
+                // An abandoned transfer from another leader has left other event files, which may fill the disk.
+                _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot) { OnManifest = PruneEvents });
             }
 
             if (_receiving is { } receiving && receiving.Info.IsSameFile(chunk.Snapshot))
@@ -219,6 +221,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             Context.Parent.Tell(new SnapshotMessage.Received(chunk.Snapshot, CompleteReceived(chunk.Snapshot)));
         }
     }
+
+    private void PruneEvents(IReadOnlyList<EventFile> receiving) =>
+        Try("files of removed events could not be deleted", () => _events.Prune(receiving));
 
     private Input.SnapshotSkipped? SkippedAfter(StoreChunk chunk) =>
         _receiving is var (info, part) && part.Length > chunk.Offset + chunk.Data.Length ? new(info, part.Length) : null;

@@ -23,6 +23,9 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
     /// <summary>Empty until the manifest has come.</summary>
     public IReadOnlyList<EventFile> EventFiles { get; private set; } = [];
 
+    /// <summary>Is told the event files once the manifest has come, before anything is written.</summary>
+    public Action<IReadOnlyList<EventFile>>? OnManifest { get; init; }
+
     /// <summary>Stores what is new of a piece, and skips the next event files if they are here. It ignores a piece after a gap.</summary>
     /// <exception cref="IOException">The disk fails, or the bytes are damaged.</exception>
     public void Take(long offset, ReadOnlySpan<byte> bytes)
@@ -65,6 +68,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
 
             bytes = _beginning.ToArray();
             (EventFiles, _beginning) = (files, null);
+            OnManifest?.Invoke(files);
         }
 
         var own = (int)Math.Min(bytes.Length, _ownFile.Size - _part.Length);

@@ -193,6 +193,35 @@ public sealed class SnapshotActorSpec : TestKit
     }
 
     [Fact]
+    public void A_transfer_frees_the_event_files_of_an_abandoned_one_that_it_cannot_use()
+    {
+        var info = Write(State(3), 9);
+        var (stale, wanted) = (Received(1), Received(2));
+        var next = info with { Id = new SnapshotId(Id(2, 10)) };
+
+        _files.Tell(new SnapshotMessage.Store(new StoreChunk(next, 0, EventManifest.Encode([wanted])), []), TestActor);
+
+        ExpectMsg<SnapshotMessage.Stored>();
+        Assert.Contains(wanted.Name, Names());
+        Assert.DoesNotContain(stale.Name, Names());
+
+        EventFile Received(byte content)
+        {
+            using var part = new EventFilePart(new DiskFolder(_path), "received");
+            part.Append([content]);
+            return part.Complete();
+        }
+    }
+
+    [Fact]
+    public void A_flush_that_the_system_refuses_is_a_failure()
+    {
+        using var noFile = new Microsoft.Win32.SafeHandles.SafeFileHandle(int.MaxValue, ownsHandle: false);
+        using var stream = new FileStream(noFile, FileAccess.Write, bufferSize: 0);
+        Assert.Throws<IOException>(() => new DiskFolder(_path).Flush(stream));
+    }
+
+    [Fact]
     public void A_snapshot_that_comes_with_a_wrong_byte_is_not_taken()
     {
         var info = Write(State(3), 9);
