@@ -26,6 +26,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     /// </summary>
     private const int MostLogs = 8;
 
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
+
     private StateCursor? _cursor;
     private int _unwritten;
     private bool _isSliceDue;
@@ -41,6 +43,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private LogIndex? _replacement;
     private (long Last, long BeforeLast) _eventBytes;
     private (long Used, long OfFiles) _lastArchive;
+    private ((long, long) EventBytes, (long, long) Archive) _beforeBegin;
+    private TimeSpan _freesFrom;
 
     /// <summary>Whether a snapshot is being written, or the files' actor has not yet said that it is done with one.</summary>
     public bool IsBusy { get; private set; }
@@ -139,8 +143,15 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     /// <summary>
     /// The files' actor is done with it, one way or the other. Where it was given up the next one is tried in its own time.
     /// </summary>
-    public void Ended()
+    public void Ended(bool hasFailed)
     {
+        if (hasFailed)
+        {
+            // The snapshots before it still keep their event files.
+            (_eventBytes, _lastArchive) = _beforeBegin;
+            _freesFrom = clock.HighResMonotonicClock + PauseAfterFailure;
+        }
+
         Close();
         IsBusy = false;
     }
@@ -167,7 +178,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
 
     /// <summary>Whether most events that the two kept snapshots refer to are removed: only newer snapshots free their files.</summary>
     private bool FreesMuch(long usedBytes) =>
-        Math.Max(_eventBytes.Last, _eventBytes.BeforeLast) - usedBytes > Math.Max(usedBytes, Math.Max(_sizeOfLast, settings.Bytes / 2));
+        Math.Max(_eventBytes.Last, _eventBytes.BeforeLast) - usedBytes > Math.Max(usedBytes, Math.Max(_sizeOfLast, settings.Bytes / 2))
+        && clock.HighResMonotonicClock >= _freesFrom;
 
     private void Begin(ReplicatedState state)
     {
@@ -177,6 +189,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
 
         // Removed events that are still in the files call for another snapshot, but only while something shrinks: the disk may be full.
         var (used, ofFiles) = (state.EventArchive.UsedBytes, eventFiles.Sum(file => file.Length));
+        _beforeBegin = (_eventBytes, _lastArchive);
         _eventBytes = (used < _lastArchive.Used || ofFiles < _lastArchive.OfFiles ? ofFiles : used, _eventBytes.Last);
         _lastArchive = (used, ofFiles);
         (IsBusy, _unwritten, _written, _entries, _bytes, _weight) = (true, 0, 0, 0, 0, 0);

@@ -92,7 +92,7 @@ internal sealed class StateMachineActor(
                 break;
             case SnapshotMessage.Ended ended:
                 view.HasSnapshotFailed = ended is { IsWritten: false, IsUnwanted: false };
-                _pump.Ended();
+                _pump.Ended(view.HasSnapshotFailed);
                 break;
             case SnapshotMessage.Loaded { Info: { } info, State: { } state }:
                 Replace(state, info.Size);

@@ -42,7 +42,7 @@ public sealed class FreedFilesTests : TestKit
             }
 
             sizes.Add(_replica.FileBytes);
-            pump.Ended();
+            pump.Ended(hasFailed: false);
         }
 
         Assert.InRange(sizes.Count, 2, 3);
@@ -75,5 +75,32 @@ public sealed class FreedFilesTests : TestKit
         ExpectMsg<SnapshotMessage.Begin>();
     }
 
+    [Fact]
+    public void A_snapshot_that_failed_to_free_files_is_tried_again_after_a_pause()
+    {
+        var clock = new Clock();
+        var pump = new SnapshotPump(new SnapshotSettings(1000, 1000), clock, CreateTestProbe(), TestActor);
+        pump.Replaced(0, _replica.State);
+        pump.Found(eventFileBytes: 900_000);
+        pump.Applied([], _replica.State);
+        pump.Ended(hasFailed: true);
+
+        pump.Applied([], _replica.State);
+        Assert.False(pump.IsBusy);
+
+        clock.MonotonicClock += TimeSpan.FromMinutes(1);
+        pump.Applied([], _replica.State);
+        Assert.True(pump.IsBusy);
+    }
+
     protected override void AfterAll() => Directory.Delete(_folder, recursive: true);
+
+    private sealed class Clock : ITimeProvider
+    {
+        public DateTimeOffset Now => DateTimeOffset.UnixEpoch + MonotonicClock;
+
+        public TimeSpan MonotonicClock { get; set; }
+
+        public TimeSpan HighResMonotonicClock => MonotonicClock;
+    }
 }
