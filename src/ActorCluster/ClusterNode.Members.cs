@@ -64,7 +64,7 @@ public sealed partial class ClusterNode
         if (!await Registers.MoveAsync())
         {
             const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
-                + "repeat it once a majority runs, with this version";
+                + "repeat it once a majority runs with this version and has had time to copy them";
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, Text, Members);
         }
 

@@ -68,7 +68,8 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
             relocation.Reopen();
         }
 
-        if (_stage == Stage.Asking)
+        // The voter that it waits for may be the one that was removed.
+        if (_stage == Stage.Asking || (_stage == Stage.Entering && IsBehind))
         {
             _stage = Stage.Closed;
         }
@@ -120,6 +121,12 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
             relocation.Reopen();
         }
 
+        if (before.Settled == LogIndex.Zero && Eras.Settled > LogIndex.Zero && !Eras.IsSettled)
+        {
+            // There are registers after all.
+            relocation.Reopen();
+        }
+
         if (heard.IsSettled && heard.Index == Eras.Index)
         {
             _settledBy.Add(from);
@@ -167,6 +174,12 @@ internal sealed class EraGate(PaxosOptions options, ProposerOutbox outbox, Propo
         }
 
         WaitForAnswers();
+        if (_stage == Stage.Entering && Eras.Settled == LogIndex.Zero && Eras.Current!.IsQuorum(_entered))
+        {
+            // The first use waits for all voters. A dead one can be removed as before that use: a majority knows of no register.
+            relocation.End();
+        }
+
         if (_stage is Stage.Asking or Stage.Entering)
         {
             AskForEras();

@@ -122,6 +122,11 @@ public sealed class Proposer
                 _relocation.Take(_gate, from, listed);
                 break;
         }
+
+        if (_relocation.IsUnderWay)
+        {
+            _relocation.Advance(_gate);
+        }
     }
 
     private void Request(RegisterOperation operation)

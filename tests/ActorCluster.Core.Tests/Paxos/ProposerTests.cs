@@ -160,6 +160,61 @@ public sealed class ProposerTests
         Assert.Equal(floor.Version, acceptors[added].Floor.Version);
     }
 
+    [Fact]
+    public void Registers_move_without_waiting_for_ticks()
+    {
+        for (var i = 0; i < 1000; i++)
+        {
+            Write(Voters[0], $"k{i}");
+        }
+
+        Deliver();
+        Step(Voters[0], new ProposerInput.Configured(new Era(new LogIndex(5), Voters[..2])));
+        Step(Voters[0], ProposerInput.MoveRequested.Instance);
+        Deliver();
+        Assert.True(proposers[Voters[0]].IsMoved);
+    }
+
+    [Fact]
+    public void A_first_use_that_waits_for_a_dead_voter_does_not_prevent_its_removal()
+    {
+        UseFirstWithout(Voters[2] with { Id = 7 });
+        Assert.True(proposers[Voters[0]].IsMoved);
+
+        Step(Voters[0], new ProposerInput.Configured(new Era(new LogIndex(7), Voters[..2])));
+        Write(Voters[0], "k");
+        PassTicks(Options.ResendTicks);
+        Assert.Equal(RegisterOutcome.Done, results[^1].Outcome);
+    }
+
+    [Fact]
+    public void A_late_voter_that_knows_of_registers_prevents_removals_again()
+    {
+        var late = Voters[2] with { Id = 7 };
+        UseFirstWithout(late);
+        Assert.True(proposers[Voters[0]].IsMoved);
+
+        var alone = new Era(new LogIndex(2), [late]);
+        Step(Voters[0], new ProposerInput.Received(late, new Entered(new Eras(alone.Index, [alone]))));
+        Assert.False(proposers[Voters[0]].IsMoved);
+    }
+
+    /// <summary>n1 and n2 have never heard of a register. A write fails, and then a removal is asked for.</summary>
+    private void UseFirstWithout(Voter dead)
+    {
+        foreach (var voter in Voters[..2])
+        {
+            (acceptors[voter], proposers[voter]) = (new Acceptor(), new Proposer(voter.Name, 1, Options, 1));
+            Step(voter, new ProposerInput.Configured(new Era(new LogIndex(5), [.. Voters[..2], dead])));
+        }
+
+        Write(Voters[0], "k");
+        PassTicks(Options.TimeoutTicks + 1);
+        Assert.NotEqual(RegisterOutcome.Done, Assert.Single(results).Outcome);
+        Step(Voters[0], ProposerInput.MoveRequested.Instance);
+        PassTicks(2 * Options.ResendTicks);
+    }
+
     private void LoseThird()
     {
         foreach (var voter in Voters[..2]) Step(voter, new ProposerInput.VoterLost(Voters[2].Name));
