@@ -28,7 +28,7 @@ internal sealed class HeapWatch(long limitBytes, int maxPercent, Func<long> used
     {
         var isFull = usedBytes() > limitBytes / 100 * maxPercent;
         _problem = !isFull ? null
-            : "new events and sagas are refused, as are writes of registers and more shared data: "
+            : "new events and sagas are refused, as are writes of persistent actors and registers, and more shared data: "
                 + $"this node uses more than {maxPercent} percent of its heap's {limitBytes >> 20} MiB; "
                 + "cancel sagas, delete keys, topics or registers, shorten the windows of message IDs, or give it more memory";
         _checksWhileFull = isFull ? _checksWhileFull + 1 : 0;

@@ -3,6 +3,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
 using Xunit;
+using Actors = ActorCluster.ActorStores;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
@@ -145,6 +146,27 @@ public sealed class NodeCapacityTests
         Assert.Equal(1001, (await shared.Counter("c").IncrementAsync(1000)).Value);
         Assert.Empty((await shared.Set("s").RemoveAsync("a")).Value);
         Assert.True((await node.Registers.DeleteAsync("r")).Written);
+    }
+
+    [Fact]
+    public async Task A_full_heap_refuses_new_events_of_persistent_actors_but_not_a_repeat()
+    {
+        await using var cluster = await StartOneAsync("");
+        var node = cluster.Nodes[0];
+        Assert.Empty(await RefusalAsync("a"));
+        node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
+        node.Checkup.Heap.Check();
+
+        Assert.Contains("of its heap", await RefusalAsync("b"));
+        Assert.Empty(await RefusalAsync("a"));
+
+        async Task<string> RefusalAsync(string id)
+        {
+            var append = new Actors.Wire.Append { Writer = 1, First = 1, Last = 1 };
+            append.Events.Add(new Actors.Wire.StoredEvent { SequenceNr = 1, Body = Google.Protobuf.ByteString.CopyFromUtf8("event") });
+            var change = new Actors.Wire.Change { Id = id, Write = 1, Append = append };
+            return (await new Actors.ActorCalls(node).ChangeAsync(new() { Store = "s", Items = { change } }, default)).Items[0].Message;
+        }
     }
 
     [Fact]
