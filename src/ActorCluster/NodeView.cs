@@ -86,9 +86,6 @@ internal sealed class NodeView(NodeId name)
     /// <summary>How much room the keys take. Written by the state machine's actor.</summary>
     public KeySpace KeySpace { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new(0, []);
 
-    /// <summary>Whether this node holds registers, or deletions of them. Written by the acceptor's actor.</summary>
-    public bool HasRegisters { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
     /// <summary>Whether the disk has refused the last snapshot. Written by the state machine's actor.</summary>
     public bool HasSnapshotFailed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

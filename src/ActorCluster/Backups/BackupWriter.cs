@@ -11,7 +11,12 @@ internal static class BackupWriter
     /// <summary>Names the node's data that a backup lacks; empty if there is none. Logs it too: etcd's clients show no warning.</summary>
     public static async Task<string> WarnOfGapsAsync(ClusterNode node, CancellationToken cancellation)
     {
-        string?[] kinds = [node.View.HasRegisters ? "registers" : null, await HasSharedAsync(node, cancellation) ? "shared data" : null];
+        string?[] kinds =
+        [
+            await node.Registers.MayHaveAnyAsync(cancellation) ? "registers" : null,
+            await HasSharedAsync(node, cancellation) ? "shared data" : null,
+            .. (await node.ReadModels.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}"),
+        ];
         if (string.Join(" and ", kinds.OfType<string>()) is not { Length: > 0 } lacking)
         {
             return "";

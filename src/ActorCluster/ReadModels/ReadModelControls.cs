@@ -98,6 +98,14 @@ public sealed class ReadModelControls
         return new ReadModelReports([.. models], [.. silent]);
     }
 
+    /// <summary>This node's read models that cannot be built again in full, each with the reason.</summary>
+    internal async Task<IEnumerable<string>> DescribeLossesAsync()
+    {
+        var tables = _parts.Progress.Models.Select(state => state.Live.Record).OfType<ModelRecord>();
+        var losses = await Task.WhenAll(tables.Select(async live => (live.Name, Why: await SourceLoss.Of(live).DescribeAsync(_parts))));
+        return losses.Where(loss => loss.Why is not null).Select(loss => $"read model {loss.Name} ({loss.Why})");
+    }
+
     /// <summary>Gives a copy that is under way some time.</summary>
     /// <returns>Why a member's tables forbid its removal; null if they do not.</returns>
     internal async Task<string?> ObjectionToRemovalAsync(NodeId leaving, TimeSpan patience)

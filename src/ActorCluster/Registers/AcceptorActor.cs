@@ -24,7 +24,6 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private readonly ITimeProvider _clock = Context.System.Scheduler;
     private readonly NodeSettings _settings;
     private readonly NodeFault _fault;
-    private readonly NodeView _view;
     private readonly TimeSpan _began;
     private readonly Acceptor _rules = new();
     private readonly AcceptorTurns _turns;
@@ -34,9 +33,9 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private long _deletable;
     private bool _isWriting;
 
-    public AcceptorActor(NodeSettings settings, NodeFault fault, NodeView view)
+    public AcceptorActor(NodeSettings settings, NodeFault fault)
     {
-        (_settings, _fault, _view, _began) = (settings, fault, view, _clock.HighResMonotonicClock);
+        (_settings, _fault, _began) = (settings, fault, _clock.HighResMonotonicClock);
         _turns = new AcceptorTurns(_rules.Step, PatienceTicks);
     }
 
@@ -56,7 +55,6 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
             }
 
             _rows.Written(LastSequenceNr, events);
-            _view.HasRegisters = _rules.ValueCount > 0;
         }
         else if (message is RecoveryCompleted && _rules.Deleted is { Count: > 0 } deleted)
         {
@@ -84,6 +82,9 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
             case ProposerLost lost:
                 Do(_turns.Lose(lost.Name));
                 Go();
+                break;
+            case RegisterNews.HasAny:
+                Sender.Tell(_rules.ValueCount > 0);
                 break;
             case DeleteMessagesSuccess:
                 break;
@@ -138,7 +139,6 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
     private void Go()
     {
-        _view.HasRegisters = _rules.ValueCount > 0;
         WriteWaiting();
         if (_turns.IsWaiting && !Timers.IsTimerActive(TurnDue.Instance))
         {

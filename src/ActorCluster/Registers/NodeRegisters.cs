@@ -80,6 +80,19 @@ public sealed class NodeRegisters
         return moved.Task;
     }
 
+    /// <summary>Whether this node holds a register, or cannot read its journal in time to tell.</summary>
+    internal async Task<bool> MayHaveAnyAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _actor.Ask<bool>(new RegisterNews.HasAny(), _limits.Timeout / 2, cancellationToken);
+        }
+        catch (AskTimeoutException)
+        {
+            return true;
+        }
+    }
+
     internal void Take(RegisterResult result)
     {
         if (_waiting.TryRemove(result.Id, out var waiting))

@@ -90,6 +90,9 @@ internal abstract record RegisterNews : INoSerializationVerificationNeeded
     /// <summary>Have every register accepted under the present configuration, and say whether that was done in time.</summary>
     public sealed record Move(TaskCompletionSource<bool> Moved) : RegisterNews;
 
+    /// <summary>Does this node hold a register? The acceptor answers with a <see cref="bool"/> once it has read its journal.</summary>
+    public sealed record HasAny : RegisterNews;
+
     /// <summary>The time for this is over.</summary>
     public sealed record MoveLate(TaskCompletionSource<bool> Moved) : RegisterNews;
 

@@ -122,6 +122,9 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
                 _moves.Remove(late.Moved);
                 late.Moved.TrySetResult(false);
                 break;
+            case RegisterNews.HasAny:
+                Acceptor()?.Forward(message);
+                break;
             case RegisterNews.DeletionsFound found:
                 Step(new ProposerInput.DeletionsFound(found.Keys));
                 break;
@@ -298,8 +301,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     {
         if (_acceptor is null && _clock.HighResMonotonicClock >= _acceptorFrom)
         {
-            var (settings, fault, view) = (_parts.Settings, _parts.Fault, _parts.View);
-            _acceptor = Context.ActorOf(Props.Create(() => new AcceptorActor(settings, fault, view)), $"acceptor-{++_acceptors}");
+            var (settings, fault) = (_parts.Settings, _parts.Fault);
+            _acceptor = Context.ActorOf(Props.Create(() => new AcceptorActor(settings, fault)), $"acceptor-{++_acceptors}");
             Context.Watch(_acceptor);
         }
 

@@ -27,6 +27,26 @@ public sealed class BackupAdviceTests : IDisposable
 
         Assert.Equal(0, saved.ExitCode);
         Assert.Contains("the cluster has registers and shared data", saved.Error);
+
+        await node.StopAsync();
+        await node.StartAsync();
+        Assert.Contains("the cluster has registers and shared data", (await node.RunAsync("snapshot", "save", Backup)).Error);
+    }
+
+    [Fact]
+    public async Task Saving_warns_of_rows_whose_events_are_removed()
+    {
+        await using var node = await ServedNode.AloneAsync(
+            """actorcluster.read-models.m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""");
+        await node.PostAsync("/v1/topics/t/events", """{"data": 1}""");
+        await node.GetAsync("/v1/query?sql=select+id+from+m");
+        Assert.Empty((await node.RunAsync("snapshot", "save", Backup)).Error);
+
+        await node.Node.Topics.DeleteAsync("t");
+        var saved = await node.RunAsync("snapshot", "save", Backup);
+
+        Assert.Equal(0, saved.ExitCode);
+        Assert.Contains("read model m (the events through offset 1 are removed", saved.Error);
     }
 
     [Fact]
