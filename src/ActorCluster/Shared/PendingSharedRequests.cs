@@ -14,6 +14,8 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
 {
     /// <summary>Changes that no other node was asked to confirm go to the others together, after so long.</summary>
     private static readonly TimeSpan SpreadDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<long, SharedRequest> _waiting = [];
     private long _lastRequest;
@@ -97,6 +99,9 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
             case LookAgain again:
                 IsHere(again.Request);
                 break;
+            case AskAgain due:
+                Ask(due.Request, due.NextPause);
+                break;
             case TimeIsOver over:
                 End(over.Request);
                 break;
@@ -142,10 +147,17 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
         }
         else
         {
-            peers.TellAll(request.Change is null
-                ? new SharedPull(request.Id, request.Key)
-                : new SharedPush(request.Id, request.Key, request.State!));
+            Ask(request, FirstPause);
         }
+    }
+
+    /// <summary>A message is lost if its member is away, so those that have not answered are asked again.</summary>
+    private void Ask(SharedRequest request, TimeSpan pause)
+    {
+        peers.TellAll(
+            request.Change is null ? new SharedPull(request.Id, request.Key) : new SharedPush(request.Id, request.Key, request.State!),
+            except: request.Nodes);
+        timers.StartSingleTimer(request, new AskAgain(request, pause < LongestPause ? pause * 2 : pause), pause);
     }
 
     private void CountSelf(SharedRequest request)
@@ -189,6 +201,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
     {
         _waiting.Remove(request.Id);
         timers.Cancel(request.Id);
+        timers.Cancel(request);
     }
 
     private void SpreadLater(SharedRequest request)
@@ -211,6 +224,8 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
     private sealed record TimeIsOver(SharedRequest Request) : Timer;
 
     private sealed record LookAgain(SharedRequest Request) : Timer;
+
+    private sealed record AskAgain(SharedRequest Request, TimeSpan NextPause) : Timer;
 
     private sealed record Spread : Timer;
 }

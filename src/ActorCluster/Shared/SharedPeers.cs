@@ -98,11 +98,11 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
     /// <summary>Asks this node like any other member.</summary>
     public void TellSelf(ISharedWire message) => context.Self.Tell(message, context.Self);
 
-    public void TellAll(ISharedWire message)
+    public void TellAll(ISharedWire message, IReadOnlySet<Core.NodeId>? except = null)
     {
         foreach (var (name, remoting) in parts.Members)
         {
-            if (name != parts.Settings.Name && remoting is { } place)
+            if (name != parts.Settings.Name && except?.Contains(name) != true && remoting is { } place)
             {
                 context.ActorSelection(SharedGate.PathAt(context.System, place)).Tell(message);
             }

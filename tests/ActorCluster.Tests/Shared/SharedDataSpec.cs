@@ -125,6 +125,22 @@ public sealed class SharedDataSpec
     }
 
     [Fact]
+    public async Task A_write_to_all_reaches_a_member_that_comes_back_in_time()
+    {
+        await using var cluster = await LocalCluster.StartAsync("}\nakka.remote.dot-netty.tcp.connection-timeout = 2s\nactorcluster {");
+        var (counter, away) = (cluster.Nodes[0].Shared.Counter("c"), cluster.Nodes[2]);
+        await cluster.KillAsync(away);
+        var write = counter.IncrementAsync(1, new SharedDemand(SharedLevel.All, TimeSpan.FromSeconds(60)));
+
+        // By the end of this read, remoting has given up the connection, and the messages that waited for it.
+        Assert.False((await counter.GetAsync(new SharedDemand(SharedLevel.All, TimeSpan.FromSeconds(4)))).IsReached);
+
+        cluster.Start(away.Name);
+
+        Assert.True(await write is { IsReached: true, Value: 1 });
+    }
+
+    [Fact]
     public async Task A_node_that_starts_alone_goes_on_with_what_it_has()
     {
         await using var cluster = await LocalCluster.StartAsync("");
