@@ -87,7 +87,7 @@ public sealed partial class ClusterNode
 
             // Before the node, which may end the system as soon as it has read its data.
             ClusterNode? node = null;
-            features.StartShared(system, () => node?.Members ?? Configuration.None);
+            features.StartShared(system, () => node?.Members ?? Configuration.None, () => node?.View.MemberId ?? 0);
             system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
             node = new ClusterNode(
                 settings,

@@ -151,9 +151,9 @@ internal sealed class NodeFeatures
     /// <summary>Starts what is no part of the replicated state, and needs remoting and gossip.</summary>
     /// <param name="system">The node's.</param>
     /// <param name="members">The members as its log has them now.</param>
-    public void StartShared(ActorSystem system, Func<Configuration> members)
+    public void StartShared(ActorSystem system, Func<Configuration> members, Func<ulong> ownId)
     {
-        _sharedParts = new SharedParts(settings, members);
+        _sharedParts = new SharedParts(settings, members, ownId);
         var gate = system.ActorOf(SharedGate.Props(_sharedParts), SharedGate.Name);
         shared = new SharedData(settings, system, gate);
     }

@@ -7,7 +7,8 @@ namespace ActorCluster.Shared;
 /// <summary>What the actors of shared data know of their node.</summary>
 /// <param name="Settings">The node's.</param>
 /// <param name="Configuration">The members as the log has them now.</param>
-internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Configuration)
+/// <param name="OwnId">This member's ID. The log may still name an earlier member of the same name.</param>
+internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Configuration, Func<ulong> OwnId)
 {
     /// <summary>The node cannot use its copy until it starts again. Any thread may read it.</summary>
     public bool HasFailed { get; set; }
@@ -36,9 +37,9 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     public bool KnowsMembers => Settings.Members.Count > 1 || Configuration().Members.Count > 0;
 
     /// <summary>Whether the members lack this node: it is being removed, or is new and reads the log of the time before it.</summary>
-    public bool IsOutside => Configuration() is { Members.Count: > 0 } known && known.Find(Settings.Name) is null;
+    public bool IsOutside => Configuration() is { Members.Count: > 0 } known && known.Find(Settings.Name)?.Id != OwnId();
 
-    public bool IsFounder => Configuration().Find(Settings.Name)?.Id == MemberInfo.FounderId(Settings.Name);
+    public bool IsFounder => !IsOutside && Configuration().Find(Settings.Name)?.Id == MemberInfo.FounderId(Settings.Name);
 
     /// <summary>Whether this node and these others are a majority. Learners do not count: one may never have started.</summary>
     public bool IsMajorityWith(IReadOnlyCollection<NodeId> others) => Configuration() is { Members.Count: > 0 } known
