@@ -116,7 +116,7 @@ public sealed class ActorClusterOptions
     /// <param name="host">The host's configuration.</param>
     internal Config Settings(IConfiguration? host)
     {
-        var settings = HostSettings.ToHocon((Configuration ?? host)?.GetSection(HostSettings.Section));
+        var settings = HostSettings.ToHocon(Configuration ?? host);
         settings = HoconFile is null ? settings : ActorCluster.Hocon.HoconFile.Load(HoconFile).WithFallback(settings);
         return Hocon is null ? settings : ActorCluster.Hocon.HoconFile.Parse(Hocon).WithFallback(settings);
     }

@@ -25,24 +25,25 @@ internal static class HostSettings
     /// <summary>What stands directly in these is named by users.</summary>
     private static readonly HashSet<string> NamedByUsers = ["members", "read-models", "columns", "breakers", "secrets"];
 
-    public static Config ToHocon(IConfigurationSection? section)
-    {
-        var text = new StringBuilder();
-        foreach (var child in section?.GetChildren() ?? [])
-        {
-            if (!child.Key.Equals(NodeKey, StringComparison.OrdinalIgnoreCase) && AsInHocon(child.Key) != ServesClientsKey)
-            {
-                Write(text, child, "actorcluster", isName: false);
-            }
-        }
+    /// <summary>These say where the data are.</summary>
+    private static readonly string[] PlacesOfData = ["actorcluster.\"data-directory\"", "actorcluster.\"journal\""];
 
-        return text.Length == 0 ? Config.Empty : ConfigurationFactory.ParseString(text.ToString());
+    /// <summary>Of several spellings of a key, that of the latest source counts.</summary>
+    /// <exception cref="SettingsException">Two spellings leave in doubt where the data are.</exception>
+    public static Config ToHocon(IConfiguration? host)
+    {
+        var settings = (host?.GetSection(Section).GetChildren() ?? [])
+            .Where(child => !child.Key.Equals(NodeKey, StringComparison.OrdinalIgnoreCase) && AsInHocon(child.Key) != ServesClientsKey)
+            .SelectMany(child => SettingsIn(child, "actorcluster", isName: false));
+        var text = string.Join('\n', settings.GroupBy(setting => setting.Path).Select(same => $"{same.Key} = {ValueOf(same, host)}"));
+        return text.Length == 0 ? Config.Empty : ConfigurationFactory.ParseString(text);
     }
 
     /// <exception cref="SettingsException">The value is neither true nor false.</exception>
     public static bool ServesClients(IConfiguration? host)
     {
-        var text = host?.GetSection(Section).GetChildren().LastOrDefault(child => AsInHocon(child.Key) == ServesClientsKey)?.Value;
+        var text = host?.GetSection(Section).GetChildren().Where(child => AsInHocon(child.Key) == ServesClientsKey)
+            .OrderBy(child => SourceOf(child.Path, host)).LastOrDefault()?.Value;
         return bool.TryParse(text ?? bool.TrueString, out var serves)
             ? serves
             : throw new SettingsException([new SettingsError($"{Section}:ServesClients", text, "must be true or false")]);
@@ -72,7 +73,21 @@ internal static class HostSettings
         static string PathOf(string member) => $"{Members}.{HoconWriter.Quote(member)}";
     }
 
-    private static void Write(StringBuilder text, IConfigurationSection section, string parent, bool isName)
+    private static string ValueOf(IEnumerable<Setting> spellings, IConfiguration? host)
+    {
+        // Earlier releases took the last spelling in the alphabet. After an upgrade the node must not begin anew in another place.
+        var (latest, taken) = (spellings.OrderBy(each => SourceOf(each.Key, host)).Last(), spellings.Last());
+        return latest.Value != taken.Value && PlacesOfData.Any(place => latest.Path.StartsWith(place, StringComparison.Ordinal))
+            ? throw new SettingsException(
+                [new SettingsError(latest.Key, null, $"differs from {taken.Key}, where the data may be: spell both alike, or remove one")])
+            : latest.Value;
+    }
+
+    /// <summary>The position of the last source that has a key; -1 if the sources are unknown.</summary>
+    private static int SourceOf(string key, IConfiguration? host) => (host as IConfigurationRoot)?.Providers.ToList()
+        .FindLastIndex(source => source.TryGet(key, out _) || source.GetChildKeys([], key).Any()) ?? -1;
+
+    private static IEnumerable<Setting> SettingsIn(IConfigurationSection section, string parent, bool isName)
     {
         var key = isName && !section.Key.Equals("default", StringComparison.OrdinalIgnoreCase) ? section.Key : AsInHocon(section.Key);
         var path = $"{parent}.{HoconWriter.Quote(key)}";
@@ -82,17 +97,12 @@ internal static class HostSettings
         // WebApplicationFactory gives each section above a setting an empty value.
         if (section.Value is { } value && (value != "" || children.Count == 0))
         {
-            text.Append(path).Append(" = ").AppendLine(HoconWriter.Quote(value));
+            return [new(section.Path, path, HoconWriter.Quote(value))];
         }
-        else if (!holdsNames && children.Count > 0 && children.All(child => child.Key.All(char.IsAsciiDigit)))
-        {
-            var items = children.Select(child => HoconWriter.Quote(child.Value ?? ""));
-            text.Append(path).Append(" = [").AppendJoin(", ", items).AppendLine("]");
-        }
-        else
-        {
-            children.ForEach(child => Write(text, child, path, holdsNames));
-        }
+
+        return !holdsNames && children.Count > 0 && children.All(child => child.Key.All(char.IsAsciiDigit))
+            ? [new(section.Path, path, $"[{string.Join(", ", children.Select(child => HoconWriter.Quote(child.Value ?? "")))}]")]
+            : children.SelectMany(child => SettingsIn(child, path, holdsNames));
     }
 
     private static string AsInHocon(string key)
@@ -110,4 +120,9 @@ internal static class HostSettings
 
         return text.ToString();
     }
+
+    /// <param name="Key">As the host has it.</param>
+    /// <param name="Path">In HOCON.</param>
+    /// <param name="Value">In HOCON.</param>
+    private sealed record Setting(string Key, string Path, string Value);
 }

@@ -21,6 +21,27 @@ public sealed class HostSettingsTests
     [InlineData("ACTORCLUSTER:REQUESTS:MAX_BYTES")]
     public void A_key_can_be_written_as_the_source_has_it(string key) => Assert.Equal(1024, Read((key, "1KiB")).Requests.MaxBytes);
 
+    [Theory]
+    [InlineData("MaxBytes", "max-bytes")]
+    [InlineData("MAX_BYTES", "MaxBytes")]
+    [InlineData("MaxBytes", "MAX_BYTES")]
+    public void The_later_source_wins_whatever_its_spelling(string first, string second)
+    {
+        var settings = new ActorClusterOptions().Settings(Sources($"Requests:{first}=1", $"Requests:{second}=2"));
+        Assert.Equal(2, settings.GetInt("actorcluster.requests.max-bytes"));
+        Assert.False(HostSettings.ServesClients(Sources("ServesClients=true", "serves-clients=false")));
+    }
+
+    [Fact]
+    public void An_override_that_earlier_releases_ignored_does_not_lead_to_an_empty_folder()
+    {
+        var options = new ActorClusterOptions();
+        Assert.Equal("b", options.Settings(Sources("DataDirectory=a", "DATA_DIRECTORY=b")).GetString("actorcluster.data-directory"));
+
+        var refusal = Assert.Throws<SettingsException>(() => options.Settings(Sources("DataDirectory=a", "data-directory=b")));
+        Assert.Contains("ActorCluster:DataDirectory", refusal.Message);
+    }
+
     [Fact]
     public void Names_and_texts_stay_as_they_are()
     {
@@ -95,9 +116,11 @@ public sealed class HostSettingsTests
         Assert.Equal(3, new[] { self.Client.Port, self.Http.Port, self.Remoting.Port }.Distinct().Count(port => port > 0));
     }
 
+    private static IConfigurationRoot Sources(string first, string second) =>
+        new ConfigurationBuilder().AddCommandLine([$"ActorCluster:{first}"]).AddCommandLine([$"ActorCluster:{second}"]).Build();
+
     private static NodeSettings Read(params (string Key, string Value)[] values) => NodeSettings.Read(ToHocon([.. Member, .. values]), new NodeId("n1"));
 
     private static Akka.Configuration.Config ToHocon(params (string Key, string Value)[] values) => HostSettings.ToHocon(
-        new ConfigurationBuilder().AddInMemoryCollection(values.Select(each => KeyValuePair.Create(each.Key, (string?)each.Value))).Build()
-            .GetSection(HostSettings.Section));
+        new ConfigurationBuilder().AddInMemoryCollection(values.Select(each => KeyValuePair.Create(each.Key, (string?)each.Value))).Build());
 }
