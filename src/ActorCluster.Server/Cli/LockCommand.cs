@@ -76,7 +76,7 @@ internal static class LockCommand
     /// <returns>The program's exit code; null if the lock was lost first.</returns>
     private static async Task<int?> RunAsync(string[] program, HeldLock held, Task lost, StopSignal stop)
     {
-        using var process = Start(new ProcessStartInfo(program[0], program[1..])
+        using var process = Start(new ProcessStartInfo(ProgramPath.Of(program[0]), program[1..])
         {
             Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
         });

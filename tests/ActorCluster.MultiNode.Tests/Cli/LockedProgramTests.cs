@@ -45,6 +45,15 @@ public sealed class LockedProgramTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_file_in_the_working_directory_does_not_hide_a_program_of_the_path()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_node.Folder, "sh"), "");
+        var command = OwnProcess.Command("lock", "a", "-e", _node.Client, "--", "sh", "-c", "echo found");
+        command.WorkingDirectory = _node.Folder;
+        Assert.Equal("found\n", (await Tool.RunAsync(command)).Output);
+    }
+
+    [Fact]
     public async Task A_closed_pipe_ends_its_writer_as_in_a_shell()
     {
         var run = await RunAsync("yes | head -n 1");
