@@ -51,7 +51,7 @@ internal static partial class TxnText
         ["put", var key, var value, "--lease", var lease] =>
             new() { RequestPut = new() { Key = Bytes(key), Value = Bytes(value), Lease = LeaseCommand.ParseId(lease) } },
         ["get", var key and not "--prefix"] => new() { RequestRange = new() { Key = Bytes(key) } },
-        ["get", var key, "--prefix"] => new() { RequestRange = new() { Key = Bytes(key), RangeEnd = EndOf(key) } },
+        ["get", var key, "--prefix"] => new() { RequestRange = new() { Key = StartOf(key), RangeEnd = EndOf(key) } },
         ["del", var key and not "--prefix"] => new() { RequestDeleteRange = new() { Key = Bytes(key) } },
         ["del", var key, "--prefix"] => new() { RequestDeleteRange = new() { Key = Bytes(key), RangeEnd = EndOf(key) } },
         _ => throw new FormatException(
@@ -59,6 +59,8 @@ internal static partial class TxnText
     };
 
     private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
+
+    private static ByteString StartOf(string prefix) => ByteString.CopyFrom(KeyRange.Prefix(Bytes(prefix).Memory).Key.Span);
 
     private static ByteString EndOf(string prefix) => ByteString.CopyFrom(KeyRange.Prefix(Bytes(prefix).Memory).End.Span);
 
@@ -71,7 +73,13 @@ internal static partial class TxnText
     {
         try
         {
-            return word is ['"', ..] ? JsonSerializer.Deserialize<string>(word)! : word is ['\'', .. var inner, '\''] ? inner : word;
+            return word switch
+            {
+                ['"', ..] => JsonSerializer.Deserialize<string>(word)!,
+                ['\'', .. var inner, '\''] => inner,
+                ['\'', ..] => throw new FormatException($"{word} lacks its closing quote"),
+                _ => word,
+            };
         }
         catch (JsonException)
         {
@@ -85,7 +93,8 @@ internal static partial class TxnText
     private static partial Regex Word();
 
     [GeneratedRegex("""
-        ^\s*(?<target>value|version|create|mod|lease)\((?<key>"(\\.|[^"\\])*"|[^)]+)\)\s*(?<relation>==?|!=|<|>)(?![=<>])(?<given>.+)$
-        """)]
+        ^\s*(?<target>value|version|create|mod|lease)\((?<key>"(\\.|[^"\\])*"|'[^']*'|[^)]+)\)
+        \s*(?<relation>==?|!=|<|>)(?![=<>])(?<given>.+)$
+        """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex ConditionForm();
 }

@@ -77,6 +77,7 @@ public sealed class CoordinationClientTests(SharedCluster shared) : IClassFixtur
         string[] txn = ["kv", "txn", "--if", "version(\"a b\") = 0", "--then", $"put 'a b' 1 --lease {lease}", "--else", "get \"a b\""];
         Assert.Equal("SUCCESS\n", await RunAsync(0, txn));
         Assert.Equal("FAILURE\na b\t1\n", await RunAsync(1, txn));
+        Assert.Contains("a b\t1\n", await RunAsync(0, "kv", "txn", "--if", "version('a (b)') = 0", "--then", "get '' --prefix"));
         Assert.Contains("is no condition", await RunAsync(2, "kv", "txn", "--if", "value(a) >=1"));
         Assert.EndsWith("\tput\ta b\t1\n", await RunAsync(0, "kv", "watch", "a b", "--existing", "--count", "1"));
         Assert.EndsWith(" s of 600 s left\na b\n", await RunAsync(0, "lease", "show", lease));
