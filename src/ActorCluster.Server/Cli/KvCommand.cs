@@ -29,7 +29,7 @@ internal static class KvCommand
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var text = parsed.GetValue(value)!;
-            var bytes = text == "-" ? await ByteString.FromStreamAsync(Console.OpenStandardInput(), cancellation) : ByteString.CopyFromUtf8(text);
+            var bytes = text == "-" ? await ByteString.FromStreamAsync(StandardInput.Open(), cancellation) : ByteString.CopyFromUtf8(text);
             var request = new PutRequest { Key = ByteString.CopyFromUtf8(parsed.GetValue(Key)!), Value = bytes };
             request.Lease = parsed.GetValue(lease) is { } id ? LeaseCommand.ParseId(id) : 0;
             var response = await client.PutAsync(request, cancellation);

@@ -27,7 +27,7 @@ internal sealed class PasswordSource(string option, string variable, bool isNew 
     {
         try
         {
-            using var stream = file == "-" ? Console.OpenStandardInput() : File.OpenRead(file);
+            using var stream = file == "-" ? StandardInput.Open() : File.OpenRead(file);
             using var bytes = new MemoryStream();
             stream.CopyTo(bytes);
             return TextBytes.Decode(bytes.ToArray()).Split('\r', '\n')[0];

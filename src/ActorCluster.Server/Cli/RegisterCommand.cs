@@ -82,7 +82,7 @@ internal static class RegisterCommand
         }
 
         using var bytes = new MemoryStream();
-        await Console.OpenStandardInput().CopyToAsync(bytes, cancellation);
+        await StandardInput.Open().CopyToAsync(bytes, cancellation);
         return bytes.ToArray();
     }
 }

@@ -49,7 +49,7 @@ internal static class TopicCommand
     private static async Task<Printout> PublishAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
     {
         using var input = new MemoryStream();
-        await Console.OpenStandardInput().CopyToAsync(input, cancellation);
+        await StandardInput.Open().CopyToAsync(input, cancellation);
         var answer = await client.CallAsync(HttpMethod.Post, "/v1/events", null, cancellation, body: input.ToArray());
         return new Printout(answer, () => PrintTable(answer.GetProperty("batches"), "firstOffset", "lastOffset"));
     }

@@ -60,11 +60,23 @@ public sealed class TypedInputTests
     [InlineData("needs an ID", "saga", "show", "")]
     [InlineData("needs an ID", "saga", "delete", "")]
     [InlineData("needs an ID", "saga", "cancel", "")]
+    [InlineData("closing quote", "kv", "txn", "--then", "put 'my key")]
     [InlineData("value(a)<>c", "kv", "txn", "--if", "value(a)<>c")]
     public async Task Wrong_input_is_refused_before_any_node_is_asked(string cause, params string[] arguments)
     {
         var run = await Tool.RunAsync(OwnProcess.Command([.. arguments, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"]));
         Assert.True(run.ExitCode == 2 && run.Error.Contains(cause), run.ToString());
+    }
+
+    [Theory]
+    [InlineData("publish", "t")]
+    [InlineData("kv", "put", "k", "-")]
+    [InlineData("register", "set", "r", "-")]
+    public async Task A_password_on_standard_input_does_not_leave_a_command_with_empty_data(params string[] arguments)
+    {
+        string[] options = ["--user", "a", "--password-file", "-", "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"];
+        var run = await Tool.RunAsync(OwnProcess.Command([.. arguments, .. options]), "secret\n1\n");
+        Assert.True(run.ExitCode == 2 && run.Error.Contains("standard input"), run.ToString());
     }
 
     [Fact]
