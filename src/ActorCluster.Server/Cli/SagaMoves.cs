@@ -25,10 +25,11 @@ internal static class SagaMoves
             Description = "The step at which it is, which you have done by hand, or undone where it is being undone",
         };
         var result = new Option<string?>("--result") { Description = "What the step would have answered, JSON, for the steps after it" };
-        return Of("skip", "Has a saga go on behind a step that somebody has done by hand", [s_id, step, result], parsed =>
+        var action = new Option<bool>("--action") { Description = "You have done the step: refuse if the saga is being undone by now" };
+        return Of("skip", "Has a saga go on behind a step that somebody has done by hand", [s_id, step, result, action], parsed =>
             new Move(
                 "skip",
-                $"?step={Uri.EscapeDataString(parsed.GetValue(step)!)}",
+                $"?step={Uri.EscapeDataString(parsed.GetValue(step)!)}{(parsed.GetValue(action) ? "&action=true" : "")}",
                 parsed.GetValue(result) is { } json ? SagaCommand.Json(json, "--result") : null));
     }
 
