@@ -14,7 +14,11 @@ internal static class ApiCalls
 
     /// <summary>A name as it stands in a path.</summary>
     /// <exception cref="FormatException">It is no name; says why.</exception>
-    public static string PathName(string what, string name)
+    public static string PathName(string what, string name) => Uri.EscapeDataString(Checked(what, name));
+
+    /// <summary>A name as it stands in a body.</summary>
+    /// <exception cref="FormatException">It is no name, or none that a path can hold later.</exception>
+    public static string Checked(string what, string name)
     {
         if (Names.Check(what, name) is { } rejection)
         {
@@ -23,7 +27,7 @@ internal static class ApiCalls
 
         return name is "." or ".."
             ? throw new FormatException($"{what} '{name}': an HTTP path cannot hold the names . and ..; choose another one")
-            : Uri.EscapeDataString(name);
+            : name;
     }
 
     /// <summary>Sends and gives the answer's JSON.</summary>

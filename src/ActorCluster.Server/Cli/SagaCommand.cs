@@ -37,7 +37,7 @@ internal static class SagaCommand
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var body = $"{{\"definition\":{Definition(parsed.GetValue(definition)!)},\"input\":{Json(parsed.GetValue(input)!, "the input")}";
-            if (parsed.GetValue(id) is { } given) body += $",\"id\":{JsonSerializer.Serialize(ApiCalls.PathName("--id", given))}";
+            if (parsed.GetValue(id) is { } given) body += $",\"id\":{JsonSerializer.Serialize(ApiCalls.Checked("--id", given))}";
             var options = new { delay = parsed.GetValue(delay), startAt = parsed.GetValue(at), version = parsed.GetValue(version) };
             body += $",{JsonSerializer.Serialize(options)[1..^1]}";
             var saga = await StartAsync(client, body + "}", parsed.GetValue(definition)!, cancellation);
@@ -55,7 +55,7 @@ internal static class SagaCommand
         var command = new Command("again", "Starts a new saga with the definition and the input of an earlier one") { earlier, input, id, wait, Output };
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
-            var body = $"{{\"like\":{JsonSerializer.Serialize(ApiCalls.PathName("id", parsed.GetValue(earlier)!))}";
+            var body = $"{{\"like\":{JsonSerializer.Serialize(ApiCalls.Checked("id", parsed.GetValue(earlier)!))}";
             if (parsed.GetValue(input) is { } other)
             {
                 body += $",\"input\":{Json(other, "the input")}";
@@ -63,7 +63,7 @@ internal static class SagaCommand
 
             if (parsed.GetValue(id) is { } given)
             {
-                body += $",\"id\":{JsonSerializer.Serialize(ApiCalls.PathName("--id", given))}";
+                body += $",\"id\":{JsonSerializer.Serialize(ApiCalls.Checked("--id", given))}";
             }
 
             var saga = await client.CallAsync(HttpMethod.Post, "/v1/sagas", body + "}", cancellation);

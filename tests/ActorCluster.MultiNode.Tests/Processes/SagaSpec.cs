@@ -85,6 +85,7 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
         Assert.Matches("refused +action +1 +failed +POST", ended.Output);
         Assert.Equal(["1 saga is stuck: 'actorcluster saga list --status stuck' lists them"], await WarningsAsync());
 
+        Assert.Contains("it is too late", (await RunAsync("skip", "s3", "o\u001b[31m\nd", "--action")).Error, StringComparison.Ordinal);
         Assert.Equal("s3  compensated", (await RunAsync("retry", "s3", "--undone", "o\u001b[31m\nd")).Output.Trim());
         Assert.Empty(await WarningsAsync());
         Assert.Equal(["first", "refused", "undo-first"], calls.Distinct().Select(call => call.Split(' ')[0]).Where(name => name != "odd"));
@@ -96,22 +97,22 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
         // "busy" is tried again after a minute.
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(file, Definition("first", "busy", "last").Replace("\"steps\"", "\"backoff\": {\"min\": \"1m\", \"max\": \"1m\"}, \"steps\"", StringComparison.Ordinal));
-        Assert.Equal("m1", (await RunAsync("start", file, "--id", "m1")).Output.Trim());
+        Assert.Equal("m:1", (await RunAsync("start", file, "--id", "m:1")).Output.Trim());
         File.Delete(file);
-        await Eventually.HoldsAsync("the saga waits", async () => (await RunAsync("show", "m1")).Output.Contains("next: action of busy, attempt 2, at ", StringComparison.Ordinal));
-        Assert.Equal("m1  running", (await RunAsync("skip", "m1", "busy", "--result", """{"by": "hand"}""")).Output.Trim());
+        await Eventually.HoldsAsync("the saga waits", async () => (await RunAsync("show", "m:1")).Output.Contains("next: action of busy, attempt 2, at ", StringComparison.Ordinal));
+        Assert.Equal("m:1  running", (await RunAsync("skip", "m:1", "busy", "--result", """{"by": "hand"}""")).Output.Trim());
         using var http = new HttpClient();
-        using var ended = JsonDocument.Parse(await http.GetStringAsync($"http://{shared.Cluster.Nodes[1].Http}/v1/sagas/m1?wait=30s"));
+        using var ended = JsonDocument.Parse(await http.GetStringAsync($"http://{shared.Cluster.Nodes[1].Http}/v1/sagas/m:1?wait=30s"));
         Assert.Equal("completed", ended.RootElement.GetProperty("status").GetString());
         Assert.Equal("hand", ended.RootElement.GetProperty("outputs").GetProperty("busy").GetProperty("by").GetString());
 
-        Assert.Equal("m2", (await RunAsync("again", "m1", "--id", "m2")).Output.Trim());
-        await Eventually.HoldsAsync("the saga waits", async () => (await RunAsync("show", "m2")).Output.Contains("next: ", StringComparison.Ordinal));
-        Assert.Equal("m2  compensating", (await RunAsync("cancel", "m2", "--reason", "it rains")).Output.Trim());
-        using var undone = JsonDocument.Parse(await http.GetStringAsync($"http://{shared.Cluster.Nodes[2].Http}/v1/sagas/m2?wait=30s"));
+        Assert.Equal("m:2", (await RunAsync("again", "m:1", "--id", "m:2")).Output.Trim());
+        await Eventually.HoldsAsync("the saga waits", async () => (await RunAsync("show", "m:2")).Output.Contains("next: ", StringComparison.Ordinal));
+        Assert.Equal("m:2  compensating", (await RunAsync("cancel", "m:2", "--reason", "it rains")).Output.Trim());
+        using var undone = JsonDocument.Parse(await http.GetStringAsync($"http://{shared.Cluster.Nodes[2].Http}/v1/sagas/m:2?wait=30s"));
         Assert.Equal("busy: canceled: it rains", undone.RootElement.GetProperty("error").GetString());
         Assert.Equal(["undo-busy", "undo-first"], calls.Distinct().Select(call => call.Split(' ')[0]).TakeLast(2));
-        Assert.Contains("m1 is completed", (await RunAsync("cancel", "m1")).Error.Replace("'", "", StringComparison.Ordinal), StringComparison.Ordinal);
+        Assert.Contains("m:1 is completed", (await RunAsync("cancel", "m:1")).Error.Replace("'", "", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
     [Fact]
