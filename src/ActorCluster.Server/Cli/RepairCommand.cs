@@ -38,7 +38,8 @@ internal static class RepairCommand
             ? Endpoints.Parse(endpoints)
             : [.. settings.Members.Where(member => member.Name != settings.Name).Select(member => member.Client).Union(settings.Join).Select(client => client.ToString())];
         using var stopped = StoppedData.Take(settings);
-        if (await MemberRepair.AdmitAgainAsync(settings, others, credentials, cancellation) is { } runs) return Say(runs, ExitCodes.Refused);
+        var (runs, staysLearner) = await MemberRepair.AdmitAgainAsync(settings, others, credentials, cancellation);
+        if (runs is not null) return Say(runs, ExitCodes.Refused);
         string? aside;
         try
         {
@@ -49,7 +50,9 @@ internal static class RepairCommand
             return Say($"{settings.Name} is a new member now, but its old data cannot be moved out of {settings.DataDirectory}: {e.Message} Repeat this command once they can", ExitCodes.Failed);
         }
 
-        Console.WriteLine($"{settings.Name} is a learner without data now, and votes again as soon as it has caught up.");
+        Console.WriteLine(staysLearner
+            ? $"{settings.Name} has no data now, and stays a learner."
+            : $"{settings.Name} is a learner without data now, and votes again as soon as it has caught up.");
         Console.WriteLine(aside is null ? $"There was no old data in {settings.DataDirectory}." : $"Its old data is in {aside}; nothing needs it any more.");
         Console.WriteLine("Start its node as always, for example:");
         Console.WriteLine($"  actorcluster node --config {file} --name {settings.Name} --data {Path.GetDirectoryName(settings.DataDirectory)}");

@@ -5,7 +5,10 @@ using ActorCluster.Settings;
 
 namespace ActorCluster.Server.Nodes;
 
-/// <summary>Has a cluster take a member for a new one: it is removed, and added again as a learner that is to vote. Whatever an earlier attempt has done is done, and no more.</summary>
+/// <summary>
+/// Has a cluster take a member for a new one: it is removed, and added again as a learner that gets back the vote it had. What an earlier
+/// attempt has done is not repeated.
+/// </summary>
 internal static class MemberRepair
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -16,13 +19,14 @@ internal static class MemberRepair
     /// <param name="settings">The member's.</param>
     /// <param name="others">Client addresses of other members.</param>
     /// <param name="credentials">With authentication on, of a user with the role root.</param>
-    /// <returns>Null; or that its node runs, and nothing was changed.</returns>
+    /// <returns>Why nothing was changed, if its node runs; and whether it is a learner that is not to vote.</returns>
     /// <exception cref="GrpcException">They refuse, or cannot be reached.</exception>
-    public static async Task<string?> AdmitAgainAsync(
+    public static async Task<(string? Refusal, bool StaysLearner)> AdmitAgainAsync(
         NodeSettings settings, IReadOnlyList<string> others, Credentials credentials, CancellationToken cancellation)
     {
         using var patience = new CancellationTokenSource(Patience);
         ulong? gone = null;
+        var staysLearner = false;
         for (var turn = 0; ; turn++)
         {
             using var client = new ClusterClient(others.AtTurn(turn), credentials: credentials);
@@ -30,16 +34,16 @@ internal static class MemberRepair
             {
                 var member = (await client.ConfirmedMembersAsync(cancellation)).Members.FirstOrDefault(member => member.Name == settings.Name.Name);
                 if (gone is null && member is not null && await IsRunningAsync(client, settings, member, cancellation))
-                    return $"{settings.Name} runs, with data that is not in {settings.DataDirectory}: it answers at {settings.Self.Client}. Nothing was changed";
+                    return ($"{settings.Name} runs, with data that is not in {settings.DataDirectory}: it answers at {settings.Self.Client}. Nothing was changed", false);
                 if (member is null)
                 {
-                    await client.AddMemberAsync(RequestOf(settings.Self), cancellation);
-                    return null;
+                    await client.AddMemberAsync(RequestOf(settings.Self, staysLearner), cancellation);
+                    return (null, staysLearner);
                 }
 
                 // Another one than that which was removed: it was added, and only the answer was lost.
-                if (gone is { } before && member.ID != before) return null;
-                gone = member.ID;
+                if (gone is { } before && member.ID != before) return (null, staysLearner);
+                (gone, staysLearner) = (member.ID, member is { IsLearner: true, IsToVote: false });
                 await client.RemoveMemberAsync(member.ID, cancellation);
             }
             catch (GrpcException e) when (e.Code == GrpcStatusCode.Unavailable && !patience.IsCancellationRequested)
@@ -49,8 +53,9 @@ internal static class MemberRepair
         }
     }
 
-    private static MemberAddRequest RequestOf(MemberSettings self) => new()
+    private static MemberAddRequest RequestOf(MemberSettings self, bool staysLearner) => new()
     {
+        IsLearner = staysLearner,
         Name = self.Name.Name,
         PeerURLs = { self.Remoting.ToString() },
         Client = self.Client.ToString(),

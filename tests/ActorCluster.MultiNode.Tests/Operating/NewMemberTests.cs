@@ -59,6 +59,20 @@ public sealed class NewMemberTests
     }
 
     [Fact]
+    public async Task A_repair_gives_a_learner_no_vote()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        await node.Node.ChangeMembersAsync(Add("127.0.0.2:1", "127.0.0.2:2"), default);
+        var file = Path.Combine(node.Folder, "n2.conf");
+        await File.WriteAllTextAsync(file, $"{ServedNode.Member("n2")}actorcluster.join = [\"{node.Client}\"]");
+
+        var repaired = await node.RunAsync("member", "repair", "n2", "--config", file, "--data", node.Folder);
+
+        Assert.True(node.Node.Members.Find(new NodeId("n2")) is { Id: not 7, IsToVote: false }, repaired.ToString());
+        Assert.Contains("stays a learner", repaired.Output);
+    }
+
+    [Fact]
     public async Task A_cluster_takes_fifty_members_and_no_more()
     {
         await using var node = await ServedNode.AloneAsync();
