@@ -60,7 +60,8 @@ internal sealed class EarlierNodes
         var strangers = Names(wanted).Except(Names(Nodes)).Except(members.Members.Select(member => member.Name.Name));
         if (Nodes.Count > 0 && (Names(Nodes).Except(Names(wanted)).Any() || strangers.Any()))
         {
-            return [$"{directory} holds a cluster of {List(Names(Nodes))}, and not of {List(Names(wanted))}: start it without --nodes, and change its members while it runs"
+            var inFile = strangers.Any() ? $" or take {List(strangers)} out of the file of --config" : "";
+            return [$"{directory} holds a cluster of {List(Names(Nodes))}, and not of {List(Names(wanted))}: start it without --nodes{inFile}, and change its members while it runs"
                 + " (actorcluster member --help); or give another --data; or delete its data with --fresh"];
         }
 

@@ -106,5 +106,9 @@ public sealed class UpSpec : IDisposable
         Assert.Equal(["n1", "n2", "n4"], layout.Nodes.Select(node => node.Name));
         Assert.Equal(n4.Client, layout.Nodes[2].Client);
         Assert.Empty(layout.Conflicts);
+
+        // Without its folder, nothing tells the removed member from one that was never added.
+        Directory.Delete(Path.Combine(_data, "n3"), recursive: true);
+        Assert.Contains("take n3 out of the file", Assert.Single(ClusterLayout.Of(null, _data, file).Conflicts));
     }
 }
