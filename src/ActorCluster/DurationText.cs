@@ -3,22 +3,28 @@ using System.Text.RegularExpressions;
 
 namespace ActorCluster;
 
-/// <summary>A length of time as options, headers, query parameters and saga definitions write it: 500ms, 1.5h or 1h30m.</summary>
+/// <summary>A length of time as options, headers, query parameters and saga definitions write it: 500ms, 1h30m or PT5M.</summary>
 internal static partial class DurationText
 {
     /// <summary>Longer times count as this, a thousand years, so that a date plus a duration is still a date.</summary>
     private const decimal LongestMs = 1000m * 365 * TimeSpan.MillisecondsPerDay;
 
+    private const string Number = @"(?<number>[0-9]{1,15}(?:\.[0-9]{1,9})?)";
+
     /// <summary>Rounds up to whole milliseconds. A number needs its unit: a bare 7 must not remove all that is older than 7 ms.</summary>
     /// <returns>Null for any other text.</returns>
     public static TimeSpan? Parse(string text)
     {
-        var match = Pattern().Match(text);
+        var match = (text.TrimStart(' ').StartsWith('P') ? IsoPattern() : Pattern()).Match(text);
         var parts = match.Groups["number"].Captures.Zip(
             match.Groups["unit"].Captures,
             (number, unit) => decimal.Parse(number.ValueSpan, CultureInfo.InvariantCulture) * MillisecondsIn(unit.Value));
         return match.Success ? TimeSpan.FromMilliseconds((long)Math.Ceiling(Math.Min(parts.Sum(), LongestMs))) : null;
     }
+
+    /// <summary>Also takes what .NET writes for a <see cref="TimeSpan"/>: 1.02:30:00. Not for places that take a time of day.</summary>
+    public static TimeSpan? ParseWithTimeSpans(string text) =>
+        Parse(TimeSpanPattern().Replace(text, "0${days}d${hours}h${minutes}m${seconds}s"));
 
     private static long MillisecondsIn(string unit) => unit.ToLowerInvariant() switch
     {
@@ -26,11 +32,18 @@ internal static partial class DurationText
         "s" => TimeSpan.MillisecondsPerSecond,
         "m" or "min" => TimeSpan.MillisecondsPerMinute,
         "h" => TimeSpan.MillisecondsPerHour,
+        "w" => 7 * TimeSpan.MillisecondsPerDay,
         _ => TimeSpan.MillisecondsPerDay,
     };
 
     // A capital M is no unit: it often means months.
-    [GeneratedRegex(
-        @"\A *(?:(?<number>[0-9]{1,15}(?:\.[0-9]{1,6})?) *(?<unit>(?i:ms|min|s|h|d)|m) *){1,5}\z", RegexOptions.CultureInvariant)]
+    [GeneratedRegex($@"\A *(?:{Number} *(?<unit>(?i:ms|min|s|h|d)|m) *){{1,5}}\z", RegexOptions.CultureInvariant)]
     private static partial Regex Pattern();
+
+    /// <summary>ISO 8601, without years and months, whose lengths vary.</summary>
+    [GeneratedRegex($@"\A *P(?=[0-9T])(?:{Number}(?<unit>[WD])){{0,2}}(?:T(?:{Number}(?<unit>[HMS])){{1,3}})? *\z")]
+    private static partial Regex IsoPattern();
+
+    [GeneratedRegex(@"\A(?:(?<days>[0-9]+)\.)?(?<hours>[01][0-9]|2[0-3]):(?<minutes>[0-5][0-9]):(?<seconds>[0-5][0-9](?:\.[0-9]+)?)\z")]
+    private static partial Regex TimeSpanPattern();
 }

@@ -41,7 +41,7 @@ internal static class SagaFields
         : throw new FormatException($"{place}: '{name}' must be true or false");
 
     public static TimeSpan Duration(JsonObject parent, string name, string place) =>
-        DurationText.Parse(Text(parent, name, place))
+        DurationText.ParseWithTimeSpans(Text(parent, name, place))
         ?? throw new FormatException($"{place}: '{name}' must be a duration such as 200ms or 5s");
 
     /// <summary>The fields on attempts that a definition and a step have in common.</summary>
