@@ -94,7 +94,7 @@ internal static partial class SagaTemplate
     public static string? KeyProblem(string key, string? input) =>
         Placeholder().Matches(key).FirstOrDefault(match => Known(match, input, "").ValueKind == JsonValueKind.Null) is { } found
             ? NamesNothing(found)
-            : null;
+            : FillKnownText(key, input, "1").Length == 0 ? $"the key '{key}' is empty" : null;
 
     /// <summary>The name of the step whose output a placeholder takes; null where it takes none.</summary>
     public static string? StepOf(Match placeholder)

@@ -47,7 +47,7 @@ internal sealed class SagaWrite
     /// <summary>The first of its operations is a transaction.</summary>
     public bool HasKeys => _conditions.Count + _changes.Count > 0;
 
-    /// <summary>Names a placeholder in a key whose value in the input is null; null if there is none.</summary>
+    /// <summary>Why an input gives one of its keys no name; null if all have one.</summary>
     public string? ProblemWith(string? input) =>
         _keys.Select(key => SagaTemplate.KeyProblem(key, input)).FirstOrDefault(problem => problem is not null);
 

@@ -157,6 +157,13 @@ public class SagaFlowTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_saga_sleeps_for_a_TimeSpan_of_its_input()
+    {
+        var saga = await host.RunAsync("{'name':'a','sleep':'{input.pause}'}", new { pause = TimeSpan.FromMilliseconds(5) });
+        Assert.Equal(SagaStatus.Completed, saga.Status);
+    }
+
+    [Fact]
     public async Task A_repeated_skip_does_not_pass_over_the_compensation()
     {
         var id = await host.StartAsync($"{Reserve.Replace("/re", "/re?code=503&after=600&to=")},{Refused}");
