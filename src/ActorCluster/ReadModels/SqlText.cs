@@ -12,6 +12,9 @@ internal sealed partial class SqlText
     private const string Word = @"[A-Za-z_\u0080-\uffff][A-Za-z0-9_\u0080-\uffff]*";
     private const string Gap = @"(?>[ \t\r\n\f\v]+|--[^\r\n]*|/\*(?s:.*?)\*/)+";
 
+    /// <summary>What stands before the colon in <c>list[1:n]</c>.</summary>
+    private const string SliceStart = @"\[[^\[\]']{0,200}[\w)]";
+
     private readonly StringBuilder _text = new();
     private readonly Dictionary<string, int> _numbers = [];
 
@@ -91,7 +94,7 @@ internal sealed partial class SqlText
 
     [GeneratedRegex($$"""
         (?<gap>{{Gap}})|(?>'[^']*')+|(?>"[^"]*")+|(?<word>{{Word}})|::|@@|/\*
-        |(?<parameter>[$@:]{{Word}}|\$[0-9]+)(?=(?<tested>(?i:\s+is\s+(not\s+)?null\b))?)|(?s:.)
+        |(?<parameter>([$@]|(?<!{{SliceStart}}):){{Word}}|\$[0-9]+)(?=(?<tested>(?i:\s+is\s+(not\s+)?null\b))?)|(?s:.)
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Token();
 

@@ -99,7 +99,7 @@ public sealed class QueryTests(PostgresServer server)
             ("select set_config('search_path', 'x', false)", "set_config"), ("select PG_ADVISORY_LOCK /**/ (1)", "pg_advisory_lock"),
             ("select (1::bigint).pg_advisory_lock", "pg_advisory_lock"), ("select \"current_setting\"('port')", "current_setting"),
             ("select query_to_xml('table private', true, true, '')", "query_to_xml"), ("select U&\"versio\\006e\"()", "does not exist"),
-            (@"select E'\'', version() --'", "does not exist"),
+            (@"select E'\'', version() --'", "does not exist"), ("select (array[1])[1:pg_backend_pid()]", "pg_backend_pid"),
         ];
         foreach (var (sql, why) in refused)
         {
@@ -111,6 +111,17 @@ public sealed class QueryTests(PostgresServer server)
               to_char(date_trunc('year', '2020-05-05'::timestamptz), 'YYYY')
             from m, generate_series(1, 1) where coalesce(id, 0) in (1) and extract(year from now()) > length(name::varchar(9))
             """));
+    }
+
+    [Fact]
+    public async Task The_end_of_a_slice_is_no_parameter()
+    {
+        using var bench = server.Bench("postgresql");
+        bench.Publish("a", "2");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        var table = await node.QueryAsync("select array_to_string((array[:a, 8, 9])[1:id], '-') from m", values: new() { ["a"] = 7L });
+        Assert.Equal("7-8", SteppedNode.Text(table.Rows));
     }
 
     [Theory, BothDatabases]
