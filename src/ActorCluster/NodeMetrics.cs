@@ -189,8 +189,9 @@ internal sealed class NodeMetrics : IDisposable
         from word in new[] { "starting", "running", "standby", "rebuilding", "paused", "failed" }
         select new Sample(ToNumber(now == word), new("read_model", state.Model.Name), new("state", word));
 
-    private IEnumerable<Sample> ReadModelSkips() =>
-        Models.Select(state => new Sample(state.Live.Record?.Skipped.Count ?? 0, new Tag("read_model", state.Model.Name)));
+    /// <summary>None before the tables are read: a rise from 0 would look like new skips.</summary>
+    private IEnumerable<Sample> ReadModelSkips() => Models.Select(state => state.Live.Record).OfType<ModelRecord>()
+        .Select(tables => new Sample(tables.Skipped.Count, new Tag("read_model", tables.Name)));
 
     private IEnumerable<Sample> Sagas() => _view.Counts is { } counts
         ? Enum.GetValues<SagaStatus>().Select(status => new Sample(counts.SagasOf(status), new Tag("status", NameOf(status))))

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Sagas;
+using ActorCluster.Server.Nodes;
 using ActorCluster.Tls;
 using Xunit;
 
@@ -86,6 +87,20 @@ public sealed class IncidentTests
         Assert.Contains("""saga_step_failures{node="n1",definition="order",step="pay"} 3""", await node.GetAsync("/metrics"));
         back.SetResult();
         await Eventually.HoldsAsync("no concern", async () => await node.ConcernsAsync() == "");
+    }
+
+    [Fact]
+    public async Task Skipped_events_are_not_counted_as_zero_before_the_tables_are_read()
+    {
+        await using var node = await ServedNode.AloneAsync($$"""
+            actorcluster.read-model-store { database = postgresql, connection-string = "Host=127.0.0.1;Port={{FreePorts.Take(1)[0]}}" }
+            actorcluster.read-models.m { topic = t, table = m, key = id, columns.id { path = "$.id", type = TEXT } }
+            """);
+
+        var metrics = await node.GetAsync("/metrics");
+
+        Assert.Contains("read_model_state{", metrics);
+        Assert.DoesNotContain("read_model_skipped{", metrics);
     }
 
     [Fact]
