@@ -22,7 +22,9 @@ public enum NodeFailureKind
     /// <summary>The others take this process for dead, which they do with those that were removed: the next one is told whether it was.</summary>
     ShutOut,
 
-    /// <summary>It has no data, and no cluster that it fits into: none knows it, or it is to found one with others than they with it.</summary>
+    /// <summary>
+    /// It can neither join nor found a cluster: none knows it, the founders' settings differ, or its backup cannot be restored.
+    /// </summary>
     NotAdmitted,
 }
 
