@@ -55,7 +55,8 @@ internal static class RepairCommand
             : $"{settings.Name} is a learner without data now, and votes again as soon as it has caught up.");
         Console.WriteLine(aside is null ? $"There was no old data in {settings.DataDirectory}." : $"Its old data is in {aside}; nothing needs it any more.");
         Console.WriteLine("Start its node as always, for example:");
-        Console.WriteLine($"  actorcluster node --config {file} --name {settings.Name} --data {Path.GetDirectoryName(settings.DataDirectory)}");
+        var data = ShellWord.Of(Path.GetDirectoryName(settings.DataDirectory)!);
+        Console.WriteLine($"  actorcluster node --config {ShellWord.Of(file)} --name {settings.Name} --data {data}");
         return ExitCodes.Ok;
     }
 
