@@ -20,6 +20,11 @@ internal static class LeaderCommand
             var members = (await client.ConfirmedMembersAsync(cancellation)).Members;
             var target = members.FirstOrDefault(member => member.Name == name)
                 ?? throw new GrpcException(GrpcStatusCode.NotFound, $"no member is called {name}; there are {string.Join(", ", members.Select(member => member.Name))}");
+            if (target.IsLearner)
+            {
+                throw new GrpcException(GrpcStatusCode.FailedPrecondition, $"a learner cannot lead: first 'member promote {name}'");
+            }
+
             var status = await client.StatusAsync(cancellation);
             var leader = members.FirstOrDefault(member => member.ID == status.Leader)
                 ?? throw new GrpcException(GrpcStatusCode.Unavailable, "no leader is known; try again once a majority of the members runs");

@@ -63,13 +63,22 @@ public sealed class NewMemberTests
     {
         await using var node = await ServedNode.AloneAsync();
         await node.Node.ChangeMembersAsync(Add("127.0.0.2:1", "127.0.0.2:2"), default);
-        var file = Path.Combine(node.Folder, "n2.conf");
+        var file = Path.Combine(node.Folder, "the n2.conf");
         await File.WriteAllTextAsync(file, $"{ServedNode.Member("n2")}actorcluster.join = [\"{node.Client}\"]");
 
         var repaired = await node.RunAsync("member", "repair", "n2", "--config", file, "--data", node.Folder);
 
         Assert.True(node.Node.Members.Find(new NodeId("n2")) is { Id: not 7, IsToVote: false }, repaired.ToString());
         Assert.Contains("stays a learner", repaired.Output);
+        Assert.Contains($"--config '{file}' --name n2", repaired.Output);
+    }
+
+    [Fact]
+    public async Task Moving_the_leader_to_a_learner_names_the_remedy()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        await node.Node.ChangeMembersAsync(Add("127.0.0.2:1", "127.0.0.2:2"), default);
+        Assert.Contains("member promote n2", (await node.RunAsync("leader", "move", "n2")).Error);
     }
 
     [Fact]
