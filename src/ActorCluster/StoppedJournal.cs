@@ -35,8 +35,7 @@ public sealed class StoppedJournal
 
         try
         {
-            var connection = new SqliteConnectionStringBuilder { DataSource = file, Mode = SqliteOpenMode.ReadOnly, Pooling = false };
-            return Fold(connection.ConnectionString);
+            return Fold(file, WithoutCommands) is { } state ? new StoppedJournal(state) : null;
         }
         catch (Exception cause) when (cause is SqliteException or SerializationException or InvariantViolation)
         {
@@ -45,9 +44,11 @@ public sealed class StoppedJournal
         }
     }
 
-    private static StoppedJournal? Fold(string connectionString)
+    /// <returns>Null if the journal is empty.</returns>
+    internal static PersistedState? Fold(string file, Func<JournalEvent, JournalEvent> keptOf)
     {
-        using var connection = new SqliteConnection(connectionString);
+        var settings = new SqliteConnectionStringBuilder { DataSource = file, Mode = SqliteOpenMode.ReadOnly, Pooling = false };
+        using var connection = new SqliteConnection(settings.ConnectionString);
         connection.Open();
         using var command = connection.CreateCommand();
         command.CommandText = "SELECT message, manifest FROM journal WHERE persistence_id = 'raft' AND deleted = 0 ORDER BY sequence_number";
@@ -58,10 +59,10 @@ public sealed class StoppedJournal
         while (rows.Read())
         {
             isEmpty = false;
-            state.Apply(WithoutCommands((JournalEvent)serializer.FromBinary((byte[])rows[0], rows.GetString(1))));
+            state.Apply(keptOf((JournalEvent)serializer.FromBinary((byte[])rows[0], rows.GetString(1))));
         }
 
-        return isEmpty ? null : new StoppedJournal(state);
+        return isEmpty ? null : state;
     }
 
     /// <summary>Commands are most of a journal, and say nothing of the members.</summary>

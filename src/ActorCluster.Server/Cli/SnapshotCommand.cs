@@ -5,12 +5,13 @@ using ActorCluster.Grpc.Wire;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster snapshot save|status|restore</c>.</summary>
+/// <summary><c>actorcluster snapshot save|salvage|status|restore</c>.</summary>
 internal static class SnapshotCommand
 {
     private static readonly Argument<FileInfo> Backup = new("file") { Description = "The backup" };
 
-    public static Command Create() => new("snapshot", "Makes backups, and new clusters from them") { Save(), Status(), Restore() };
+    public static Command Create() =>
+        new("snapshot", "Makes backups, and new clusters from them") { Save(), Salvage(), Status(), Restore() };
 
     private static Command Save()
     {
@@ -23,6 +24,25 @@ internal static class SnapshotCommand
             return PrintoutOf(await Interruption.AllowCleanupAsync(stop => new Attempts(calls, Repetition.Read).RunAsync(
                 node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, stop)), stop)));
         });
+    }
+
+    private static Command Salvage()
+    {
+        var from = new Option<DirectoryInfo>("--from") { Description = "A stopped node's own folder, such as data/n1", Required = true };
+        var output = CommandRun.OutputOption();
+        var command = new Command("salvage", "Makes a backup from one node's folder, if the majority is lost") { Backup, from, output };
+        command.SetAction((parsed, _) => CommandRun.GuardAsync(async () =>
+        {
+            var path = PathToWrite(parsed.GetValue(Backup)!);
+            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, Path.GetDirectoryName(path)!);
+            var backup = await Interruption.AllowCleanupAsync(
+                stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask())));
+            await Console.Error.WriteLineAsync(
+                $"warning: this member's log ends in term {state.Applied.Term} with entry {state.Applied.Index}. "
+                + "Later writes are missing, as are registers, shared data and rows whose source is gone");
+            return PrintoutOf(backup).PrintAs(parsed.GetValue(output));
+        }));
+        return command;
     }
 
     private static Command Status()
@@ -56,7 +76,7 @@ internal static class SnapshotCommand
             await Interruption.AllowCleanupAsync(stop => WriteAsync(target, file => bytes.CopyToAsync(file, stop)));
             PrintoutOf(backup).Print();
             Console.WriteLine("A backup holds no registers and no shared data. On several machines, restore this same file on each.");
-            Console.WriteLine($"Now start the new cluster's nodes with --data {folder}");
+            Console.WriteLine($"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}");
             return ExitCodes.Ok;
         }));
         return command;

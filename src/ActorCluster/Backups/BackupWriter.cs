@@ -29,17 +29,10 @@ internal static class BackupWriter
 
     public static async Task WriteAsync(IReplica replica, Func<ReadOnlyMemory<byte>, Task> write)
     {
-        var (copy, length) = (new StateCopy(), 0L);
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var copy = new StateCopy();
         try
         {
-            while (await NextAsync() is { Count: > 0 } blocks)
-            {
-                foreach (var block in blocks)
-                {
-                    await AppendAsync(block);
-                }
-            }
+            await WriteAsync(NextAsync, write);
         }
         finally
         {
@@ -47,11 +40,31 @@ internal static class BackupWriter
             await NextAsync();
         }
 
-        await AppendAsync(BackupFile.EndAfter(length));
-        await write(hash.GetCurrentHash());
-
         async Task<IReadOnlyList<ReadOnlyMemory<byte>>> NextAsync() =>
             ((StatePiece)(await replica.ReadAsync(copy, Consistency.Local, CancellationToken.None)).Result!).Blocks;
+    }
+
+    /// <summary>The same for a state that no node has.</summary>
+    public static async Task WriteAsync(ReplicatedState state, Func<ReadOnlyMemory<byte>, Task> write)
+    {
+        using var cursor = state.BeginSnapshot();
+        await WriteAsync(() => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(cursor.Next() is { } block ? [block] : []), write);
+    }
+
+    private static async Task WriteAsync(Func<Task<IReadOnlyList<ReadOnlyMemory<byte>>>> next, Func<ReadOnlyMemory<byte>, Task> write)
+    {
+        var length = 0L;
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        while (await next() is { Count: > 0 } blocks)
+        {
+            foreach (var block in blocks)
+            {
+                await AppendAsync(block);
+            }
+        }
+
+        await AppendAsync(BackupFile.EndAfter(length));
+        await write(hash.GetCurrentHash());
 
         Task AppendAsync(ReadOnlyMemory<byte> bytes)
         {

@@ -103,9 +103,18 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
         using var stalled = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
-        await (LongCalls.NeedsLeader(context)
-            ? node.CatchUpAsync(Consistency.Linearizable, stalled.Token)
-            : node.CatchUpAsync(stalled.Token));
+        try
+        {
+            await (LongCalls.NeedsLeader(context)
+                ? node.CatchUpAsync(Consistency.Linearizable, stalled.Token)
+                : node.CatchUpAsync(stalled.Token));
+        }
+        catch (ReadUnavailableException) when (!node.WhenServing.IsCompleted)
+        {
+            throw new ReadUnavailableException(
+                "this node has had no majority since its start; if that is lost for good, use 'actorcluster snapshot salvage'");
+        }
+
         await node.Gate.CheckAsync(context.GetHttpContext(), caller =>
         {
             caller.RequireRoot();

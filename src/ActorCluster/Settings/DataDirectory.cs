@@ -97,7 +97,9 @@ internal static class DataDirectory
         settings.Journal.IsFile ? $"database {JournalFile(settings.DataDirectory)}" : settings.Journal.Provider;
 
     /// <summary>Where the snapshots of the state are kept.</summary>
-    public static string SnapshotsFolder(NodeSettings settings) => Path.Combine(settings.DataDirectory, "snapshots");
+    public static string SnapshotsFolder(NodeSettings settings) => SnapshotsFolder(settings.DataDirectory);
+
+    public static string SnapshotsFolder(string dataDirectory) => Path.Combine(dataDirectory, "snapshots");
 
     /// <summary>Where the read models are kept: made from the log, and made again if it is lost.</summary>
     public static string ReadModelsFile(NodeSettings settings) => Path.Combine(settings.DataDirectory, "read-models.db");

@@ -1,0 +1,79 @@
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.Server.Nodes;
+using ActorCluster.Tests.Replication;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Operating;
+
+public sealed class SalvageTests
+{
+    [Theory]
+    [InlineData(100_000)]
+    [InlineData(10)]
+    public async Task The_folder_of_the_last_member_becomes_a_new_cluster(int snapshotEntries)
+    {
+        var settings = $"{ServedNode.Member("n1")}{ServedNode.Member("n2")}actorcluster.snapshot.entries = {snapshotEntries}";
+        await using var last = new ServedNode("n1", settings);
+        await using (var lost = new ServedNode("n2", settings))
+        {
+            await Task.WhenAll(last.StartAsync(), lost.StartAsync());
+            await lost.Node.WhenServing.WaitAsync(ServedNode.Patience);
+            for (var i = 1; i <= 12; i++)
+            {
+                await lost.PostAsync("/v1/topics/t/events", $$"""{"data": "{{new string('x', 300_000)}}{{i}}"}""");
+                await lost.Node.Keys.PutAsync("k", $"{i}");
+            }
+
+            await last.StopAsync();
+        }
+
+        await last.StartAsync("actorcluster.requests.timeout = 1s");
+        Assert.Contains("snapshot salvage", (await last.RunAsync("snapshot", "save", "--local", Path.Combine(last.Folder, "b"))).Error);
+        await last.StopAsync();
+        var saved = await SalvageAsync(last, "n1");
+        Assert.True(saved is { ExitCode: 0 } && saved.Error.Contains("are missing"), saved.ToString());
+
+        await using var next = new ServedNode("m", ServedNode.Member("m"));
+        await Tool.RunAsync(OwnProcess.Command("snapshot", "restore", Path.Combine(last.Folder, "backup"), "--data", next.Folder));
+        await next.StartAsync();
+        await next.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        Assert.Equal("12", (await next.RunAsync("kv", "get", "k")).Output.Trim());
+        var events = (await next.RunAsync("subscribe", "t", "--from", "first", "--count", "12")).Output;
+        Assert.All(Enumerable.Range(1, 12), i => Assert.Contains($"x{i}\"", events, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_folder_that_is_in_use_or_wrong_or_damaged_gives_no_backup()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => node.Node.Keys.PutAsync($"{i}", "v")));
+        Assert.Contains("stop its node", (await SalvageAsync(node, "n1")).Error);
+
+        await node.StopAsync();
+        Assert.Contains("has no journal.db", (await SalvageAsync(node, "")).Error);
+
+        DamagedRow.FlipABit(Path.Combine(node.Folder, "n1", "journal.db"));
+        Assert.Contains("cannot be read", (await SalvageAsync(node, "n1")).Error);
+        Assert.Empty(Directory.GetFiles(node.Folder));
+    }
+
+    [Fact]
+    public async Task A_shortened_log_without_its_snapshots_gives_no_backup()
+    {
+        await using var node = await ServedNode.AloneAsync("actorcluster { snapshot.entries = 10, raft.compaction.tail-entries = 1 }");
+        await Eventually.HoldsAsync("the log is shortened", async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => node.Node.Keys.PutAsync("k", "v")));
+            return node.Node.View.Member.Base.Value > 0;
+        });
+        await node.Node.Keys.PutAsync("k", "v");
+        await node.StopAsync();
+        Array.ForEach(Directory.GetFiles(Path.Combine(node.Folder, "n1", "snapshots")), file => File.WriteAllText(file, "damaged"));
+
+        Assert.Matches("no whole snapshot.*checksum is wrong", (await SalvageAsync(node, "n1")).Error);
+    }
+
+    private static Task<ToolResult> SalvageAsync(ServedNode node, string name) => Tool.RunAsync(
+        OwnProcess.Command("snapshot", "salvage", Path.Combine(node.Folder, "backup"), "--from", Path.Combine(node.Folder, name)));
+}
