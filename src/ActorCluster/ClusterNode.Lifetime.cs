@@ -138,10 +138,12 @@ public sealed partial class ClusterNode
     }
 
     /// <summary>Not on the system's termination: Akka.NET does not wait for what was registered there.</summary>
-    private async Task ReleaseAsync(IDisposable claim)
+    private async Task ReleaseAsync(IDisposable claim, AppliedMark mark)
     {
-        await System.WhenTerminated;
-        claim.Dispose();
+        using (claim)
+        {
+            await mark.RunAsync(System.WhenTerminated);
+        }
     }
 
     /// <summary>Once this node serves: at its start it has better things to do.</summary>

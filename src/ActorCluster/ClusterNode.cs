@@ -92,12 +92,13 @@ public sealed partial class ClusterNode : IReplica
             peers.Watcher)
         {
             Lookup = lookup is null ? null : asked => lookup(asked, stopping.Token),
+            Mark = claim is null ? null : new AppliedMark(settings.DataDirectory, _view, system.Log),
         };
         Peers = parts.Peers;
         _features.Start(system, this);
         _features.StartRegisters(system, _view, _fault, parts.Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
         _member = system.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
-        WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim);
+        WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, parts.Mark!);
         WhenServing = ServeAsync();
 
         // With parameters alone: whatever else stands in the expression of Props Akka.NET compiles, each time anew, which takes a node's start several milliseconds.

@@ -14,11 +14,11 @@ internal sealed class AuthView
 
     /// <summary>
     /// Ends when the node has read its disk. True: the users and roles are the newest that it has ever heard of. False: only a leader can
-    /// say, because a node starts from its snapshot and does not know how much of its log is committed.
+    /// say, because the node does not know whether the end of its log is committed.
     /// </summary>
     public Task<bool> WhenRecovered => _recovered.Task;
 
-    /// <param name="unapplied">The entries after the snapshot; null if the node lacks a part of the cluster's past.</param>
+    /// <param name="unapplied">The entries after the state that it starts with; null if the node lacks a part of the cluster's past.</param>
     public void Recovered(IReadOnlyList<Entry>? unapplied) =>
         _recovered.TrySetResult(unapplied is not null && !unapplied.Any(AuthTranslation.MayChangeAuth));
 

@@ -97,13 +97,16 @@ internal sealed partial class MemberActor
 
         _recovered = null;
         var state = loaded.State ?? new ReplicatedState();
+        var (marked, later) = (_parts.Mark?.Open(recovered), EntriesAfter(state.Applied.Index, recovered));
+        Entry[] committed = [.. later?.TakeWhile(entry => entry.Id.Index <= marked?.Index) ?? []];
         _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, state)
         {
-            Unapplied = EntriesAfter(state.Applied.Index, recovered),
+            Committed = committed,
+            Unapplied = later?.Skip(committed.Length).ToList(),
             EventFileBytes = loaded.EventFileBytes,
         });
         _log.Info("Recovered {0}, {1}", recovered, loaded.Info?.ToString() ?? "no snapshot");
-        Play(recovered, loaded.Info, isNew);
+        Play(recovered, loaded.Info, isNew, committed is [.., var last] ? (last.Id, _parts.Mark!) : null);
         Become(Serve);
         Stash.UnstashAll();
     }
@@ -131,14 +134,14 @@ internal sealed partial class MemberActor
     private void GoOn(PersistedState state)
     {
         _log.Info("The disk takes writes again: {0}", state);
-        Play(state, null, isNew: false);
+        Play(state, null, isNew: false, replayed: null);
     }
 
     /// <summary>Starts the first role on what is on disk.</summary>
-    private void Play(PersistedState state, SnapshotInfo? newest, bool isNew)
+    private void Play(PersistedState state, SnapshotInfo? newest, bool isNew, (EntryId, AppliedMark)? replayed)
     {
         Follow(state);
-        _role.Tell(new RoleMessage.Begin(_journal, state, newest, isNew, (ulong)_parts.Random.NextInt64()), Self);
+        _role.Tell(new RoleMessage.Begin(_journal, state, newest, isNew, (ulong)_parts.Random.NextInt64()) { Replayed = replayed }, Self);
     }
 
     private sealed record ChangeIsLate(ChangeRequest Request) : INoSerializationVerificationNeeded;

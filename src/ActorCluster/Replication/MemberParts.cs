@@ -33,6 +33,9 @@ internal sealed record MemberParts(
     /// </summary>
     public Func<NodeSettings, Task<KnownCluster>>? Lookup { get; init; }
 
+    /// <summary>How far the node had applied its log; null for a node without a folder of its own.</summary>
+    public AppliedMark? Mark { get; init; }
+
     /// <summary>Where the other members are, as the member's actor keeps it for the whole node.</summary>
     public PeerDirectory Peers { get; init; } = new(Settings, Resolve);
 }

@@ -92,7 +92,10 @@ internal abstract record MachineMessage : INoSerializationVerificationNeeded
     /// <summary>Begin with this state: that of the snapshot, or an empty one where there is none.</summary>
     public sealed record Begin(SnapshotInfo? Snapshot, ReplicatedState State) : MachineMessage
     {
-        /// <summary>The log's entries after that state, committed or not; null if the member lacks a part of the cluster's past.</summary>
+        /// <summary>The entries after that state that were applied before the node's restart.</summary>
+        public IReadOnlyList<Entry> Committed { get; init; } = [];
+
+        /// <summary>The log's entries after those, committed or not; null if the member lacks a part of the cluster's past.</summary>
         public IReadOnlyList<Entry>? Unapplied { get; init; }
 
         /// <summary>The size of all event files on the disk.</summary>

@@ -32,7 +32,11 @@ internal abstract record RoleMessage : INoSerializationVerificationNeeded
     /// <param name="Newest">The snapshot that the state machine has begun with; null for none, and where the journal is read again.</param>
     /// <param name="IsNew">The member has just founded its cluster.</param>
     /// <param name="Seed">Draws the election time-outs.</param>
-    public sealed record Begin(IActorRef Journal, PersistedState State, SnapshotInfo? Newest, bool IsNew, ulong Seed) : RoleMessage;
+    public sealed record Begin(IActorRef Journal, PersistedState State, SnapshotInfo? Newest, bool IsNew, ulong Seed) : RoleMessage
+    {
+        /// <summary>The last entry that the state machine has begun with beyond its snapshot, and the mark that named it.</summary>
+        public (EntryId Last, AppliedMark Mark)? Replayed { get; init; }
+    }
 
     /// <summary>
     /// The journal has failed: what was put out for it may or may not be on disk, and the member takes no part until it is read again.

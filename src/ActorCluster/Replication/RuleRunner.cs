@@ -14,13 +14,14 @@ namespace ActorCluster.Replication;
 /// <param name="parts">The actors and the state that it works with.</param>
 internal sealed class RuleRunner(RoleParts parts)
 {
-    private const int MaxEntriesApplied = 1024;
+    public const int MaxEntriesApplied = 1024;
 
     private readonly Queue<Input> _inputs = new();
     private readonly SnapshotLedger _ledger = new();
     private PersistGate _gate = new();
     private IActorRef _journal = ActorRefs.Nobody;
     private LogIndex _handedOn;
+    private (EntryId Last, AppliedMark Mark)? _replayed;
     private RoleReport? _reported;
 
     /// <summary>The role that takes the next input; null while the member stands still.</summary>
@@ -56,7 +57,8 @@ internal sealed class RuleRunner(RoleParts parts)
         }
 
         // After a write has failed the state machine may be ahead of what the journal holds: that is committed, and comes again.
-        var begins = newest?.Last.Index ?? LogIndex.Zero;
+        var begins = begin.Replayed?.Last.Index ?? newest?.Last.Index ?? LogIndex.Zero;
+        _replayed ??= begin.Replayed;
         _handedOn = _handedOn > begins ? _handedOn : begins;
         _ledger.Begin(log.Last, newest);
         _journal = begin.Journal;
@@ -179,6 +181,15 @@ internal sealed class RuleRunner(RoleParts parts)
         }
 
         var output = Role.Step(input);
+        if (_replayed is var (last, mark) && last.Index >= output.Next.Log.Base.Index && !output.Next.Log.Holds(last))
+        {
+            // For example, the members' disks were restored from copies of different moments.
+            mark.Discard();
+            StandStill();
+            parts.Fault.Report($"a majority has lost entry {last}, which this node had applied: start it again, to follow them", null);
+            return null;
+        }
+
         Role = output.Next;
         parts.View.Staleness!.Show(Role.Freshness);
         if (output.Persist.Count > 0)

@@ -37,11 +37,8 @@ internal sealed class StateMachineActor(
     {
         switch (message)
         {
-            case MachineMessage.Begin { Snapshot: var snapshot, State: var state, Unapplied: var unapplied } begin:
-                Replace(state, snapshot?.Size ?? 0);
-                _pump.Found(begin.EventFileBytes);
-                view.Auth.Recovered(unapplied);
-                GoOn();
+            case MachineMessage.Begin begin:
+                Begin(begin);
                 break;
             case MachineMessage or SnapshotReader.Unusable when !_hasState:
                 _waiting.Enqueue(message);
@@ -77,6 +74,23 @@ internal sealed class StateMachineActor(
         if (view.KeySpace.IsCompactionWaiting && !_state.Keys.IsCompactionWaiting)
         {
             ShowKeySpace();
+        }
+    }
+
+    private void Begin(MachineMessage.Begin begin)
+    {
+        Replace(begin.State, begin.Snapshot?.Size ?? 0);
+        _pump.Found(begin.EventFileBytes);
+        _hasState = true;
+        foreach (var entries in begin.Committed.Chunk(RuleRunner.MaxEntriesApplied).TakeWhile(_ => _hasState))
+        {
+            Apply(entries);
+        }
+
+        if (_hasState)
+        {
+            view.Auth.Recovered(begin.Unapplied);
+            GoOn();
         }
     }
 

@@ -24,6 +24,12 @@ public sealed class RestartedNodeTests
         Assert.Equal(ErrorCodes.Unauthenticated, await LocalReadAsync(first, user: null));
 
         await RestartAloneAsync();
+        Assert.Null(await LocalReadAsync(first, "root"));
+        Assert.Equal(ErrorCodes.Unauthenticated, await LocalReadAsync(first, user: null));
+
+        await first.StopAsync();
+        File.Delete(Path.Combine(first.Folder, "n1", "applied"));
+        await RestartAloneAsync();
         Assert.False(first.Node.View.Auth.Current.State.IsEnabled);
         Assert.Equal(ErrorCodes.Unavailable, await LocalReadAsync(first, user: null));
         for (var i = 0; i < first.Node.Settings.Breakers.Default.MaxFailures; i++)
@@ -65,6 +71,7 @@ public sealed class RestartedNodeTests
         });
         await first.Node.AddUserAsync("later");
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
+        File.Delete(Path.Combine(first.Folder, "n1", "applied"));
 
         await first.StartAsync();
 

@@ -1,0 +1,107 @@
+using System.Runtime.InteropServices;
+using ActorCluster.Core.Raft;
+using Akka.Event;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorCluster.Replication;
+
+/// <summary>
+/// The file that names the last entry this node has applied. The journal does not say what is committed, so without it a restarted node
+/// would answer local reads from its last snapshot until it has a leader. It is never flushed: one that is old, damaged or missing only
+/// makes the node begin earlier.
+/// <code>
+/// file := data-id(16 octets) term(8) index(8) crc32c-of-those(4)      in the machine's byte order
+/// </code>
+/// </summary>
+internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter log)
+{
+    private const int Bytes = 36;
+    private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private SafeFileHandle? _file;
+    private Guid _dataId;
+    private LogIndex? _written;
+    private bool _hasWarned;
+
+    /// <summary>Opens the file, which is kept up to date from now on.</summary>
+    /// <returns>The marked entry if the log holds it. Then all entries before it are committed too (§5.3).</returns>
+    public EntryId? Open(PersistedState state)
+    {
+        var bytes = new byte[Bytes];
+        EntryId? found = null;
+        Use(() =>
+        {
+            _dataId = state.KnownPeers.DataId;
+            _file = File.OpenHandle(
+                Path.Combine(folder, "applied"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            var length = RandomAccess.Read(_file, bytes, 0);
+            var id = new EntryId(new Term(BitConverter.ToInt64(bytes, 16)), new LogIndex(BitConverter.ToInt64(bytes, 24)));
+            found = bytes.AsSpan(0, length).SequenceEqual(Encode(id)) && state.Log.Holds(id) ? id : null;
+            _written = found?.Index;
+        });
+        return found;
+    }
+
+    /// <summary>The state is wrong: the next start must not return to it.</summary>
+    public void Discard()
+    {
+        lock (_gate)
+        {
+            Write(EntryId.Zero);
+            Close();
+        }
+    }
+
+    /// <summary>Writes regularly, and once more when the node's actors have ended.</summary>
+    public async Task RunAsync(Task ended)
+    {
+        for (var isLast = false; !isLast;)
+        {
+            isLast = await Task.WhenAny(ended, Task.Delay(Every)).ConfigureAwait(false) == ended;
+            lock (_gate)
+            {
+                if (view.Machine.Applied is var applied && (_written is null || applied.Index > _written))
+                {
+                    Write(applied);
+                }
+            }
+        }
+
+        Close();
+    }
+
+    private void Write(EntryId id) => Use(() =>
+    {
+        if (_file is { IsClosed: false })
+        {
+            RandomAccess.Write(_file, Encode(id), 0);
+            _written = id.Index;
+        }
+    });
+
+    private void Close() => Use(() => _file?.Dispose());
+
+    private byte[] Encode(EntryId id)
+    {
+        byte[] content = [.. _dataId.ToByteArray(), .. MemoryMarshal.AsBytes<long>([id.Term.Value, id.Index.Value])];
+        return [.. content, .. BitConverter.GetBytes(Crc32C.Of(content))];
+    }
+
+    private void Use(Action action)
+    {
+        lock (_gate)
+        {
+            try
+            {
+                action();
+            }
+            catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+            {
+                var level = _hasWarned ? LogLevel.DebugLevel : LogLevel.WarningLevel;
+                log.Log(level, $"After a restart, local reads may be older until there is a leader: {cause.Message}");
+                _hasWarned = true;
+            }
+        }
+    }
+}

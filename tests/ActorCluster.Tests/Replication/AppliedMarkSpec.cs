@@ -1,0 +1,88 @@
+using ActorCluster.Core;
+using Xunit;
+
+namespace ActorCluster.Tests.Replication;
+
+/// <summary>What a restarted node applies before it has a leader.</summary>
+public sealed class AppliedMarkSpec
+{
+    private static readonly NodeId[] Names = [new("n1"), new("n2"), new("n3")];
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("snapshot.entries = 10")]
+    public async Task A_node_that_starts_alone_has_what_was_committed_and_applies_nothing_twice(string settings)
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names, settings);
+        var leader = await cluster.LeaderAsync();
+        for (var i = 0; i < 25; i++)
+        {
+            await leader.Keys.PutAsync("k", "v");
+        }
+
+        await KillAsync(cluster, cluster.Nodes.Where(node => node != leader));
+        await Assert.ThrowsAnyAsync<Exception>(() => leader.Keys.PutAsync("k", "never committed"));
+        await cluster.KillAsync(leader);
+
+        var alone = cluster.Start(leader.Name);
+        Assert.Equal(26, await RevisionAsync(alone, Consistency.Local));
+
+        await cluster.StartNodesAsync(Names.Except([leader.Name]));
+        await alone.Keys.PutAsync("k", "v");
+        Assert.Single((await Task.WhenAll(cluster.Nodes.Select(node => RevisionAsync(node, Consistency.Linearizable)))).Distinct());
+    }
+
+    [Fact]
+    public async Task A_mark_that_is_damaged_or_of_other_data_is_ignored()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..2], "");
+        await cluster.Nodes[1].Keys.PutAsync("k", "v");
+        Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));
+        await KillAsync(cluster, cluster.Nodes);
+        var file = Path.Combine(_folder, "n1", "applied");
+        var own = await File.ReadAllBytesAsync(file);
+        byte[][] wrong = [own[..^1], [.. own[..^1], (byte)~own[^1]], await File.ReadAllBytesAsync(Path.Combine(_folder, "n2", "applied"))];
+
+        foreach (var mark in wrong.Append(own))
+        {
+            await File.WriteAllBytesAsync(file, mark);
+            Assert.Equal(mark == own ? 2 : 1, await RevisionAsync(cluster.Start(Names[0]), Consistency.Local));
+            await KillAsync(cluster, cluster.Nodes);
+        }
+    }
+
+    [Fact]
+    public async Task A_node_stops_once_if_the_majority_has_lost_what_it_applied()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names, "");
+        await cluster.Nodes[0].Keys.PutAsync("k", "kept");
+        var journals = Array.ConvertAll(Names[1..], name => Path.Combine(_folder, name.Name, "journal.db"));
+        Array.ForEach(journals, journal => Copy(journal, $"{journal}.copy"));
+        await cluster.Nodes[0].Keys.PutAsync("k", "lost");
+        await KillAsync(cluster, cluster.Nodes);
+        Array.ForEach(journals, journal => Copy($"{journal}.copy", journal));
+        await cluster.StartNodesAsync(Names[1..]);
+
+        var ahead = cluster.Start(Names[0]);
+        await ahead.WhenTerminated.WaitAsync(LocalCluster.Patience);
+        Assert.Contains("a majority has lost", ahead.Failed?.What);
+
+        await cluster.StartNodesAsync(Names[..1]);
+        Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));
+    }
+
+    private static void Copy(string from, string to)
+    {
+        using var source = new Microsoft.Data.Sqlite.SqliteConnection($"Data Source={from};Pooling=False");
+        using var target = new Microsoft.Data.Sqlite.SqliteConnection($"Data Source={to};Pooling=False");
+        source.Open();
+        source.BackupDatabase(target);
+    }
+
+    private static Task KillAsync(LocalCluster cluster, IEnumerable<ClusterNode> nodes) => Task.WhenAll(nodes.Select(cluster.KillAsync));
+
+    private static async Task<long> RevisionAsync(ClusterNode node, Consistency level) =>
+        (await node.CatchUpAsync(level, default)).Revision;
+}
