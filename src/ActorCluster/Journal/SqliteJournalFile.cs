@@ -154,6 +154,16 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
 
             return use();
         }
+        catch (SqliteException cause) when (SqliteDamage.IsReportedBy(cause) && !_isInMemory && _connection is { DataSource: var path })
+        {
+            Close();
+            if (SqliteDamage.IsConfirmed(path))
+            {
+                throw;
+            }
+
+            throw new SqliteException($"the disk has failed to read {path} ({cause.Message})", raw.SQLITE_IOERR);
+        }
         catch
         {
             if (_isInMemory)

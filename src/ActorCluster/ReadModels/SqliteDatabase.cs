@@ -31,7 +31,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     /// <summary>Does some work in a transaction. A failure closes the connection; the next work opens another.</summary>
     /// <param name="work">Calls <see cref="Execute"/> and <see cref="Ask"/>, and returns soon.</param>
     /// <exception cref="SqliteException">The database cannot be used; nothing of the work is done.</exception>
-    /// <exception cref="ProjectionException">It was damaged, and is deleted: all of it can be made again.</exception>
+    /// <exception cref="ProjectionException">It was damaged, and an empty one takes its place.</exception>
     public override void Write(Action work)
     {
         lock (_gate)
@@ -48,10 +48,15 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
                 Transact(work);
                 isDone = true;
             }
-            catch (SqliteException damage) when (damage.SqliteErrorCode is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB)
+            catch (SqliteException damage) when (SqliteDamage.IsReportedBy(damage))
             {
                 Close();
-                DeleteFiles(file);
+                if (!SqliteDamage.IsConfirmed(file))
+                {
+                    throw;
+                }
+
+                PutAside();
                 throw new ProjectionException($"{file} was damaged and is made anew from the log: {damage.Message}", damage);
             }
             finally
@@ -76,7 +81,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
                 Attach(other, "next");
                 Transact(work);
             }
-            catch (SqliteException damage) when (damage.SqliteErrorCode is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB)
+            catch (SqliteException damage) when (SqliteDamage.IsReportedBy(damage))
             {
                 // Either file may be the damaged one, and the other costs less.
                 Close();
@@ -171,6 +176,21 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private static partial Regex TableOfProjection();
 
     private ProjectionTables Tables => new(this, _connection!, _transaction!);
+
+    /// <summary>Live tables may hold rows whose events are removed, so a person gets the chance to recover them.</summary>
+    private void PutAside()
+    {
+        if (LiveFile is null)
+        {
+            DeleteFiles($"{file}.damaged");
+            foreach (var suffix in new[] { "-wal", "" }.Where(suffix => File.Exists(file + suffix)))
+            {
+                File.Move(file + suffix, $"{file}.damaged{suffix}");
+            }
+        }
+
+        DeleteFiles(file);
+    }
 
     private void Transact(Action work)
     {

@@ -12,7 +12,7 @@ namespace ActorCluster.Shared;
 internal sealed class SharedFile : IDisposable
 {
     public const string Remedy =
-        "If it is damaged, stop the node and move the file away: the node gets from the others all that they have";
+        "Restart the node. If the file is damaged then too, stop it and move the file away: it gets all that the others have";
 
     private const string Schema = """
         PRAGMA journal_mode = WAL;
