@@ -30,8 +30,8 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
     public static BackupRestore? Find(NodeSettings settings)
     {
         var path = PathOf(settings);
-        return File.Exists(path) ? new BackupRestore(settings, new BackupFile(path))
-            : File.Exists(path + BackupFile.PartSuffix) ? throw new FormatException($"the restore of {path} has not finished")
+        return DiskPath.Exists(path) ? new BackupRestore(settings, new BackupFile(path))
+            : DiskPath.Exists(path + BackupFile.PartSuffix) ? throw new FormatException($"the restore of {path} has not finished")
             : null;
     }
 

@@ -22,6 +22,7 @@ internal sealed partial class MemberActor
 
     private MemberMessage.Recovered? _recovered;
     private SnapshotMessage.Loaded? _loaded;
+    private Exception? _snapshotFailure;
     private bool _hasLookedForBackup;
     private int _journals = 1;
     private TimeSpan _pause = FirstPause;
@@ -37,7 +38,7 @@ internal sealed partial class MemberActor
                 BeginOnceRead();
                 break;
             case SnapshotMessage.Loaded loaded:
-                _loaded = loaded;
+                (_loaded, _snapshotFailure) = (loaded, _snapshotFailure ?? loaded.ReadFailure);
                 BeginOnceRead();
                 break;
             case MemberMessage.JournalFailed failed:
@@ -92,6 +93,12 @@ internal sealed partial class MemberActor
         {
             _log.Warning("{0} is not used: the journal's {1} does not hold its last entry", newer, recovered.Log);
             _snapshots.Tell(new SnapshotMessage.LoadNewest(newer.Id), Self);
+            return;
+        }
+
+        if (loaded.Info is null && _snapshotFailure is not null && recovered.Log.Base != EntryId.Zero)
+        {
+            _parts.Fault.Report("no snapshot can be read: start the node again, and repair it if its disk keeps failing", _snapshotFailure);
             return;
         }
 

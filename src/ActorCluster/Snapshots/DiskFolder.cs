@@ -13,7 +13,7 @@ internal sealed partial class DiskFolder(string path) : ISnapshotFolder
 
     /// <inheritdoc />
     public IReadOnlyList<string> Names() =>
-        Directory.Exists(path) ? [.. Directory.EnumerateFiles(path).Select(file => System.IO.Path.GetFileName(file))] : [];
+        DiskPath.Exists(path) ? [.. Directory.EnumerateFiles(path).Select(file => System.IO.Path.GetFileName(file))] : [];
 
     /// <inheritdoc />
     public Stream Open(string name) => new FileStream(

@@ -82,7 +82,8 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     private SnapshotMessage.Loaded LoadNewest(SnapshotId? olderThan)
     {
         IReadOnlyList<SnapshotId> ids = [];
-        Try("the snapshots cannot be listed", () => ids = _files.List());
+        const string Unlisted = "the snapshots cannot be listed";
+        Exception? readFailure = Try(Unlisted, () => ids = _files.List()) ? null : new IOException(Unlisted);
         foreach (var id in ids.Where(id => olderThan is not { } bound || id.Last.Index < bound.Last.Index))
         {
             try
@@ -92,15 +93,16 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
                 var eventFileBytes = 0L;
                 Try("the files of events cannot be measured", () => eventFileBytes = _events.CountBytes());
-                return new SnapshotMessage.Loaded(info, state) { EventFileBytes = eventFileBytes };
+                return new SnapshotMessage.Loaded(info, state) { EventFileBytes = eventFileBytes, ReadFailure = readFailure };
             }
             catch (Exception cause) when (IsOfTheDisk(cause) || cause is FormatException)
             {
                 _log.Warning("{0} is passed over: {1}", _files.PathOf(id), cause.Message);
+                readFailure ??= cause is FormatException or FileNotFoundException ? null : cause;
             }
         }
 
-        return new SnapshotMessage.Loaded(null, null);
+        return new SnapshotMessage.Loaded(null, null) { ReadFailure = readFailure };
     }
 
     private SnapshotMessage Load(SnapshotInfo info)

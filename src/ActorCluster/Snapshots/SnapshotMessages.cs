@@ -24,6 +24,9 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     {
         /// <summary>The size of all event files, also those of older snapshots; only for <see cref="LoadNewest"/>.</summary>
         public long EventFileBytes { get; init; }
+
+        /// <summary>Why one could not be read that may well be whole.</summary>
+        public Exception? ReadFailure { get; init; }
     }
 
     /// <summary>Read this snapshot; answered with <see cref="Loaded"/> or <see cref="NotLoaded"/>.</summary>
