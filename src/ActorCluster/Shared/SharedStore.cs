@@ -12,9 +12,11 @@ namespace ActorCluster.Shared;
 /// The durable store of Akka.DistributedData, in the node's own SQLite file. It confirms a change once that is on the disk. Changes that
 /// come while others are written share the next transaction; of several changes of one key only the last is written.
 /// </summary>
-internal sealed class SharedStore : ReceiveActor
+internal sealed class SharedStore : ReceiveActor, IWithTimers
 {
     internal const string FileKey = "actorcluster-file";
+
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<string, SharedState> _states = new(StringComparer.Ordinal);
@@ -22,6 +24,7 @@ internal sealed class SharedStore : ReceiveActor
     private readonly string _path;
     private SharedFile? _file;
     private bool _isWriting;
+    private bool _isFailing;
 
     /// <param name="config"><c>akka.cluster.distributed-data.durable</c>.</param>
     public SharedStore(Config config)
@@ -30,7 +33,10 @@ internal sealed class SharedStore : ReceiveActor
         Receive<LoadAll>(_ => Load());
         Receive<Store>(Keep);
         Receive<WriteEnded>(End);
+        Receive<WriteAgain>(_ => Write());
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>False if an application keeps durable data of its own with Akka.DistributedData.</summary>
     public static bool IsUsedBy(ActorSystem system) =>
@@ -102,7 +108,8 @@ internal sealed class SharedStore : ReceiveActor
 
     private void End(WriteEnded ended)
     {
-        _isWriting = false;
+        var wasFailing = _isFailing;
+        (_isWriting, _isFailing) = (false, ended.Failure is not null);
         foreach (var reply in ended.Replies)
         {
             reply.ReplyTo.Tell(ended.Failure is null ? reply.SuccessMessage : reply.FailureMessage);
@@ -114,18 +121,25 @@ internal sealed class SharedStore : ReceiveActor
             return;
         }
 
-        _log.Error(ended.Failure, "Shared data cannot be written to {0}", _path);
+        if (!wasFailing)
+        {
+            _log.Error(ended.Failure, "Shared data cannot be written to {0}; this is tried again each second", _path);
+        }
+
         foreach (var (key, state) in ended.States)
         {
             _states.TryAdd(key, state);
         }
 
-        // What nobody waits for goes with the next change.
+        // Reads show these states already.
+        Timers.StartSingleTimer(nameof(WriteAgain), new WriteAgain(), PauseAfterFailure);
         if (_replies.Count > 0)
         {
             Write();
         }
     }
+
+    private sealed record WriteAgain;
 
     private sealed record WriteEnded(
         IReadOnlyList<StoreReply> Replies, IReadOnlyList<KeyValuePair<string, SharedState>> States, Exception? Failure);
