@@ -53,9 +53,10 @@ public sealed partial class ClusterNode : IReplica
         _namedClusterId = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _view = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
         var clock = ClusterClock.Of(system.Scheduler);
+        var stall = new ApplyStall(_view, () => _ = StepAsideAsync());
         Checkup = new NodeCheckup(settings, system.Log)
         {
-            OtherWarnings = () => [.. clock.Warnings(_view.Machine.UnixMs), .. features.Check()],
+            OtherWarnings = () => [.. clock.Warnings(_view.Machine.UnixMs), .. features.Check(), .. stall.Check()],
         };
         Gate = new AccessGate(this);
         _fault = new NodeFault(system);

@@ -113,7 +113,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            var problem = $"this node cannot read a file of events, ask another node: {cause.Message}";
+            var problem = $"this node cannot read a file of events or sagas, ask another node: {cause.Message}";
             view.Warn(problem, read.EnqueuedAt);
             read.Fail(problem, isOfDisk: true);
             return null;
