@@ -38,7 +38,6 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
 
         string[] own = kind is null ? [.. s_kinds.Keys, .. s_kinds["action"]] : [kind, .. s_kinds[kind]];
         Object(fields, place, ["name", "when", .. own]);
-        definition = WithChildOutputsChecked(definition);
         definition = kind switch
         {
             "sleep" => definition.Add(SagaStep.Waiting(Name, SagaWait.Timer) with { Duration = Duration(kind) }),
@@ -77,19 +76,6 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
             call["body"],
             headers.ToDictionary(header => header.Key, header => Text(headers, header.Key, $"{place}.headers")),
             OptionalText(call, "breaker", place));
-    }
-
-    /// <summary>Only a start is refused, so that a node with such a definition in its files still runs the others.</summary>
-    private SagaDefinition WithChildOutputsChecked(SagaDefinition before)
-    {
-        // The placeholders in the definition of a child mean the child's own steps.
-        var templates = fields.Select(field => field is ("saga", JsonObject child) ? child["input"] : field.Value);
-        var problem = new Lazy<string?>(() => templates
-            .Select(template => SagaCallCheck.ChildOutputProblem(template, before.Steps)).FirstOrDefault(each => each is not null));
-        return before with
-        {
-            Checks = [.. before.Checks, input => input is not null && problem.Value is { } why ? $"{place}: {why}" : null],
-        };
     }
 
     private SagaStep Action()

@@ -70,22 +70,6 @@ internal static partial class SagaCallCheck
         .Select(each => (Unknown(each.Text, isUrl: false) ?? Missing(each.Text, done, input)) is { } why ? $"{each.Place}: {why}" : null)
         .FirstOrDefault(problem => problem is not null) ?? FieldProblem(template, place);
 
-    /// <summary>Names a placeholder that takes from an inline child's output what none of its steps gives; null for none.</summary>
-    public static string? ChildOutputProblem(JsonNode? template, IEnumerable<SagaStep> steps)
-    {
-        foreach (var placeholder in Texts(template, "").SelectMany(each => SagaTemplate.Placeholder().Matches(each.Text)))
-        {
-            if (placeholder.Groups[1].Value.Split('.', '[') is ["outputs", var step, var inner, ..]
-                && steps.FirstOrDefault(each => each.Name == step)?.Child?.Inline?.Steps.Select(each => each.Name) is { } names
-                && !names.Contains(inner))
-            {
-                return $"{placeholder.Value} names no step of that child saga; there are {string.Join(", ", names)}";
-            }
-        }
-
-        return null;
-    }
-
     private static string? KeyOf(HttpStepRequest request) =>
         request.Headers.FirstOrDefault(header => HttpStepHeader.IsIdempotencyKey(header.Key)).Value;
 

@@ -64,22 +64,6 @@ public class MissingValuesTests(SagaHost host)
         "there is no value for {input.to}",
         host.StartAsync(Go + ",{'name':'ship','saga':{" + Shipping + input + "}}", new { address = 1 }));
 
-    [Theory]
-    [InlineData("'sleep':'1ms','when':{'value':'{outputs.ship.paid}','exists':true}")]
-    [InlineData("'action':{'url':'@/pay','body':['{outputs.ship.paid}']}")]
-    public Task An_output_that_no_step_of_an_inline_child_has_is_refused_at_the_start(string use) => RefusedAsync(
-        "{outputs.ship.paid} names no step of that child saga; there are x",
-        host.StartAsync("{'name':'ship','saga':{" + Shipping + "}},{'name':'b'," + use + "}", new { to = 1 }));
-
-    [Fact]
-    public async Task An_inline_child_may_have_a_step_with_the_name_of_an_earlier_child()
-    {
-        const string Inner = "{'name':'ship','sleep':'1ms'},{'name':'y','sleep':'1ms','when':{'value':'{outputs.ship.n}','exists':true}}";
-        const string Next = "{'name':'b','saga':{'input':{'a':'{outputs.ship.x}'},'definition':{'name':'d','steps':[" + Inner + "]}}}";
-        var saga = await host.RunAsync("{'name':'ship','saga':{" + Shipping + "}}," + Next, new { to = 1 });
-        Assert.Equal(SagaStatus.Completed, saga.Status);
-    }
-
     [Fact]
     public Task A_key_without_a_name_is_refused_at_the_start() => RefusedAsync(
         "the key '{input.k}' is empty",
