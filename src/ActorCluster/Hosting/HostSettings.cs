@@ -25,8 +25,8 @@ internal static class HostSettings
     /// <summary>What stands directly in these is named by users.</summary>
     private static readonly HashSet<string> NamedByUsers = ["members", "read-models", "columns", "breakers", "secrets"];
 
-    /// <summary>These say where the data are.</summary>
-    private static readonly string[] PlacesOfData = ["actorcluster.\"data-directory\"", "actorcluster.\"journal\""];
+    /// <summary>These say where the data are, and whose.</summary>
+    private static readonly string[] PlacesOfData = ["data-directory", "journal", "read-model-store", "cluster-name"];
 
     /// <summary>Of several spellings of a key, that of the latest source counts.</summary>
     /// <exception cref="SettingsException">Two spellings leave in doubt where the data are.</exception>
@@ -77,7 +77,7 @@ internal static class HostSettings
     {
         // Earlier releases took the last spelling in the alphabet. After an upgrade the node must not begin anew in another place.
         var (latest, taken) = (spellings.OrderBy(each => SourceOf(each.Key, host)).Last(), spellings.Last());
-        return latest.Value != taken.Value && PlacesOfData.Any(place => latest.Path.StartsWith(place, StringComparison.Ordinal))
+        return latest.Value != taken.Value && PlacesOfData.Contains(latest.Path.Split('.')[1].Trim('"'))
             ? throw new SettingsException(
                 [new SettingsError(latest.Key, null, $"differs from {taken.Key}, where the data may be: spell both alike, or remove one")])
             : latest.Value;
