@@ -56,7 +56,9 @@ internal static class SalvagedState
         }
         catch (Exception cause) when (cause is SqliteException or SerializationException or InvariantViolation)
         {
-            throw new FormatException($"{file} cannot be read: {cause.Message}", cause);
+            var mayNeedWrites = cause is SqliteException sqlite && !SqliteDamage.IsReportedBy(sqlite);
+            var advice = mayNeedWrites ? " If the folder is read-only, salvage a copy of it" : "";
+            throw new FormatException($"{file} cannot be read: {cause.Message}{advice}", cause);
         }
     }
 

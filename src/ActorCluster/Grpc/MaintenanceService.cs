@@ -109,7 +109,8 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
                 ? node.CatchUpAsync(Consistency.Linearizable, stalled.Token)
                 : node.CatchUpAsync(stalled.Token));
         }
-        catch (ReadUnavailableException) when (!node.WhenServing.IsCompleted)
+        catch (ReadUnavailableException) when (
+            node is { WhenServing.IsCompleted: false, View.Member.Leader: null, Settings.Journal.IsFile: true })
         {
             throw new ReadUnavailableException(
                 "this node has had no majority since its start; if that is lost for good, use 'actorcluster snapshot salvage'");

@@ -31,9 +31,10 @@ public sealed class StoppedData : IDisposable
             using var claim = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.None);
             return false;
         }
-        catch (IOException)
+        catch (IOException cause)
         {
-            return true;
+            const int ReadOnlyFileSystem = 30;
+            return cause.HResult != ReadOnlyFileSystem;
         }
     }
 
