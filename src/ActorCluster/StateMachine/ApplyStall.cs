@@ -20,11 +20,13 @@ internal sealed class ApplyStall(NodeView view, Action stepAside)
     {
         var applied = view.Machine.Applied.Index;
         (_checks, _applied) = (applied == _applied && applied < view.Member.Commit ? _checks + 1 : 0, applied);
-        if (_checks > 0 && _checks % ChecksUntilStalled == 0)
+        if (_checks < ChecksUntilStalled)
         {
-            stepAside();
+            return [];
         }
 
-        return _checks < ChecksUntilStalled ? [] : ["this node has applied nothing for a while: it loads a snapshot, or its disk hangs"];
+        // At each check, because a member with a high priority is handed leadership back.
+        stepAside();
+        return ["this node has applied nothing for a while: it loads a snapshot, or its disk hangs"];
     }
 }
