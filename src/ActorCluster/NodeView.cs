@@ -156,7 +156,7 @@ internal sealed class NodeView(NodeId name)
             member.Term,
             member.Leader,
             member.Last,
-            member.Commit,
+            Committed(member, machine),
             machine.Applied.Index,
             machine.Revision,
             member.Configuration.Voters,
@@ -168,6 +168,10 @@ internal sealed class NodeView(NodeId name)
             Warnings = [.. Warnings(now, machine.StuckSagas)],
         };
     }
+
+    /// <summary>After a restart the state is ahead of what the rules know to be committed.</summary>
+    public static LogIndex Committed(MemberPart member, MachinePart machine) =>
+        member.Commit > machine.Applied.Index ? member.Commit : machine.Applied.Index;
 
     private IEnumerable<string> Warnings(TimeSpan now, int stuckSagas)
     {

@@ -18,7 +18,7 @@ internal sealed class AuthView
     /// </summary>
     public Task<bool> WhenRecovered => _recovered.Task;
 
-    /// <param name="unapplied">The entries after the state that it starts with; null if the node lacks a part of the cluster's past.</param>
+    /// <param name="unapplied">The entries after its first state; null if the node lacks a part of the cluster's past.</param>
     public void Recovered(IReadOnlyList<Entry>? unapplied) =>
         _recovered.TrySetResult(unapplied is not null && !unapplied.Any(AuthTranslation.MayChangeAuth));
 

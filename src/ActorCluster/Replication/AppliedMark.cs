@@ -37,8 +37,11 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
                 Path.Combine(folder, "applied"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
             var length = RandomAccess.Read(_file, bytes, 0);
             var id = new EntryId(new Term(BitConverter.ToInt64(bytes, 16)), new LogIndex(BitConverter.ToInt64(bytes, 24)));
-            found = bytes.AsSpan(0, length).SequenceEqual(Encode(id)) && state.Log.Holds(id) ? id : null;
-            _written = found?.Index;
+
+            // A follower applies before its own flush. What it has of the same leader's entries is committed all the same.
+            var last = id.Term == state.Log.Last.Term && id.Index > state.Log.Last.Index ? state.Log.Last : id;
+            found = bytes.AsSpan(0, length).SequenceEqual(Encode(id)) && state.Log.Holds(last) ? last : null;
+            _written = found == id ? id.Index : null;
         });
         return found;
     }

@@ -78,7 +78,7 @@ internal sealed class SnapshotLedger
     public SnapshotId? Persisted() => Persisted(_persisted);
 
     /// <summary>
-    /// A snapshot that the rules have not been told of, and whose last entry they call committed. After its disk has failed a member's
+    /// A snapshot that the rules have not been told of, and whose last entry they call committed. After a restart or a failed write the
     /// state machine is ahead of them: they hear of its snapshots once they have caught up.
     /// </summary>
     public bool TryTell(LogIndex committed, out SnapshotInfo info) =>

@@ -60,7 +60,7 @@ internal sealed class SagaArchive(string folder, ILoggingAdapter log) : ISagaArc
             // The last one is how .NET reports a limit on the size of files.
             if (!_isFailing)
             {
-                log.Warning("Sagas that end while {0} cannot be written stay in memory until the node restarts: {1}", folder, cause.Message);
+                log.Warning("Sagas that end while {0} cannot be written stay in memory until a restart: {1}", folder, cause.Message);
             }
 
             _isFailing = true;

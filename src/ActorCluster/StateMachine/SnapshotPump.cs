@@ -50,7 +50,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     public bool IsBusy { get; private set; }
 
     /// <summary>Counts what was applied, and begins a snapshot where enough was.</summary>
-    public void Applied(IReadOnlyList<Entry> entries, ReplicatedState state)
+    /// <param name="isReplay">No leader has confirmed them since the node's start, so they only count.</param>
+    public void Applied(IReadOnlyList<Entry> entries, ReplicatedState state, bool isReplay = false)
     {
         _entries += entries.Count;
         for (var i = 0; i < entries.Count; i++)
@@ -64,7 +65,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         var isDue = (_entries >= settings.Entries || _bytes >= settings.Bytes)
             && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes);
         isDue |= state.Applied.Index > _unusable;
-        if (IsBusy || _filing is not null || !(isDue || FreesMuch(state.EventArchive.UsedBytes)))
+        if (isReplay || IsBusy || _filing is not null || !(isDue || FreesMuch(state.EventArchive.UsedBytes)))
         {
             return;
         }

@@ -44,7 +44,7 @@ internal sealed class StateMachineActor(
                 _waiting.Enqueue(message);
                 break;
             case MachineMessage.Apply apply:
-                Apply(apply.Entries);
+                Apply(apply.Entries, isReplay: false);
                 break;
             case MachineMessage.AnswerReads reads:
                 _reads.Add(reads, _state);
@@ -84,7 +84,7 @@ internal sealed class StateMachineActor(
         _hasState = true;
         foreach (var entries in begin.Committed.Chunk(RuleRunner.MaxEntriesApplied).TakeWhile(_ => _hasState))
         {
-            Apply(entries);
+            Apply(entries, isReplay: true);
         }
 
         if (_hasState)
@@ -150,7 +150,7 @@ internal sealed class StateMachineActor(
         SayWhatIsApplied();
     }
 
-    private void Apply(IReadOnlyList<Entry> entries)
+    private void Apply(IReadOnlyList<Entry> entries, bool isReplay)
     {
         var began = _clock.HighResMonotonicClock;
         for (var i = 0; i < entries.Count; i++)
@@ -164,7 +164,7 @@ internal sealed class StateMachineActor(
 
         view.Applies.Record(_clock.HighResMonotonicClock - began);
         SayWhatIsApplied();
-        _pump.Applied(entries, _state);
+        _pump.Applied(entries, _state, isReplay);
     }
 
     private void SayWhatIsApplied()

@@ -28,6 +28,7 @@ public sealed class AppliedMarkSpec
 
         var alone = cluster.Start(leader.Name);
         Assert.Equal(26, await RevisionAsync(alone, Consistency.Local));
+        Assert.Equal(alone.Status().Applied, alone.Status().Commit);
 
         await cluster.StartNodesAsync(Names.Except([leader.Name]));
         await alone.Keys.PutAsync("k", "v");
@@ -54,13 +55,29 @@ public sealed class AppliedMarkSpec
     }
 
     [Fact]
+    public async Task A_mark_ahead_of_the_journal_counts_for_what_the_journal_has_of_its_term()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..2], "");
+        var journal = Path.Combine(_folder, "n1", "journal.db");
+        await cluster.Nodes[0].Keys.PutAsync("k", "stored");
+        Copy(journal, $"{journal}.copy");
+        await cluster.Nodes[0].Keys.PutAsync("k", "only applied");
+        await KillAsync(cluster, cluster.Nodes);
+        Copy($"{journal}.copy", journal);
+
+        Assert.Equal(2, await RevisionAsync(cluster.Start(Names[0]), Consistency.Local));
+    }
+
+    [Fact]
     public async Task A_node_stops_once_if_the_majority_has_lost_what_it_applied()
     {
         await using var cluster = await LocalCluster.OpenAsync(_folder, Names, "");
         await cluster.Nodes[0].Keys.PutAsync("k", "kept");
+        await WhenStoredAsync(cluster.Nodes[0]);
         var journals = Array.ConvertAll(Names[1..], name => Path.Combine(_folder, name.Name, "journal.db"));
         Array.ForEach(journals, journal => Copy(journal, $"{journal}.copy"));
         await cluster.Nodes[0].Keys.PutAsync("k", "lost");
+        await WhenStoredAsync(cluster.Nodes[0]);
         await KillAsync(cluster, cluster.Nodes);
         Array.ForEach(journals, journal => Copy($"{journal}.copy", journal));
         await cluster.StartNodesAsync(Names[1..]);
@@ -85,4 +102,9 @@ public sealed class AppliedMarkSpec
 
     private static async Task<long> RevisionAsync(ClusterNode node, Consistency level) =>
         (await node.CatchUpAsync(level, default)).Revision;
+
+    /// <summary>Waits until all journals have what a node knows: a write is answered once two have it.</summary>
+    private Task WhenStoredAsync(ClusterNode node) => Eventually.HoldsAsync(
+        "all have stored it",
+        () => Names.All(name => StoppedJournal.Read(Path.Combine(_folder, name.Name))!.Last.Index >= node.Status().Last));
 }
