@@ -8,7 +8,7 @@ internal static class DataErrorMessages
     /// <summary>Comes before any advice to repair: the majority may have the wrong backup or none, and a repair copies its data.</summary>
     public const string AfterRestore =
         "If the cluster was just restored, its members began with different backups, or some with none: do not repair, but stop all "
-        + "nodes, move their data directories aside, and restore the same file on every machine";
+        + "nodes, move their data directories aside, and restore the same file on every machine, which drops all later writes";
 
     /// <summary>The data are not this member's own last ones.</summary>
     /// <param name="settings">The node's.</param>
