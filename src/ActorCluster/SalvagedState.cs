@@ -3,6 +3,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
 using ActorCluster.Machine;
+using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
@@ -18,54 +19,75 @@ internal static class SalvagedState
 {
     /// <param name="nodeFolder">Its data are not changed.</param>
     /// <param name="scratchFolder">Takes ended sagas, which need not fit into memory.</param>
+    /// <param name="onLoss">Hears why the state will be older than the node's was. It can throw to prevent that.</param>
     /// <exception cref="FormatException">The folder is in use, or does not hold a whole state.</exception>
-    public static ReplicatedState Read(string nodeFolder, string scratchFolder)
+    public static ReplicatedState Read(string nodeFolder, string scratchFolder, Action<string> onLoss)
     {
-        var log = LogIn(nodeFolder);
+        if (StoppedData.IsInUse(nodeFolder) is true)
+        {
+            throw new FormatException($"{nodeFolder} is in use: stop its node first");
+        }
+
+        var files = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(nodeFolder)));
+        var (journal, problem) = JournalIn(nodeFolder);
+        if (journal is null && files.List().Count == 0)
+        {
+            throw new FormatException(problem);
+        }
+
         var sagas = new SagaArchive(scratchFolder, Akka.Event.NoLogger.Instance);
-        var state = SnapshotFor(log, new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(nodeFolder))), sagas);
+        var state = NewestSnapshot(journal?.Log, files, sagas);
         state.Use(sagas);
-        foreach (var entry in log.Slice(state.Applied.Index.Next, log.Last.Index))
+        var rest = journal?.Log is { } log && log.Holds(state.Applied) ? log.Slice(state.Applied.Index.Next, log.Last.Index) : [];
+        foreach (var entry in rest)
         {
             Apply(entry, state);
+        }
+
+        if ((problem ?? Shortfall(journal!, state, nodeFolder)) is { } loss)
+        {
+            onLoss(loss);
         }
 
         return state;
     }
 
-    private static RaftLog LogIn(string folder)
+    private static (PersistedState? Journal, string? Problem) JournalIn(string folder)
     {
         var file = DataDirectory.JournalFile(folder);
-        if (!File.Exists(file))
+        if (!DiskPath.Exists(file))
         {
-            throw new FormatException(
-                $"{folder} has no journal.db: give one node's own folder, such as data/n1. A journal in a database server is not read");
-        }
-
-        if (StoppedData.IsInUse(folder) is true)
-        {
-            throw new FormatException($"{folder} is in use: stop its node first");
+            return (null, $"{folder} has no journal.db: it is not one node's own folder, such as data/n1, or the journal is in a server");
         }
 
         try
         {
             WriteAheadLogCheck.Run(file);
-            return StoppedJournal.Fold(file, whole => whole)?.Log is { Last.Index.Value: > 0 } log
-                ? log
-                : throw new FormatException($"{file} has no entries: this node never got its cluster's data");
+            return StoppedJournal.Fold(file, whole => whole) is { Log.Last.Index.Value: > 0 } journal
+                ? (journal, null)
+                : (null, $"{file} has no entries");
         }
         catch (Exception cause) when (cause is SqliteException or SerializationException or InvariantViolation)
         {
-            var mayNeedWrites = cause is SqliteException sqlite && !SqliteDamage.IsReportedBy(sqlite);
-            var advice = mayNeedWrites ? " If the folder is read-only, salvage a copy of it" : "";
-            throw new FormatException($"{file} cannot be read: {cause.Message}{advice}", cause);
+            var isDamage = cause is not SqliteException sqlite || SqliteDamage.IsReportedBy(sqlite);
+            var advice = isDamage ? "" : "; it needs its journal.db-wal, in a folder that can be written";
+            return (null, $"{file} cannot be read: {cause.Message.TrimEnd('.')}{advice}");
         }
     }
 
-    private static ReplicatedState SnapshotFor(RaftLog log, SnapshotFiles files, SagaArchive sagas)
+    private static string? Shortfall(PersistedState journal, ReplicatedState state, string folder)
     {
-        var problem = $"{files.Path} has no whole snapshot from which the log after entry {log.Base.Index} goes on";
-        foreach (var id in files.List().Where(id => log.Holds(id.Last)))
+        var applied = Math.Max(state.Applied.Index.Value, AppliedMark.In(folder, journal.KnownPeers.DataId)?.Index.Value ?? 0);
+        return applied > journal.Log.Last.Index.Value
+            ? $"the journal ends at entry {journal.Log.Last.Index}, but the node had applied {applied}: journal.db-wal may be missing"
+            : null;
+    }
+
+    /// <summary>The newest whole one from which the log goes on, or that is ahead of the log.</summary>
+    private static ReplicatedState NewestSnapshot(RaftLog? log, SnapshotFiles files, SagaArchive sagas)
+    {
+        var problem = $"{files.Path} has no whole snapshot that fits the journal";
+        foreach (var id in files.List().Where(id => log is null || log.Holds(id.Last) || id.Last.CompareTo(log.Last) > 0))
         {
             try
             {
@@ -77,7 +99,7 @@ internal static class SalvagedState
             }
         }
 
-        return log.Base == EntryId.Zero ? new ReplicatedState() : throw new FormatException(problem);
+        return log?.Base == EntryId.Zero ? new ReplicatedState() : throw new FormatException(problem);
     }
 
     private static void Apply(Entry entry, ReplicatedState state)

@@ -30,15 +30,25 @@ internal static class SnapshotCommand
     {
         var from = new Option<DirectoryInfo>("--from") { Description = "A stopped node's own folder, such as data/n1", Required = true };
         var output = CommandRun.OutputOption();
-        var command = new Command("salvage", "Makes a backup from one node's folder, if the majority is lost") { Backup, from, output };
+        var force = new Option<bool>("--force") { Description = "Take an older state if the journal is short, damaged or missing" };
+        var command = new Command("salvage", "Makes a backup from one node's folder, if the majority is lost")
+        {
+            Backup, from, force, output,
+        };
         command.SetAction((parsed, _) => CommandRun.GuardAsync(async () =>
         {
             var path = PathToWrite(parsed.GetValue(Backup)!);
-            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, Path.GetDirectoryName(path)!);
+            if (File.Exists(path))
+            {
+                throw new FormatException($"{path} exists, and may hold more than this member has: give a new name");
+            }
+
+            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, Path.GetDirectoryName(path)!, loss => Console.Error.WriteLine(
+                parsed.GetValue(force) ? $"warning: {loss}" : throw new FormatException($"{loss}. --force takes what is left")));
             var backup = await Interruption.AllowCleanupAsync(
                 stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask())));
             await Console.Error.WriteLineAsync(
-                $"warning: this member's log ends in term {state.Applied.Term} with entry {state.Applied.Index}. "
+                $"warning: the backup ends in term {state.Applied.Term} with entry {state.Applied.Index}. "
                 + "Later writes are missing, as are registers, shared data and rows whose source is gone");
             return PrintoutOf(backup).PrintAs(parsed.GetValue(output));
         }));

@@ -15,6 +15,7 @@ namespace ActorCluster.Replication;
 /// </summary>
 internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter log)
 {
+    private const string Name = "applied";
     private const int Bytes = 36;
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
@@ -23,6 +24,10 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
     private Guid _dataId;
     private LogIndex? _written;
     private bool _hasWarned;
+
+    /// <summary>The mark in the folder of a stopped node; null if there is none for these data.</summary>
+    public static EntryId? In(string folder, Guid dataId) =>
+        Path.Combine(folder, Name) is var path && File.Exists(path) ? Decode(File.ReadAllBytes(path), dataId) : null;
 
     /// <summary>Opens the file, which is kept up to date from now on.</summary>
     /// <returns>The marked entry if the log holds it. Then all entries before it are committed too (§5.3).</returns>
@@ -34,13 +39,15 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         {
             _dataId = state.KnownPeers.DataId;
             _file = File.OpenHandle(
-                Path.Combine(folder, "applied"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-            var length = RandomAccess.Read(_file, bytes, 0);
-            var id = new EntryId(new Term(BitConverter.ToInt64(bytes, 16)), new LogIndex(BitConverter.ToInt64(bytes, 24)));
+                Path.Combine(folder, Name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            if (Decode(bytes[..RandomAccess.Read(_file, bytes, 0)], _dataId) is not { } id)
+            {
+                return;
+            }
 
             // A follower applies before its own flush. What it has of the same leader's entries is committed all the same.
             var last = id.Term == state.Log.Last.Term && id.Index > state.Log.Last.Index ? state.Log.Last : id;
-            found = bytes.AsSpan(0, length).SequenceEqual(Encode(id)) && state.Log.Holds(last) ? last : null;
+            found = state.Log.Holds(last) ? last : null;
             _written = found == id ? id.Index : null;
         });
         return found;
@@ -78,16 +85,20 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
     {
         if (_file is { IsClosed: false })
         {
-            RandomAccess.Write(_file, Encode(id), 0);
+            RandomAccess.Write(_file, Encode(id, _dataId), 0);
             _written = id.Index;
         }
     });
 
     private void Close() => Use(() => _file?.Dispose());
 
-    private byte[] Encode(EntryId id)
+    private static EntryId? Decode(byte[] bytes, Guid dataId) => bytes.Length == Bytes
+        && new EntryId(new Term(BitConverter.ToInt64(bytes, 16)), new LogIndex(BitConverter.ToInt64(bytes, 24))) is var id
+        && bytes.AsSpan().SequenceEqual(Encode(id, dataId)) ? id : null;
+
+    private static byte[] Encode(EntryId id, Guid dataId)
     {
-        byte[] content = [.. _dataId.ToByteArray(), .. MemoryMarshal.AsBytes<long>([id.Term.Value, id.Index.Value])];
+        byte[] content = [.. dataId.ToByteArray(), .. MemoryMarshal.AsBytes<long>([id.Term.Value, id.Index.Value])];
         return [.. content, .. BitConverter.GetBytes(Crc32C.Of(content))];
     }
 

@@ -59,7 +59,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public async Task A_shortened_log_without_its_snapshots_gives_no_backup()
+    public async Task Snapshots_without_a_journal_need_force_and_a_shortened_log_needs_a_snapshot()
     {
         await using var node = await ServedNode.AloneAsync("actorcluster { snapshot.entries = 10, raft.compaction.tail-entries = 1 }");
         await Eventually.HoldsAsync("the log is shortened", async () =>
@@ -69,11 +69,38 @@ public sealed class SalvageTests
         });
         await node.Node.Keys.PutAsync("k", "v");
         await node.StopAsync();
+        var (journal, backup) = (Path.Combine(node.Folder, "n1", "journal.db"), Path.Combine(node.Folder, "backup"));
+        File.Move(journal, $"{journal}.away");
+        Assert.Contains("--force takes", (await SalvageAsync(node, "n1")).Error);
+        await SalvageAsync(node, "n1", "--force");
+        Assert.True(new Backups.BackupFile(backup).Revision > 1);
+
+        File.Delete(backup);
+        File.Move($"{journal}.away", journal);
         Array.ForEach(Directory.GetFiles(Path.Combine(node.Folder, "n1", "snapshots")), file => File.WriteAllText(file, "damaged"));
 
         Assert.Matches("no whole snapshot.*checksum is wrong", (await SalvageAsync(node, "n1")).Error);
     }
 
-    private static Task<ToolResult> SalvageAsync(ServedNode node, string name) => Tool.RunAsync(
-        OwnProcess.Command("snapshot", "salvage", Path.Combine(node.Folder, "backup"), "--from", Path.Combine(node.Folder, name)));
+    [Fact]
+    public async Task A_journal_that_lacks_its_end_needs_force_and_no_backup_is_replaced()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        var journal = Path.Combine(node.Folder, "n1", "journal.db");
+        await node.Node.Keys.PutAsync("k", "kept");
+        await node.StopAsync();
+        File.Copy(journal, $"{journal}.earlier");
+        await node.StartAsync();
+        await node.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        await node.Node.Keys.PutAsync("k", "lost");
+        await node.StopAsync();
+        File.Move($"{journal}.earlier", journal, overwrite: true);
+
+        Assert.Matches("the node had applied .*--force takes", (await SalvageAsync(node, "n1")).Error);
+        Assert.Contains("revision    2", (await SalvageAsync(node, "n1", "--force")).Output);
+        Assert.Contains("give a new name", (await SalvageAsync(node, "n1", "--force")).Error);
+    }
+
+    private static Task<ToolResult> SalvageAsync(ServedNode node, string name, params string[] more) => Tool.RunAsync(OwnProcess.Command(
+        ["snapshot", "salvage", Path.Combine(node.Folder, "backup"), "--from", Path.Combine(node.Folder, name), .. more]));
 }
