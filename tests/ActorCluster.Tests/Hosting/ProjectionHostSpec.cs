@@ -38,7 +38,9 @@ public sealed class ProjectionHostSpec : IDisposable
             .QueryAsync("SELECT item, total FROM sales", null, 10, Consistency.Linearizable, CancellationToken.None);
         Assert.Null(rejection);
         Assert.Equal(["tea", 3L], Assert.Single(table!.Rows));
-        var status = Assert.Single(host.Services.GetRequiredService<ClusterNode>().ReadModels.Status());
+        var models = host.Services.GetRequiredService<ClusterNode>().ReadModels;
+        await Eventually.HoldsAsync("the status follows the commit", () => models.Status().Single().Position.Value > 0);
+        var status = Assert.Single(models.Status());
         Assert.Equal(("sales", 2, 1), (status.Name, status.Position.Value, status.Skipped));
         Assert.StartsWith("offset 2: The JSON value could not be converted to", status.LastSkipped, StringComparison.Ordinal);
         await host.StopAsync();
