@@ -92,6 +92,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Why this node still has no cluster; otherwise null. Written by the bootstrap's actor.</summary>
     public string? BootstrapObstacle { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Which writes the only voter has found lost at this start; otherwise null. Written by the member's actor.</summary>
+    public string? JournalLoss { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Users and roles.</summary>
     public AuthView Auth { get; } = new();
 
@@ -185,6 +188,17 @@ internal sealed class NodeView(NodeId name)
             yield return obstacle;
         }
 
+        if (JournalLoss is { } loss)
+        {
+            yield return loss;
+        }
+
+        if (_member.Missing is { } missing)
+        {
+            yield return $"the journal lacks entry {missing}, which this node had applied, so it elects only a member that has it. "
+                + "If none has, stop the node and delete the file 'applied' in its folder to give those writes up";
+        }
+
         if (HasSnapshotFailed)
         {
             yield return "the last snapshot could not be written, so the log grows in memory and on disk: the node's log says why";
@@ -201,6 +215,9 @@ internal sealed class NodeView(NodeId name)
     {
         /// <summary>The rules of this member while it leads.</summary>
         public Leader? Leads { get; init; }
+
+        /// <inheritdoc cref="Core.Raft.Role.Missing"/>
+        public EntryId? Missing { get; init; }
     }
 
     private sealed record Warning(string Text, TimeSpan Until);

@@ -34,6 +34,9 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
 
     public Configuration Configuration => Log.Configuration;
 
+    /// <summary>An entry that it had applied, as long as its log ends before that.</summary>
+    public EntryId? Missing => recovered.Applied.CompareTo(Log.Last) > 0 ? recovered.Applied : null;
+
     /// <summary>Its clock, and what rests on it.</summary>
     public MemberTime Time { get; } = new(options, recovered.HardState, seed);
 
@@ -65,7 +68,8 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// Whether it may stand for election: a voter may, and one that its log's last configuration has removed may as long as that is not known to be committed,
     /// because it may be the only one that can commit it (thesis §4.2.2). Its own vote does not count then.
     /// </summary>
-    public bool MayStand => RemovedAt is null && (IsVoterIn(Configuration) || (Configuration.Find(self) is null && IsVoterIn(Log.ConfigurationBefore)));
+    public bool MayStand => RemovedAt is null && Missing is null
+        && (IsVoterIn(Configuration) || (Configuration.Find(self) is null && IsVoterIn(Log.ConfigurationBefore)));
 
     /// <summary>
     /// Whether this very member votes in a configuration. One that was added again under its old name and is still reading how the log began finds its name there,

@@ -24,6 +24,12 @@ public sealed class PersistedState
     /// <summary>The member's log.</summary>
     public RaftLog Log { get; } = new();
 
+    /// <summary>
+    /// An entry that the member has applied, known from outside the journal. It helps to elect nobody who lacks that, itself included.
+    /// While disks keep what they flush, such a candidate cannot win anyway (§5.4.1); so this only matters if a journal has lost its end.
+    /// </summary>
+    public EntryId Applied { get; set; }
+
     /// <summary>The member's id in the configuration.</summary>
     public ulong IdOf(NodeId self) => MemberId ?? MemberInfo.FounderId(self);
 

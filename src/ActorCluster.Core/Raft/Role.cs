@@ -33,6 +33,9 @@ public abstract partial class Role
     /// <summary>The member's log; to be read only, and only between two steps.</summary>
     public RaftLog Log => Member.Log;
 
+    /// <summary><see cref="PersistedState.Applied"/>, as long as the log ends before it.</summary>
+    public EntryId? Missing => Member.Missing;
+
     /// <summary>The next tick that may have an effect if no other input comes before it: 1 where it is the very next one.</summary>
     public abstract int TicksUntilDue { get; }
 
@@ -195,7 +198,7 @@ public abstract partial class Role
 
     private bool MayVoteFor(NodeId candidate) => Member.HardState.VotedFor is not { } vote || vote == candidate;
 
-    private bool IsUpToDate(EntryId last) => last.CompareTo(Log.Last) >= 0;
+    private bool IsUpToDate(EntryId last) => last.CompareTo(Missing ?? Log.Last) >= 0;
 
     private Role Receive(NodeId from, RaftMessage message)
     {

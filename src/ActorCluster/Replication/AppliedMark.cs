@@ -7,8 +7,8 @@ namespace ActorCluster.Replication;
 
 /// <summary>
 /// The file that names the last entry this node has applied. The journal does not say what is committed, so without it a restarted node
-/// would answer local reads from its last snapshot until it has a leader. It is never flushed: one that is old, damaged or missing only
-/// makes the node begin earlier.
+/// would answer local reads from its last snapshot until it has a leader. It also reveals a journal that has lost its end. It is never
+/// flushed: one that is old, damaged or missing only makes the node begin earlier.
 /// <code>
 /// file := data-id(16 octets) term(8) index(8) crc32c-of-those(4)      in the machine's byte order
 /// </code>
@@ -22,8 +22,11 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
     private readonly Lock _gate = new();
     private SafeFileHandle? _file;
     private Guid _dataId;
-    private LogIndex? _written;
+    private EntryId? _written;
     private bool _hasWarned;
+
+    /// <summary>What the node had applied before this start, for <see cref="PersistedState.Applied"/>.</summary>
+    public EntryId Earlier { get; private set; }
 
     /// <summary>The mark in the folder of a stopped node; null if there is none for these data.</summary>
     public static EntryId? In(string folder, Guid dataId) =>
@@ -48,7 +51,7 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
             // A follower applies before its own flush. What it has of the same leader's entries is committed all the same.
             var last = id.Term == state.Log.Last.Term && id.Index > state.Log.Last.Index ? state.Log.Last : id;
             found = state.Log.Holds(last) ? last : null;
-            _written = found == id ? id.Index : null;
+            Judge(id, state.Log);
         });
         return found;
     }
@@ -71,7 +74,7 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
             isLast = await Task.WhenAny(ended, Task.Delay(Every)).ConfigureAwait(false) == ended;
             lock (_gate)
             {
-                if (view.Machine.Applied is var applied && (_written is null || applied.Index > _written))
+                if (view.Machine.Applied is var applied && (_written is null || applied.CompareTo(_written.Value) > 0))
                 {
                     Write(applied);
                 }
@@ -81,12 +84,31 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         Close();
     }
 
+    private void Judge(EntryId marked, RaftLog journal)
+    {
+        var isShort = marked.CompareTo(journal.Last) > 0;
+        if (isShort && journal.Configuration.Electorate is [var only] && only == view.Name)
+        {
+            // There is nobody to wait for.
+            view.JournalLoss = $"the journal lacks entries {journal.Last.Index.Next} to {marked.Index}, which this node had applied: "
+                + "those writes are lost. Was journal.db-wal deleted, or not copied?";
+            log.Error("{0}", view.JournalLoss);
+            return;
+        }
+
+        (Earlier, _written) = (marked, marked);
+        if (isShort)
+        {
+            log.Warning("The journal ends at {0}, but this node had applied {1}: it waits for a leader with that", journal.Last, marked);
+        }
+    }
+
     private void Write(EntryId id) => Use(() =>
     {
         if (_file is { IsClosed: false })
         {
             RandomAccess.Write(_file, Encode(id, _dataId), 0);
-            _written = id.Index;
+            _written = id;
         }
     });
 

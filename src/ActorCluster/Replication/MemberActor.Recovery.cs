@@ -148,6 +148,7 @@ internal sealed partial class MemberActor
     private void Play(PersistedState state, SnapshotInfo? newest, bool isNew, (EntryId, AppliedMark)? replayed)
     {
         Follow(state);
+        state.Applied = _parts.Mark?.Earlier ?? EntryId.Zero;
         _role.Tell(new RoleMessage.Begin(_journal, state, newest, isNew, (ulong)_parts.Random.NextInt64()) { Replayed = replayed }, Self);
     }
 

@@ -66,7 +66,10 @@ internal sealed class RuleRunner(RoleParts parts)
         var options = settings.Raft.Options with { Priorities = settings.Priorities };
         Role = Core.Raft.Raft.Start(settings.Name, begin.State, newest, options, begin.Seed, begin.IsNew);
         parts.View.Member = new NodeView.MemberPart(
-            NameOf(Role), Role.Term, null, log.Last.Index, Role.Committed, log.Configuration, log.Base.Index, _ledger.Newest);
+            NameOf(Role), Role.Term, null, log.Last.Index, Role.Committed, log.Configuration, log.Base.Index, _ledger.Newest)
+        {
+            Missing = Role.Missing,
+        };
     }
 
     /// <summary>The journal has failed: nothing that waited for it is said, and nothing more is done until it is read again.</summary>
@@ -280,6 +283,7 @@ internal sealed class RuleRunner(RoleParts parts)
                 _ledger.Newest)
             {
                 Leads = output.Next as Leader,
+                Missing = output.Next.Missing,
             };
             if (output.Committed > before.Commit)
             {

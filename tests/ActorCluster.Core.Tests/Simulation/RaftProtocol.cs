@@ -8,6 +8,7 @@ internal class RaftProtocol(RaftOptions options, Coverage coverage) : IProtocol
     private readonly RaftChecks checks = new(options, coverage);
     private readonly Dictionary<NodeId, WireVersion> versions = [];
     private readonly Dictionary<NodeId, MemberIdentity> identities = [];
+    private readonly Dictionary<Guid, RaftMember> _lastStarts = [];
     private bool? mixesVersions;
 
     public virtual string Name => "raft";
@@ -47,9 +48,11 @@ internal class RaftProtocol(RaftOptions options, Coverage coverage) : IProtocol
         var recovered = PersistedState.Of(journal.Cast<JournalEvent>());
         checks.Recovered(self, recovered);
         recovered = Recover(recovered);
+        recovered.Applied = AppliedBefore(recovered.KnownPeers.DataId, seed);
         var newest = recovered.Newest(snapshots);
         var member = Begin(Core.Raft.Raft.Start(self, recovered, newest, options, seed), checks);
         member.Begins = newest;
+        _lastStarts[recovered.KnownPeers.DataId] = member;
         identities[self] = recovered.KnownPeers.IdentityOf(recovered.IdOf(self));
         return member;
     }
@@ -99,6 +102,11 @@ internal class RaftProtocol(RaftOptions options, Coverage coverage) : IProtocol
 
     /// <summary>What a start takes from what was written: a place for a bug.</summary>
     protected virtual PersistedState Recover(PersistedState written) => written;
+
+    /// <summary>Every other start knows how far the last one had applied, which can be beyond what reached its disk.</summary>
+    private EntryId AppliedBefore(Guid data, ulong seed) => ((seed >> 61) & 1) == 1 && _lastStarts.TryGetValue(data, out var last)
+        ? last.Role.Log.IdAt(last.Role.Committed)
+        : EntryId.Zero;
 
     /// <summary>In every other cluster each member starts with a version of its own: it may be brought to a later one, and back.</summary>
     private WireVersion VersionOf(ulong seed)

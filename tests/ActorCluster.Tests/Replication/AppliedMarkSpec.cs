@@ -69,17 +69,46 @@ public sealed class AppliedMarkSpec
     }
 
     [Fact]
+    public async Task A_majority_whose_journals_lost_their_ends_waits_for_the_member_that_has_them()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names, "");
+        await LoseLastWriteAsync(cluster, Names[1..]);
+
+        for (var start = 0; start < 2; start++)
+        {
+            await KillAsync(cluster, cluster.Nodes);
+            var nodes = Array.ConvertAll(Names[1..], name => cluster.Start(name));
+            await Assert.ThrowsAsync<ReadUnavailableException>(() => RevisionAsync(nodes[0], Consistency.Linearizable));
+            await Eventually.HoldsAsync("both warn", () => nodes.All(WarnsOfJournal));
+        }
+
+        await cluster.StartNodesAsync(Names[..1]);
+
+        await Assert.AllAsync(cluster.Nodes, async node => Assert.Equal(3, await RevisionAsync(node, Consistency.Linearizable)));
+        await Eventually.HoldsAsync("none warns", () => !cluster.Nodes.Any(WarnsOfJournal));
+    }
+
+    [Fact]
+    public async Task The_only_voter_goes_on_with_a_short_journal_and_warns_until_its_next_start()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..1], "");
+        await LoseLastWriteAsync(cluster, Names[..1]);
+
+        foreach (var warns in new[] { true, false })
+        {
+            await cluster.StartNodesAsync(Names[..1]);
+            Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));
+            Assert.Equal(warns, WarnsOfJournal(cluster.Nodes[0]));
+            await KillAsync(cluster, cluster.Nodes);
+        }
+    }
+
+    [Fact]
     public async Task A_node_stops_once_if_the_majority_has_lost_what_it_applied()
     {
         await using var cluster = await LocalCluster.OpenAsync(_folder, Names, "");
-        await cluster.Nodes[0].Keys.PutAsync("k", "kept");
-        await WhenStoredAsync(cluster.Nodes[0]);
-        var journals = Array.ConvertAll(Names[1..], name => Path.Combine(_folder, name.Name, "journal.db"));
-        Array.ForEach(journals, journal => Copy(journal, $"{journal}.copy"));
-        await cluster.Nodes[0].Keys.PutAsync("k", "lost");
-        await WhenStoredAsync(cluster.Nodes[0]);
-        await KillAsync(cluster, cluster.Nodes);
-        Array.ForEach(journals, journal => Copy($"{journal}.copy", journal));
+        await LoseLastWriteAsync(cluster, Names[1..]);
+        Array.ForEach(Names[1..], name => File.Delete(Path.Combine(_folder, name.Name, "applied")));
         await cluster.StartNodesAsync(Names[1..]);
 
         var ahead = cluster.Start(Names[0]);
@@ -89,6 +118,8 @@ public sealed class AppliedMarkSpec
         await cluster.StartNodesAsync(Names[..1]);
         Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));
     }
+
+    private static bool WarnsOfJournal(ClusterNode node) => node.Status().Warnings.Any(text => text.Contains("the journal lacks"));
 
     private static void Copy(string from, string to)
     {
@@ -103,8 +134,24 @@ public sealed class AppliedMarkSpec
     private static async Task<long> RevisionAsync(ClusterNode node, Consistency level) =>
         (await node.CatchUpAsync(level, default)).Revision;
 
-    /// <summary>Waits until all journals have what a node knows: a write is answered once two have it.</summary>
-    private Task WhenStoredAsync(ClusterNode node) => Eventually.HoldsAsync(
-        "all have stored it",
-        () => Names.All(name => StoppedJournal.Read(Path.Combine(_folder, name.Name))!.Last.Index >= node.Status().Last));
+    /// <summary>Writes revisions 2 and 3, stops all nodes, and takes the second write from some journals.</summary>
+    private async Task LoseLastWriteAsync(LocalCluster cluster, NodeId[] losers)
+    {
+        var journals = Array.ConvertAll(losers, name => Path.Combine(_folder, name.Name, "journal.db"));
+        await PutEverywhereAsync(cluster);
+        Array.ForEach(journals, journal => Copy(journal, $"{journal}.copy"));
+        await PutEverywhereAsync(cluster);
+        await KillAsync(cluster, cluster.Nodes);
+        Array.ForEach(journals, journal => Copy($"{journal}.copy", journal));
+    }
+
+    /// <summary>A write is answered once a majority has it. This waits until all have stored and applied it.</summary>
+    private async Task PutEverywhereAsync(LocalCluster cluster)
+    {
+        await cluster.Nodes[0].Keys.PutAsync("k", "v");
+        await Task.WhenAll(cluster.Nodes.Select(node => RevisionAsync(node, Consistency.Linearizable)));
+        await Eventually.HoldsAsync(
+            "all have stored it",
+            () => cluster.Nodes.All(node => StoppedJournal.Read(Path.Combine(_folder, node.Name.Name))!.Last.Index >= node.Status().Last));
+    }
 }
