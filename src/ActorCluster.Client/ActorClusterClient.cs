@@ -22,7 +22,7 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
     /// <exception cref="FormatException">An endpoint is no address, a PEM file is wrong, or a user has no password.</exception>
     public ActorClusterClient(ActorClusterClientOptions options)
     {
-        var retryFor = options.RetryFor ?? TimeSpan.FromSeconds(10);
+        var retryFor = options.RetryFor == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : options.RetryFor ?? TimeSpan.FromSeconds(10);
         _calls = new ClusterCalls(Endpoints.Parse(options.Endpoints), retryFor, options.ToCredentials());
         Keys = new KeysClient(_calls);
         Leases = new LeasesClient(_calls);

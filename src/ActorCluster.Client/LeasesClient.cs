@@ -38,8 +38,16 @@ public sealed class LeasesClient
         var (lease, asked) = await AskAsync(method, request, cancellation).ConfigureAwait(false);
         if (keepAlive && Stopwatch.GetElapsedTime(asked).TotalSeconds > lease.Ttl / 2.0)
         {
-            // The time counts from the request, which may have waited for an election.
-            (lease, asked) = await AskAsync("LeaseKeepAlive", new LeaseRequest { Id = lease.Id }, cancellation).ConfigureAwait(false);
+            try
+            {
+                // The time counts from the request, which may have waited for an election.
+                (lease, asked) = await AskAsync("LeaseKeepAlive", new LeaseRequest { Id = lease.Id }, cancellation).ConfigureAwait(false);
+            }
+            catch (ActorClusterException gone) when (gone.Code == ErrorCodes.NotFound && request is GrantRequest)
+            {
+                // It ran out before its answer came.
+                (lease, asked) = await AskAsync(method, request, cancellation).ConfigureAwait(false);
+            }
         }
 
         return new KeyLease(_calls, lease.Id, TimeSpan.FromSeconds(lease.Ttl), asked, keepAlive);

@@ -8,6 +8,7 @@ public sealed class LocksClient
 {
     private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
     private readonly ClusterCalls _calls;
 
@@ -33,7 +34,8 @@ public sealed class LocksClient
         }
         catch (Exception cause) when (cause is OperationCanceledException or CallFailedException)
         {
-            await lease.DisposeAsync().ConfigureAwait(false);
+            // If no node answers, the revocation goes on in the background.
+            await Task.WhenAny(lease.DisposeAsync().AsTask(), Task.Delay(LeaveWithin, CancellationToken.None)).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             throw cause is CallFailedException failure
                 ? new ActorClusterException(failure.Code, failure.Message)

@@ -89,6 +89,24 @@ public sealed class SlowNodeTests
     }
 
     [Fact]
+    public async Task An_infinite_time_for_repetitions_repeats()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Lose, ScriptedNode.PutAsync);
+        using var client = new ActorClusterClient(node.Address, Timeout.InfiniteTimeSpan);
+        Assert.Null(await client.Keys.GetAsync("k"));
+    }
+
+    [Fact]
+    public async Task A_caller_that_stops_waiting_for_a_lock_does_not_wait_for_a_silent_node()
+    {
+        using var waiting = new CancellationTokenSource();
+        await using var node = await ScriptedNode.StartAsync(Lease(127), context => Task.WhenAll(waiting.CancelAsync(), Never(context)));
+        using var client = new ActorClusterClient(node.Address);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => client.Locks.AcquireAsync("l", cancellationToken: waiting.Token).WaitAsync(LocalCluster.Patience));
+    }
+
+    [Fact]
     public async Task A_sharing_member_leaves_a_node_that_knows_no_leader()
     {
         const string Group = """{"generation": 1, "redeliverAfterMs": 30000, """;
@@ -180,17 +198,19 @@ public sealed class SlowNodeTests
         };
     }
 
-    [Fact]
-    public async Task A_lease_whose_grant_took_its_time_to_live_is_renewed_first()
+    [Theory]
+    [InlineData(60, "LeaseKeepAlive")]
+    [InlineData(0, "LeaseGrant")]
+    public async Task A_lease_whose_grant_took_its_time_to_live_is_renewed_first_or_granted_anew(byte secondsLeft, string lastCall)
     {
         TaskCompletionSource asked = new(), over = new();
-        await using var node = await ScriptedNode.StartAsync(SlowGrantAsync, Lease(2), Lease(60));
+        await using var node = await ScriptedNode.StartAsync(SlowGrantAsync, Lease(2), Lease(secondsLeft), Lease(60));
         using var client = new ActorClusterClient(node.Address);
         var granting = client.Leases.GrantAsync(TimeSpan.FromSeconds(2));
         await asked.Task;
         (await client.Leases.GrantAsync(TimeSpan.FromSeconds(2), keepAlive: false)).Lost.Register(over.SetResult);
         await using var lease = await granting;
-        Assert.EndsWith("LeaseKeepAlive", node.Calls.Last());
+        Assert.EndsWith(lastCall, node.Calls.Last());
         Assert.False(lease.Lost.IsCancellationRequested);
 
         async Task SlowGrantAsync(HttpContext context)
