@@ -67,8 +67,10 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             _ => TimeSpan.Zero,
         };
 
+    /// <summary>A leader names an index of its own term. An earlier term there is a replayed entry that the majority has lost.</summary>
     private static bool IsDue(ReadRequest read, MachineMessage.AnswerReads why, ReplicatedState state) =>
-        why.Index <= state.Applied.Index && read.Level.MinRevision <= state.Revision.Value;
+        why.Index <= state.Applied.Index && read.Level.MinRevision <= state.Revision.Value
+        && (why.Proof is not { } proof || proof.Term <= state.Applied.Term);
 
     private void Answer(ReadRequest read, MachineMessage.AnswerReads why, ReplicatedState state)
     {

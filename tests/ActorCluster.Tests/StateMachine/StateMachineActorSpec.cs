@@ -97,6 +97,18 @@ public sealed class StateMachineActorSpec : TestKit
     }
 
     [Fact]
+    public void A_leaders_word_holds_only_for_a_state_that_has_an_entry_of_its_term()
+    {
+        var read = new ReadRequest(null, Consistency.Linearizable);
+        _machine.Tell(new MachineMessage.Apply([NoOp(1), Put(2, 2)]));
+        _machine.Tell(new MachineMessage.AnswerReads(new LogIndex(2), [read], new ReadProof(N1, new Term(3), false)));
+        Assert.False(read.IsCompleted);
+
+        _machine.Tell(new MachineMessage.Apply([Put(3, 3)]));
+        Assert.True(read.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_read_is_answered_once_its_index_is_applied()
     {
         var read = new ReadRequest(new RangeQuery(new ReadRange(KeyRange.Single(Encoding.UTF8.GetBytes("k")))), Consistency.Linearizable);
