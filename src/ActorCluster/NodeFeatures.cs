@@ -95,7 +95,7 @@ internal sealed class NodeFeatures
         var databaseFile = DataDirectory.ReadModelsFile(settings);
         if (settings.ReadModelStore is null)
         {
-            UndeclaredTables.PutAsideOrBack(databaseFile, isAnyDeclared: models.Count > 0, system.Log);
+            TablesFile.Prepare(databaseFile, isAnyDeclared: models.Count > 0, system.Log);
         }
 
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, time);
@@ -125,6 +125,7 @@ internal sealed class NodeFeatures
     public IEnumerable<string> Warnings() => _sharedParts switch
     {
         { HasFailed: true } => ["shared data cannot be used at this node: its log says why"],
+        { IsDiskFailing: true } => ["shared data cannot be written at this node: check its disk; its log says more"],
         { IsStalled: true, Counts: false } => ["this node's copy of shared data is new, and too few members answer to fill it"],
         _ => [],
     };

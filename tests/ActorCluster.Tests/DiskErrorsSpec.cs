@@ -45,6 +45,21 @@ public sealed class DiskErrorsSpec : IDisposable
     }
 
     [Fact]
+    public void Undeclared_read_models_that_cannot_be_opened_are_kept()
+    {
+        using (var database = new SqliteDatabase(Database, []))
+        {
+            database.Write(() => database.Execute("CREATE TABLE kept AS SELECT 7"));
+        }
+
+        Directory.CreateDirectory($"{Database}-wal");
+
+        TablesFile.Prepare(Database, isAnyDeclared: false, Akka.Event.NoLogger.Instance);
+
+        Assert.True(File.Exists($"{Database}.undeclared"));
+    }
+
+    [Fact]
     public void A_failed_read_of_a_whole_journal_is_no_damage()
     {
         using var journal = new SqliteJournalFile($"Data Source={Database}", null);
@@ -91,10 +106,13 @@ public sealed class DiskErrorsSpec : IDisposable
         using var file = SqliteDatabase.Connect(Path.Combine(node.Settings.DataDirectory, "shared.db"), SqliteOpenMode.ReadWrite);
         Ask("CREATE TRIGGER failing BEFORE INSERT ON states BEGIN SELECT RAISE(ABORT, 'no room'); END");
         await Assert.ThrowsAsync<CommandFailedException>(() => node.Shared.Counter("c").IncrementAsync());
+        await Eventually.HoldsAsync("it warns", Warns);
 
         Ask("DROP TRIGGER failing");
 
-        await Eventually.HoldsAsync("it is stored", () => Ask("SELECT COUNT(*) FROM states") is 2L);
+        await Eventually.HoldsAsync("it is stored", () => Ask("SELECT COUNT(*) FROM states") is 2L && !Warns());
+
+        bool Warns() => node.Status().Warnings.Any(warning => warning.Contains("shared data cannot be written"));
 
         object? Ask(string sql)
         {

@@ -44,9 +44,9 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             if (_table is not null)
             {
                 var batch = await _source!.NextAsync(_table, _table.MaxChanges);
-                if (lane == Lane.Next && !batch.HasMore)
+                if (lane == Lane.Next)
                 {
-                    await SwapGuard.RequireHarmlessAsync(parts, _table.Record);
+                    await RequireNoLossAsync(_table, batch);
                 }
 
                 Take(batch);
@@ -190,6 +190,11 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
 
         if (record is not null && await _source.IsForeignAsync(record))
         {
+            if (lane == Lane.Live && _store is SqliteStore file && await SourceLoss.Of(record).DescribeAsync(parts) is { } lost)
+            {
+                log.Warning("{0} keeps the rows of read model {1}, because {2}", file.KeepCopy(_time.GetUtcNow()), _name, lost);
+            }
+
             record = _store.IsShared && lane == Lane.Live ? throw new ProjectionException(Foreign, null) : null;
             log.Warning("The tables of read model {0} are not of this cluster's history, and are dropped", _name);
         }
@@ -203,9 +208,17 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         }
     }
 
-    private void Take(ChangeBatch batch)
+    private async Task RequireNoLossAsync(ReadModelTable next, ChangeBatch batch)
     {
-        if (lane == Lane.Next && RebuildGuard.Objection(_control!, state.Live.Record, _table!, batch) is { } objection)
+        var (live, lacksSagas) = (state.Live.Record, false);
+        if (!batch.HasMore)
+        {
+            await SwapGuard.RequireHarmlessAsync(parts, next.Record);
+            lacksSagas = _source is SagaSource sagas && live is not null && RebuildGuard.Applies(_control!, live, next)
+                && await sagas.IsAnyDeletedAsync(next, batch);
+        }
+
+        if (RebuildGuard.Objection(_control!, state.Live.Record, next, batch, lacksSagas) is { } objection)
         {
             if (!_store.Use(database => _control!.TryReindex(database, _name)))
             {
@@ -215,7 +228,10 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             state.Live.Look();
             throw new TablesMovedException();
         }
+    }
 
+    private void Take(ChangeBatch batch)
+    {
         var count = batch.CountsPrevious ? null : _table!.Seen?.CountFitting(batch.Changes);
         var fitting = count < batch.Changes.Count ? batch.Before(count.Value) : null;
         var isWhole = Commit(fitting ?? batch) && fitting is null;

@@ -43,5 +43,5 @@ internal static class RemovalGuard
 
     /// <summary>The last position that the tables have taken and the source has lost. Tables that are not open yet may have all.</summary>
     private static long Irreplaceable(ReadModelReport model, long lostThrough) =>
-        model.State == "starting" ? lostThrough : Math.Min(lostThrough, model.Position);
+        model is { State: "starting" } or { State: "failed", Tables: [] } ? lostThrough : Math.Min(lostThrough, model.Position);
 }

@@ -36,6 +36,28 @@ internal sealed class SagaSource(string definition, ReadModelParts parts) : Chan
         return new ChangeBatch([.. changes], hasMore ? at : at with { Position = answer.Applied.Value }, hasMore) { Left = found.Left };
     }
 
+    /// <summary>Whether the live tables of a read model have a saga that is deleted.</summary>
+    /// <param name="next">Its new tables. The sagas in them need no look.</param>
+    /// <param name="last">The batch that completes those.</param>
+    public async Task<bool> IsAnyDeletedAsync(ReadModelTable next, ChangeBatch last)
+    {
+        var name = next.Record.Name;
+        var live = Parts.Store.Use(database => ModelRecord.Find(database, name) is null ? [] : new SeenVersions(name, database).Keys());
+        foreach (var id in live.Except(next.Seen!.Stamps().Keys).Except(last.Changes.Select(change => change.Event.Key)))
+        {
+            // Another node, which is ahead of this one, may write the live tables.
+            if (await IsMissingAsync(id, Consistency.Local) && await IsMissingAsync(id, Consistency.Linearizable))
+            {
+                return true;
+            }
+        }
+
+        return false;
+
+        async Task<bool> IsMissingAsync(string id, Consistency level) =>
+            (await Parts.Replica.ReadAsync(new SagaQuery(id), level, CancellationToken.None)).Result is null;
+    }
+
     public override void Dispose() => _follower?.Close();
 
     protected override async Task<bool?> ContainsAsync(Checkpoint at) =>

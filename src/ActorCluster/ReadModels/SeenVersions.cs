@@ -22,6 +22,9 @@ internal sealed class SeenVersions(string model, ModelDatabase database)
 
     public void Create() => database.Create(_table, []);
 
+    /// <summary>To be called within a transaction.</summary>
+    public List<string> Keys() => database.Rows($"SELECT key FROM {_table.Name}").ConvertAll(row => (string)row[0]!);
+
     public Dictionary<string, long> Stamps() => database.Read(() => database.Rows($"SELECT key, stamp FROM {_table.Name}"))
         .ToDictionary(row => (string)row[0]!, row => (long)row[1]!);
 

@@ -56,7 +56,12 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
                     throw;
                 }
 
-                PutAside();
+                if (LiveFile is null)
+                {
+                    TablesFile.PutAsideDamaged(file);
+                }
+
+                DeleteFiles(file);
                 throw new ProjectionException($"{file} was damaged and is made anew from the log: {damage.Message}", damage);
             }
             finally
@@ -148,6 +153,14 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     /// <summary>Copies a database page by page, as it is at one moment. Its writer goes on meanwhile.</summary>
     public static void CopyFile(string database, string target)
     {
+        // A copy that fills the disk would stop the journal.
+        var source = new FileInfo(database);
+        var (needed, free) = (source.Length + (source.Length / 10), new DriveInfo(source.DirectoryName!).AvailableFreeSpace);
+        if (free < needed)
+        {
+            throw new IOException($"it has no room for a copy: it needs {needed} bytes, and {free} are free");
+        }
+
         using var from = Connect(database, SqliteOpenMode.ReadOnly);
         using var to = Connect(target, SqliteOpenMode.ReadWriteCreate);
         from.BackupDatabase(to);
@@ -176,21 +189,6 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private static partial Regex TableOfProjection();
 
     private ProjectionTables Tables => new(this, _connection!, _transaction!);
-
-    /// <summary>Live tables may hold rows whose events are removed, so a person gets the chance to recover them.</summary>
-    private void PutAside()
-    {
-        if (LiveFile is null)
-        {
-            DeleteFiles($"{file}.damaged");
-            foreach (var suffix in new[] { "-wal", "" }.Where(suffix => File.Exists(file + suffix)))
-            {
-                File.Move(file + suffix, $"{file}.damaged{suffix}");
-            }
-        }
-
-        DeleteFiles(file);
-    }
 
     private void Transact(Action work)
     {

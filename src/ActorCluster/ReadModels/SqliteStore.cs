@@ -6,6 +6,8 @@ namespace ActorCluster.ReadModels;
 internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models) : IModelStore
 {
     private readonly SqliteDatabase _live = new(file, models);
+    private readonly Lock _copying = new();
+    private string? _copy;
 
     public bool IsShared => false;
 
@@ -59,6 +61,31 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
 
             built.Insert(_live);
         });
+    }
+
+    /// <summary>Copies the file before rows are dropped that cannot be built again. One copy serves all read models.</summary>
+    /// <returns>The copy's path.</returns>
+    public string KeepCopy(DateTimeOffset now)
+    {
+        lock (_copying)
+        {
+            if (_copy is null)
+            {
+                var (part, copy) = ($"{file}.part", FormattableString.Invariant($"{file}.{now:yyyyMMddTHHmmss}Z.dropped"));
+                try
+                {
+                    SqliteDatabase.CopyFile(file, part);
+                    File.Move(part, copy);
+                    _copy = copy;
+                }
+                finally
+                {
+                    SqliteDatabase.DeleteFiles(part);
+                }
+            }
+
+            return _copy;
+        }
     }
 
     public void ClearNext(string model) => SqliteDatabase.DeleteFiles(SqliteDatabase.NextFile(file, model));

@@ -84,10 +84,15 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         CancellationToken stop)
     {
         var all = await new ReadModelControls(parts, system).ListAsync(stop);
-        var lostThrough = new Dictionary<string, long>();
+        var (lostThrough, needed) = (new Dictionary<string, long>(), new HashSet<string>());
         foreach (var state in parts.Progress.Models)
         {
-            lostThrough[state.Model.Name] = await SourceLoss.Of(state.Model).ThroughAsync(parts);
+            var loss = SourceLoss.Of(state.Model);
+            lostThrough[state.Model.Name] = await loss.ThroughAsync(parts);
+            if (await loss.DescribeAsync(parts) is not null)
+            {
+                needed.Add(state.Model.Name);
+            }
         }
 
         var reports = all.ReadModels.Where(model => model is { Database: "sqlite", Position: > 0 } && lostThrough.ContainsKey(model.Name))
@@ -96,10 +101,14 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
             from peer in parts.Peers()
             let tables = reports[peer.Name.Name]
             where tables.Any()
-            let lacking = tables.Sum(model => model.Skipped + Math.Max(0, lostThrough[model.Name] - model.Position))
-            orderby tables.Count() descending, lacking, tables.Sum(model => model.Position) descending
+            let valuable = tables.Where(model => needed.Contains(model.Name))
+            let lacking = valuable.Sum(model => model.Skipped + Math.Max(0, lostThrough[model.Name] - model.Position))
+            orderby valuable.Count() descending, lacking, tables.Sum(model => model.Position) descending
             select (peer.Name, peer.Address, lacking);
-        return (donors, all.Unreachable.Count > 0);
+
+        // A member that cannot open its file has told as little as a silent one.
+        var isAnyClosed = all.ReadModels.Any(model => model is { State: "failed", Tables: [] } && needed.Contains(model.Name));
+        return (donors, isAnyClosed || all.Unreachable.Count > 0);
     }
 
     /// <returns>Null, or why it has failed.</returns>

@@ -90,14 +90,6 @@ internal sealed class TableDonorActor(string databaseFile, Func<ulong> clusterId
     /// <summary>The projections go on meanwhile. The copy has no name, so nothing is left of it when it is closed.</summary>
     private FileStream MakeCopy()
     {
-        // A copy that fills the disk would stop the journal.
-        var file = new FileInfo(databaseFile);
-        var (needed, free) = (file.Length + (file.Length / 10), new DriveInfo(file.DirectoryName!).AvailableFreeSpace);
-        if (free < needed)
-        {
-            throw new IOException($"it has no room for a copy: it needs {needed} bytes, and {free} are free");
-        }
-
         try
         {
             SqliteDatabase.CopyFile(databaseFile, Scratch);

@@ -1,26 +1,27 @@
 using Akka.Event;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>
-/// A node that declares no read model has often only been started without its settings, and its tables may hold events that retention
-/// has removed. So its SQLite file is put aside instead of emptied, and comes back with the declarations.
-/// </summary>
-internal static class UndeclaredTables
+/// <summary>Puts a node's read-models.db aside instead of emptying it: its tables may hold events that retention has removed.</summary>
+internal static class TablesFile
 {
-    /// <summary>To be called before anything opens the file.</summary>
-    public static void PutAsideOrBack(string file, bool isAnyDeclared, ILoggingAdapter log)
+    /// <summary>
+    /// To be called before anything opens the file. A node that declares no read model has often only been started without its settings,
+    /// so its file waits for the declarations. A damaged or empty file makes way for a <see cref="TableAdoption"/>.
+    /// </summary>
+    public static void Prepare(string file, bool isAnyDeclared, ILoggingAdapter log)
     {
         var aside = $"{file}.undeclared";
-        if (isAnyDeclared && File.Exists(aside) && !HasReadModels(file, log))
+        var mayHaveTables = Inspect(file, log);
+        if (isAnyDeclared && File.Exists(aside) && !mayHaveTables)
         {
-            SqliteDatabase.DeleteFiles(file);
-            File.Move(aside, file);
+            Move(aside, file);
         }
-        else if (!isAnyDeclared && !File.Exists(aside) && HasReadModels(file, log))
+        else if (!isAnyDeclared && mayHaveTables && !DiskPath.Exists(aside))
         {
-            File.Move(file, aside);
+            Move(file, aside);
         }
 
         if (File.Exists(aside))
@@ -29,24 +30,56 @@ internal static class UndeclaredTables
         }
     }
 
-    /// <summary>Closing the only connection also moves the write-ahead log into the file.</summary>
-    private static bool HasReadModels(string file, ILoggingAdapter log)
+    /// <summary>Gives a person the chance to recover its rows.</summary>
+    public static void PutAsideDamaged(string file) => Move(file, $"{file}.damaged");
+
+    private static void Move(string from, string to)
     {
-        if (!File.Exists(file))
+        SqliteDatabase.DeleteFiles(to);
+        foreach (var suffix in new[] { "-wal", "" }.Where(suffix => File.Exists(from + suffix)))
         {
+            File.Move(from + suffix, to + suffix);
+        }
+
+        File.Delete($"{from}-shm");
+    }
+
+    /// <summary>Takes the file away if it is empty or damaged.</summary>
+    /// <returns>Whether it has read models, or cannot be read now.</returns>
+    private static bool Inspect(string file, ILoggingAdapter log)
+    {
+        if (!DiskPath.Exists(file))
+        {
+            return false;
+        }
+
+        if (new FileInfo(file) is { Exists: true, Length: 0 })
+        {
+            SqliteDatabase.DeleteFiles(file);
             return false;
         }
 
         try
         {
             using var connection = SqliteDatabase.Connect(file, SqliteOpenMode.ReadWrite);
-            using var command = connection.CreateCommand();
-            command.CommandText = "SELECT 1 FROM _projections";
+            using var command = new SqliteCommand("SELECT 1 FROM _projections", connection);
             return command.ExecuteScalar() is not null;
+        }
+        catch (SqliteException cause) when (cause.SqliteErrorCode == raw.SQLITE_ERROR)
+        {
+            // It has no such table.
+            return false;
         }
         catch (SqliteException cause)
         {
-            log.Warning("{0} cannot be read, so its tables are not kept: {1}", file, cause.Message);
+            if (!SqliteDamage.IsReportedBy(cause) || !SqliteDamage.IsConfirmed(file))
+            {
+                log.Warning("{0} cannot be read now: {1}", file, cause.Message);
+                return true;
+            }
+
+            log.Error("{0} is damaged, and is put aside: {1}", file, cause.Message);
+            PutAsideDamaged(file);
             return false;
         }
     }

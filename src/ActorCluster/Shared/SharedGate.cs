@@ -50,7 +50,11 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
             _parts.WasGreeted = true;
         }
 
-        if (message is not SharedProbe)
+        if (message is SharedStore.DiskChanged disk)
+        {
+            _parts.IsDiskFailing = disk.IsFailing;
+        }
+        else if (message is not SharedProbe)
         {
             (_actor ?? Start()).Forward(message);
         }
@@ -67,6 +71,7 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
             ReplicatorSerializers.Register((ExtendedActorSystem)Context.System);
         }
 
+        Context.System.EventStream.Subscribe(Self, typeof(SharedStore.DiskChanged));
         return _actor = Context.ActorOf(SharedActor.Props(_parts), "data");
     }
 }

@@ -13,6 +13,9 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     /// <summary>The node cannot use its copy until it starts again. Any thread may read it.</summary>
     public bool HasFailed { get; set; }
 
+    /// <summary>The last write of the copy has failed. Any thread may read it.</summary>
+    public bool IsDiskFailing { get; set; }
+
     /// <summary>The node's copy has got the other members' data since it was new. Any thread may read this and the next three.</summary>
     public bool IsFilled { get; set; }
 

@@ -110,6 +110,11 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
     {
         var wasFailing = _isFailing;
         (_isWriting, _isFailing) = (false, ended.Failure is not null);
+        if (_isFailing != wasFailing)
+        {
+            Context.System.EventStream.Publish(new DiskChanged(_isFailing));
+        }
+
         foreach (var reply in ended.Replies)
         {
             reply.ReplyTo.Tell(ended.Failure is null ? reply.SuccessMessage : reply.FailureMessage);
@@ -138,6 +143,9 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
             Write();
         }
     }
+
+    /// <summary>On the event stream: writes have begun to fail, or succeed again.</summary>
+    public sealed record DiskChanged(bool IsFailing) : INoSerializationVerificationNeeded;
 
     private sealed record WriteAgain;
 

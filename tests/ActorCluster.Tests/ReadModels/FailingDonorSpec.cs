@@ -40,6 +40,16 @@ public sealed class FailingDonorSpec : TestKit
             () => AdoptAsync(unanswered: 0, Report("n2", position) with { Skipped = skipped }, Report("n3", 7) with { Lag = 3 }));
 
     [Fact]
+    public Task A_read_model_that_can_be_built_makes_no_member_the_better_donor() =>
+        EventFilter.Info(contains: "are copied from n3").ExpectOneAsync(
+            () => AdoptAsync(unanswered: 0, Report("n2", 10) with { Skipped = 1 }, Report("n2", 1) with { Name = "o" }, Report("n3", 10)));
+
+    [Fact]
+    public Task A_member_that_cannot_open_its_tables_is_asked_again() =>
+        EventFilter.Info(contains: "wait for a member").ExpectAsync(
+            2, () => AdoptAsync(unanswered: 0, Report("n2", position: 0) with { State = "failed" }));
+
+    [Fact]
     public async Task A_donor_without_room_refuses_at_once_and_does_not_try_that_transfer_again()
     {
         await using (var sparse = File.Create(DatabaseFile))
@@ -71,7 +81,10 @@ public sealed class FailingDonorSpec : TestKit
         var topics = new Topics(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(5), 500, 1 << 20), TimeProvider.System);
         await topics.PublishAsync("t", Enumerable.Repeat(new Core.Events.NewEvent("", "", "1"u8.ToArray()), 10));
         await topics.ConfigureAsync("t", new TopicOptions { MaxEvents = 5 });
-        var models = ModelBench.Declare("""m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""");
+        var models = ModelBench.Declare("""
+            m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }
+            o { topic = whole, table = o, key = id, columns.id { path = "$", type = TEXT } }
+            """);
         var parts = SteppedNode.PartsOf(replica, DatabaseFile, new ProjectionProgress(models, TimeSpan.Zero, TimeProvider.System)) with
         {
             Peers = () => [.. reports.Select(report => (new Core.NodeId(report.Node), (Address?)TestActor.Path.Address))],

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Replication;
@@ -13,6 +14,7 @@ public sealed class LossyRebuildTests(PostgresServer server)
 {
     private const string Plain = """m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""";
     private const string Counting = $"{Plain}, m.columns.n.count = on, m.indexes = n";
+    private const string Both = $$"""{{Plain}}, o { topic = other, table = o, key = id, columns.id { path = "$", type = TEXT } }""";
     private const string All = "select * from m";
     private const string Advice = "readmodel rebuild m --force";
 
@@ -40,7 +42,6 @@ public sealed class LossyRebuildTests(PostgresServer server)
     [Theory, BothDatabases]
     public async Task Another_read_model_takes_the_name_of_such_a_table_only_after_its_rebuild_is_forced(string database)
     {
-        const string Both = $$"""{{Plain}}, o { topic = other, table = o, key = id, columns.id { path = "$", type = TEXT } }""";
         using var bench = await AfterRetentionAsync(database, ModelBench.Declare(Both));
         using var node = bench.Start($"{Both}, m.table = later, o.table = m");
         var other = node.Parts.Progress.Models[1];
@@ -49,6 +50,52 @@ public sealed class LossyRebuildTests(PostgresServer server)
 
         Assert.Null(await node.MoveAsync(ModelMove.RebuildFromRest));
         Assert.Equal("2 0", await node.SettledAsync("select id, (select count(*) from m) from later"));
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_node_with_the_old_settings_holds_that_swap_too()
+    {
+        using var bench = await AfterRetentionAsync("postgresql", ModelBench.Declare(Both));
+        using (var changed = bench.Start($"{Both}, m.table = later, o.table = m"))
+        {
+            await changed.StepUntilAsync(() => changed.Parts.Progress.Models[1].Problem is not null);
+        }
+
+        using var old = bench.Start(Both);
+        var other = old.Parts.Progress.Models[1];
+        await old.StepUntilAsync(() => other.Problem is not null || other.Live.Record?.Tables.Contains("m") is true);
+        Assert.Contains(Advice, other.Problem?.Text);
+    }
+
+    [Fact]
+    public async Task Tables_that_are_ahead_of_the_log_are_copied_before_they_are_dropped()
+    {
+        using var bench = await AfterRetentionAsync("sqlite", ModelBench.Declare(Plain));
+        var shorter = bench.Snapshot();
+        bench.Publish("x", "3");
+        await ProjectAsync(bench, ModelBench.Declare(Plain));
+        bench.State = shorter;
+
+        Assert.Equal("2", await bench.Start(Plain).SettledAsync(All));
+
+        var file = Assert.Single(Directory.GetFiles(Path.GetDirectoryName(bench.File)!, "*.dropped"));
+        using var copy = new SqliteDatabase(file, ModelBench.Declare(Plain));
+        Assert.Equal("1; 2; 3", SteppedNode.Text(copy.Read(() => copy.Rows(All))));
+    }
+
+    [Theory, BothDatabases]
+    public async Task A_class_is_held_by_a_deleted_saga_of_which_its_old_tables_have_not_heard(string database)
+    {
+        using var bench = server.Bench(database);
+        bench.StartSaga("s", "a", "1");
+        bench.CompleteSaga("s");
+        await ProjectAsync(bench, Class(new("m", ProjectionSource.Sagas, "a")));
+        bench.Apply(new DeleteSaga("s"));
+
+        var node = await HeldAsync(bench.Start(Class(new("m", ProjectionSource.Sagas, "a") { Version = 2 })));
+
+        Assert.Null(await node.MoveAsync(ModelMove.RebuildFromRest));
+        Assert.Equal("", await node.SettledAsync(All));
     }
 
     [Theory, BothDatabases]

@@ -34,6 +34,15 @@ public sealed class RemovalGuardTests
         Assert.Equal(stays, RemovalGuard.Objection(new("a"), [(new("a"), own), (new("b"), other)]) is not null);
     }
 
+    [Theory]
+    [InlineData("starting")]
+    [InlineData("failed")]
+    public void A_member_that_has_not_opened_its_tables_stays(string state)
+    {
+        var own = new ModelAnswer([Report(0, 0) with { State = state }]) { LostThrough = { ["m"] = 9 } };
+        Assert.NotNull(RemovalGuard.Objection(new("a"), [(new("a"), own), (new("b"), new([Report(10, 9)]))]));
+    }
+
     [Fact]
     public void A_silent_member_may_go() =>
         Assert.Null(RemovalGuard.Objection(new("a"), [(new("a"), null), (new("b"), new([Report(0, 0)]))]));

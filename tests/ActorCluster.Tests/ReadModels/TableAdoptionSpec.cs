@@ -29,6 +29,23 @@ public sealed class TableAdoptionSpec
     }
 
     [Fact]
+    public async Task A_file_that_is_cut_short_is_copied_like_a_lost_one()
+    {
+        await using var cluster = await AfterRetentionAsync();
+        foreach (var length in new[] { 0, 5000 })
+        {
+            var node = cluster.Nodes[2];
+            await cluster.KillAsync(node);
+            var file = DataDirectory.ReadModelsFile(node.Settings);
+            await File.WriteAllBytesAsync(file, (await File.ReadAllBytesAsync(file))[..length]);
+
+            await cluster.StartNodesAsync([node.Name]);
+
+            Assert.Equal((long)Events, (await QueryAsync(cluster.Nodes[2])).Rows[0][0]);
+        }
+    }
+
+    [Fact]
     public async Task Without_a_donor_an_answer_says_what_it_lacks_and_the_next_node_copies_the_fullest_tables()
     {
         await using var cluster = await AfterRetentionAsync();
