@@ -7,7 +7,7 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 /// <summary>A file system of a few megabytes in memory, in the place of a folder, with what was in it. Takes root, for the mount.</summary>
 internal sealed class SmallDisk : IAsyncDisposable
 {
-    private const int Megabytes = 24;
+    private const int SpareMegabytes = 24;
     private readonly string folder;
     private bool isMounted = true;
 
@@ -26,9 +26,12 @@ internal sealed class SmallDisk : IAsyncDisposable
     public static async Task<SmallDisk> MountAsync(string folder)
     {
         var disk = new SmallDisk(folder);
+
+        // The data grow in a long run, and a node that has fallen behind needs room for the leader's snapshot beside them.
+        var bytes = new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
         Directory.Move(folder, disk.Aside);
         Directory.CreateDirectory(folder);
-        await RunAsync("mount", "-t", "tmpfs", "-o", $"size={Megabytes}m", "tmpfs", folder);
+        await RunAsync("mount", "-t", "tmpfs", "-o", $"size={SpareMegabytes + (2 * (bytes >> 20))}m", "tmpfs", folder);
         await RunAsync("cp", "-a", disk.Aside + "/.", folder);
         return disk;
     }
