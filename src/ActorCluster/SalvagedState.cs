@@ -36,7 +36,7 @@ internal static class SalvagedState
         }
 
         var sagas = new SagaArchive(scratchFolder, Akka.Event.NoLogger.Instance);
-        var state = NewestSnapshot(journal?.Log, files, sagas);
+        var state = NewestSnapshot(journal?.Log, files, sagas, onLoss);
         state.Use(sagas);
         var rest = journal?.Log is { } log && log.Holds(state.Applied) ? log.Slice(state.Applied.Index.Next, log.Last.Index) : [];
         foreach (var entry in rest)
@@ -83,23 +83,36 @@ internal static class SalvagedState
             : null;
     }
 
-    /// <summary>The newest whole one from which the log goes on, or that is ahead of the log.</summary>
-    private static ReplicatedState NewestSnapshot(RaftLog? log, SnapshotFiles files, SagaArchive sagas)
+    /// <summary>The newest whole one from which the log goes on, or that is ahead of the log. An older one is a loss.</summary>
+    private static ReplicatedState NewestSnapshot(RaftLog? log, SnapshotFiles files, SagaArchive sagas, Action<string> onLoss)
     {
-        var problem = $"{files.Path} has no whole snapshot that fits the journal";
-        foreach (var id in files.List().Where(id => log is null || log.Holds(id.Last) || id.Last.CompareTo(log.Last) > 0))
+        var (problem, damage) = ($"{files.Path} has no whole snapshot that fits the journal", "");
+        var fits = files.List().ToLookup(id => log is null || log.Holds(id.Last) || id.Last.CompareTo(log.Last) > 0);
+        if ((FirstWhole(fits[true]) ?? (log?.Base == EntryId.Zero ? new ReplicatedState() : null)) is { } state)
         {
-            try
-            {
-                return files.Load(id, sagas: sagas).State;
-            }
-            catch (Exception cause) when (cause is IOException or FormatException)
-            {
-                problem += $"; {Path.GetFileName(files.PathOf(id))}: {cause.Message}";
-            }
+            return state;
         }
 
-        return log?.Base == EntryId.Zero ? new ReplicatedState() : throw new FormatException(problem);
+        var older = FirstWhole(fits[false]) ?? throw new FormatException(problem + damage);
+        onLoss($"{problem}{damage}; an older one ends with entry {older.Applied.Index}");
+        return older;
+
+        ReplicatedState? FirstWhole(IEnumerable<SnapshotId> ids)
+        {
+            foreach (var id in ids)
+            {
+                try
+                {
+                    return files.Load(id, sagas: sagas).State;
+                }
+                catch (Exception cause) when (cause is IOException or FormatException)
+                {
+                    damage += $"; {Path.GetFileName(files.PathOf(id))}: {cause.Message}";
+                }
+            }
+
+            return null;
+        }
     }
 
     private static void Apply(Entry entry, ReplicatedState state)

@@ -83,6 +83,28 @@ public sealed class SalvageTests
     }
 
     [Fact]
+    public async Task Force_takes_an_older_snapshot_if_the_one_that_the_journal_needs_is_damaged()
+    {
+        await using var node = await ServedNode.AloneAsync("actorcluster { snapshot.entries = 10, raft.compaction.tail-entries = 1 }");
+        await Eventually.HoldsAsync("the log is shortened several times", async () =>
+        {
+            var isShortened = node.Node.View.Member.Base.Value > 25;
+            await node.Node.Keys.PutAsync("k", "v");
+            return isShortened;
+        });
+        await node.StopAsync();
+        var files = Directory.GetFiles(Path.Combine(node.Folder, "n1", "snapshots"), "*.snapshot");
+        foreach (var newer in files.OrderBy(file => file.Length).ThenBy(file => file, StringComparer.Ordinal).Skip(1))
+        {
+            await File.WriteAllTextAsync(newer, "damaged");
+        }
+
+        Assert.Matches("checksum is wrong.*--force takes", (await SalvageAsync(node, "n1")).Error);
+        Assert.Matches("warning: .*checksum is wrong", (await SalvageAsync(node, "n1", "--force")).Error);
+        Assert.True(new Backups.BackupFile(Path.Combine(node.Folder, "backup")).Revision > 1);
+    }
+
+    [Fact]
     public async Task A_journal_that_lacks_its_end_needs_force_and_no_backup_is_replaced()
     {
         await using var node = await ServedNode.AloneAsync();
