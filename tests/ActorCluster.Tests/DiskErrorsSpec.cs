@@ -60,6 +60,20 @@ public sealed class DiskErrorsSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_query_that_cannot_open_the_file_does_not_advise_to_delete_it()
+    {
+        using var bench = new ModelBench(null);
+        var node = bench.Start("""m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""");
+        await node.SettleAsync();
+        File.Move(bench.File, $"{bench.File}.away");
+
+        var problem = await node.WhyUnavailableAsync("select * from m");
+
+        Assert.Contains("open files", problem);
+        Assert.DoesNotContain("delete", problem);
+    }
+
+    [Fact]
     public void A_failed_read_of_a_whole_journal_is_no_damage()
     {
         using var journal = new SqliteJournalFile($"Data Source={Database}", null);

@@ -221,7 +221,9 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         {
             throw new ReadUnavailableException(
                 $"the read models of this node cannot be read: {failure.Message} Repeat the query later, or ask another node. "
-                + $"If it stays so, stop the node and delete {file}: it is made anew");
+                + (SqliteDamage.IsReportedBy(failure)
+                    ? $"If it stays so, stop the node and delete {file}: it is made anew"
+                    : "If it stays so, check the node's status, its disk and its limit of open files"));
         }
         catch (InvalidOperationException failure)
         {
