@@ -51,7 +51,7 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
             // A follower applies before its own flush. What it has of the same leader's entries is committed all the same.
             var last = id.Term == state.Log.Last.Term && id.Index > state.Log.Last.Index ? state.Log.Last : id;
             found = state.Log.Holds(last) ? last : null;
-            Judge(id, state.Log);
+            Judge(id, state.Log, state.IdOf(view.Name));
         });
         return found;
     }
@@ -84,10 +84,10 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         Close();
     }
 
-    private void Judge(EntryId marked, RaftLog journal)
+    private void Judge(EntryId marked, RaftLog journal, ulong memberId)
     {
         var isShort = marked.CompareTo(journal.Last) > 0;
-        if (isShort && journal.Configuration.Electorate is [var only] && only == view.Name)
+        if (isShort && journal.Configuration.Electorate is [var only] && journal.Configuration.Find(only)?.Id == memberId)
         {
             // There is nobody to wait for.
             view.JournalLoss = $"the journal lacks entries {journal.Last.Index.Next} to {marked.Index}, which this node had applied: "
