@@ -36,6 +36,9 @@ internal sealed record ModelAnswer(IReadOnlyList<ReadModelReport> Models, string
 
     /// <summary>For each read model with tables: their <see cref="Declaration.HashOfRows"/>. An earlier release tells none.</summary>
     public Dictionary<string, string> RowHashes { get; init; } = [];
+
+    /// <summary>The read models that have not reached their database since the start. An earlier release tells none.</summary>
+    public List<string> Unopened { get; init; } = [];
 }
 
 /// <param name="Position">Of the tables that cannot take it.</param>
@@ -60,6 +63,7 @@ internal sealed class LocalControls(ReadModelParts parts)
             {
                 Failed = states is [var only] ? FailedOf(only) : null,
                 LostThrough = (await Task.WhenAll(states.Where(_ => !parts.Store.IsShared).Select(LossOfAsync))).ToDictionary(),
+                Unopened = [.. states.Where(state => state.Control is null).Select(state => state.Model.Name)],
                 RowHashes = states.Select(state => state.Live.Record).OfType<ModelRecord>()
                     .ToDictionary(live => live.Name, live => live.Declaration.HashOfRows()),
             };

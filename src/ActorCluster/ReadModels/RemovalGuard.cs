@@ -20,7 +20,7 @@ internal static class RemovalGuard
         }
 
         var only = own?.Models.FirstOrDefault(model =>
-            Irreplaceable(model, own.LostThrough.GetValueOrDefault(model.Name)) is > 0 and var through
+            Irreplaceable(own, model, own.LostThrough.GetValueOrDefault(model.Name)) is > 0 and var through
             && !others.Any(other => HasCopy(other, own, model, through)));
         return only is null ? null
             : $"only {leaving} has the rows of read model {only.Name} whose source is gone. "
@@ -42,6 +42,6 @@ internal static class RemovalGuard
     }
 
     /// <summary>The last position that the tables have taken and the source has lost. Tables that are not open yet may have all.</summary>
-    private static long Irreplaceable(ReadModelReport model, long lostThrough) =>
-        model is { State: "starting" } or { State: "failed", Tables: [] } ? lostThrough : Math.Min(lostThrough, model.Position);
+    private static long Irreplaceable(ModelAnswer own, ReadModelReport model, long lostThrough) =>
+        model.State == "starting" || own.Unopened.Contains(model.Name) ? lostThrough : Math.Min(lostThrough, model.Position);
 }

@@ -103,6 +103,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
             where tables.Any()
             let valuable = tables.Where(model => needed.Contains(model.Name))
             let lacking = valuable.Sum(model => model.Skipped + Math.Max(0, lostThrough[model.Name] - model.Position))
+                + needed.Except(valuable.Select(model => model.Name)).Sum(name => Math.Max(1, lostThrough[name]))
             orderby valuable.Count() descending, lacking, tables.Sum(model => model.Position) descending
             select (peer.Name, peer.Address, lacking);
 

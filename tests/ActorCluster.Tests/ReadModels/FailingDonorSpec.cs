@@ -47,7 +47,7 @@ public sealed class FailingDonorSpec : TestKit
     [Fact]
     public Task A_member_that_cannot_open_its_tables_is_asked_again() =>
         EventFilter.Info(contains: "wait for a member").ExpectAsync(
-            2, () => AdoptAsync(unanswered: 0, Report("n2", position: 0) with { State = "failed" }));
+            2, () => AdoptAsync(unanswered: 0, Report("n2", 0) with { State = "failed" }, Report("n3", 1) with { Name = "o" }));
 
     [Fact]
     public async Task A_donor_without_room_refuses_at_once_and_does_not_try_that_transfer_again()

@@ -35,12 +35,13 @@ public sealed class RemovalGuardTests
     }
 
     [Theory]
-    [InlineData("starting")]
-    [InlineData("failed")]
-    public void A_member_that_has_not_opened_its_tables_stays(string state)
+    [InlineData("starting", "other", true)]
+    [InlineData("failed", "m", true)]
+    [InlineData("failed", "other", false)] // Its class has never made tables.
+    public void A_member_that_has_not_opened_its_tables_stays(string state, string unopened, bool stays)
     {
-        var own = new ModelAnswer([Report(0, 0) with { State = state }]) { LostThrough = { ["m"] = 9 } };
-        Assert.NotNull(RemovalGuard.Objection(new("a"), [(new("a"), own), (new("b"), new([Report(10, 9)]))]));
+        var own = new ModelAnswer([Report(0, 0) with { State = state }]) { LostThrough = { ["m"] = 9 }, Unopened = [unopened] };
+        Assert.Equal(stays, RemovalGuard.Objection(new("a"), [(new("a"), own), (new("b"), new([Report(10, 9)]))]) is not null);
     }
 
     [Fact]
