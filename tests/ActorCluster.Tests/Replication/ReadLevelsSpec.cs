@@ -113,8 +113,10 @@ public sealed class ReadLevelsSpec
     public async Task The_answer_says_whether_a_lease_was_enough_and_who_vouched(bool fromLease, Consistency level)
     {
         var read = new ReadRequest(null, Consistency.Lease);
-        _reads.Add(new MachineMessage.AnswerReads(LogIndex.Zero, [read], new ReadProof(N2, new Term(7), fromLease)), _state);
+        _state.ApplyNothing(Id(7, 1));
+        _reads.Add(new MachineMessage.AnswerReads(new LogIndex(1), [read], new ReadProof(N2, new Term(7), fromLease)), _state);
 
+        Assert.True(read.IsCompleted);
         var answer = await read.Task;
         Assert.Equal((level, N2, new Term(7), TimeSpan.Zero), (answer.Level, answer.Leader, answer.Term, answer.Age));
     }
