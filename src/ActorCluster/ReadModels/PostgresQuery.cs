@@ -33,10 +33,11 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
 
     private NpgsqlConnection? _connection;
     private NpgsqlCommand? _query;
+    private SqlText? _text;
 
     public Task<IReadOnlySet<string>> TablesAsync() => TranslateAsync<IReadOnlySet<string>>(async () =>
     {
-        var text = new SqlText(request);
+        var text = _text = new SqlText(request);
         await ConnectAsync(async connection =>
         {
             await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, request.Cancellation);
@@ -193,6 +194,11 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
         catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.LockNotAvailable)
         {
             throw new ReadUnavailableException($"{PostgresStore.Locked}; repeat the query later");
+        }
+        catch (PostgresException failure)
+            when (failure.SqlState == PostgresErrorCodes.IndeterminateDatatype && _text?.ParameterIn(failure.MessageText) is { } name)
+        {
+            throw new QueryRefusedException($"PostgreSQL cannot tell the type of {name} there: give it one, as in {name}::text");
         }
         catch (PostgresException failure) when (_connection?.State == ConnectionState.Open && !failure.IsTransient)
         {

@@ -16,7 +16,7 @@ internal sealed partial class SqlText
     private const string SliceStart = @"\[[^\[\]']{0,200}[\w)]";
 
     private readonly StringBuilder _text = new();
-    private readonly Dictionary<string, int> _numbers = [];
+    private readonly Dictionary<(string Name, bool IsTested), int> _numbers = [];
 
     /// <exception cref="QueryRefusedException">It is not one SELECT, or a parameter has no value.</exception>
     public SqlText(SqlRequest request)
@@ -90,6 +90,10 @@ internal sealed partial class SqlText
         }
     }
 
+    /// <summary>The user's name for the parameter with whose number a message of PostgreSQL ends; null if it ends otherwise.</summary>
+    public string? ParameterIn(string message) =>
+        _numbers.FirstOrDefault(each => message.EndsWith($"${each.Value}", StringComparison.Ordinal)).Key.Name;
+
     public override string ToString() => _text.ToString();
 
     [GeneratedRegex($$"""
@@ -103,17 +107,12 @@ internal sealed partial class SqlText
         var (name, value) = (token.Value, request.ValueOf(token.Value));
 
         // PostgreSQL finds no type for the first parameter in "$city IS NULL OR city = $city".
-        if (token.Groups["tested"].Success)
-        {
-            Values.Add(value);
-            return $" ${Values.Count}{(value is null or string ? "::text" : "")} ";
-        }
-
-        if (_numbers.TryAdd(name, Values.Count + 1))
+        var isTested = token.Groups["tested"].Success;
+        if (_numbers.TryAdd((name, isTested), Values.Count + 1))
         {
             Values.Add(value);
         }
 
-        return $" ${_numbers[name]} ";
+        return $" ${_numbers[(name, isTested)]}{(isTested && value is null or string ? "::text" : "")} ";
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -6,7 +7,7 @@ namespace ActorCluster.ReadModels;
 /// <summary>A query on a connection of its own, which has the file open for reading only.</summary>
 /// <param name="file">Null if the node has built-in tables only.</param>
 /// <param name="request">The query.</param>
-internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySession
+internal sealed partial class SqliteQuery(string? file, SqlRequest request) : IQuerySession
 {
     private const int StepsBetweenLooks = 1000;
 
@@ -26,6 +27,8 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
     private List<ModelRecord>? _records;
 
     private SqliteConnection Connection => _connection ?? Open();
+
+    private bool ReadsClass => _records?.Exists(record => record.Declaration.Json == "" && record.Tables.Any(_tables!.Contains)) == true;
 
     public Task<IReadOnlySet<string>> TablesAsync() => Task.FromResult(_tables = Translate(Tables));
 
@@ -93,6 +96,9 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         var isAllowed = AllowedActions.Contains(action) || (action == raw.SQLITE_PRAGMA && a.utf8_to_string() == "data_version");
         return isAllowed ? raw.SQLITE_OK : raw.SQLITE_DENY;
     }
+
+    [GeneratedRegex(@"\bdatetime\s*\(", RegexOptions.IgnoreCase)]
+    private static partial Regex CallOfDateTime();
 
     private IReadOnlySet<string> Tables()
     {
@@ -168,12 +174,17 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         }
     }
 
-    /// <summary>A decimal is bound as it was stored: a class's as the driver's text, that of a declared table as a number.</summary>
+    /// <summary>A value is bound as it was stored: in a class's tables as the driver writes it, in the others as JSON does.</summary>
     private object Bound(object? value) => value switch
     {
         ExactNumber number => SqliteDatabase.Nearest(number.Value),
-        decimal exact when _records?.Exists(record => record.Declaration.Json == "" && record.Tables.Any(_tables!.Contains)) == false =>
-            SqliteDatabase.Nearest(exact),
+        decimal exact when !ReadsClass => SqliteDatabase.Nearest(exact),
+        Guid id when !ReadsClass => id.ToString(),
+
+        // SQLite's datetime() gives the driver's form.
+        DateTime or DateTimeOffset when ReadsClass || CallOfDateTime().IsMatch(request.Sql) => value,
+        DateTime time => Bound(time.Kind == DateTimeKind.Local ? new DateTimeOffset(time) : new DateTimeOffset(time, TimeSpan.Zero)),
+        DateTimeOffset time => time.ToUniversalTime().ToString("O"),
         ulong number when number > long.MaxValue => throw new QueryRefusedException($"SQLite has no whole number as large as {number}"),
         _ => value ?? DBNull.Value,
     };

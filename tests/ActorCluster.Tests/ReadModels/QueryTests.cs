@@ -66,6 +66,52 @@ public sealed class QueryTests(PostgresServer server)
         Assert.Equal("2", SteppedNode.Text(table.Rows));
     }
 
+    [Fact]
+    public async Task A_time_and_a_GUID_are_compared_in_the_form_that_declared_tables_have()
+    {
+        var (id, at) = ("0a1b2c3d-0000-0000-0000-00000000000f", new DateTimeOffset(2030, 1, 2, 3, 0, 0, TimeSpan.Zero));
+        using var bench = server.Bench("sqlite");
+        bench.Publish(id, "1");
+        bench.Publish($"{at:O}", "2");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+
+        Assert.Equal("1", await FindAsync("name", Guid.Parse(id)));
+        Assert.Equal("2", await FindAsync("name", at.ToOffset(TimeSpan.FromHours(5))));
+        Assert.Equal("2", await FindAsync("name", at.LocalDateTime));
+        Assert.Equal("2", await FindAsync("name", at.DateTime));
+        Assert.Equal("2", await FindAsync("DateTime (name)", at.UtcDateTime));
+
+        async Task<string> FindAsync(string column, object value) =>
+            SteppedNode.Text((await node.QueryAsync($"select id from m where {column} = $v", values: new() { ["v"] = value })).Rows);
+    }
+
+    [Theory, BothDatabases]
+    public async Task Rows_are_grouped_by_an_expression_that_tests_a_parameter(string database)
+    {
+        const string Group = "case when $all is null then name else 'all' end";
+        using var bench = server.Bench(database);
+        bench.Publish("a", "1", "2");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        var table = await node.QueryAsync($"select {Group}, count(*) from m group by {Group}", values: new() { ["all"] = null });
+        Assert.Equal("a 2", SteppedNode.Text(table.Rows));
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_parameter_whose_place_gives_it_no_type_is_named_with_the_cast_that_helps()
+    {
+        using var bench = server.Bench("postgresql");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        Dictionary<string, object?> values = new() { ["n"] = 1L, ["q"] = "ab" };
+
+        var refusal = await Assert.ThrowsAsync<QueryRefusedException>(() => node.QueryAsync("select $n, concat($q)", values: values));
+
+        Assert.Contains("$q::text", refusal.Message);
+        Assert.Equal("a", SteppedNode.Text((await node.QueryAsync("select left(concat($q::text), $n::int)", values: values)).Rows));
+    }
+
     [Theory, BothDatabases]
     public async Task A_query_waits_for_a_table_however_it_names_it(string database)
     {
