@@ -10,10 +10,13 @@ namespace ActorCluster;
 /// </summary>
 internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 {
+    private const int RefusalWarningMs = 60_000;
+
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(2);
 
     private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
     private readonly HashSet<string> _seenFiles = [];
+    private long _warnsOfRefusalUntil;
     private volatile Findings _last = new([], null, []);
 
     public Findings Last => _last;
@@ -25,6 +28,9 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
     public HeapWatch? Heap { get; set; }
 
     public Func<IEnumerable<string>> OtherWarnings { get; init; } = () => [];
+
+    /// <summary>A connection was beyond <see cref="OpenFiles.ForClients"/>. Any thread may call this.</summary>
+    public void NoteRefusedClient() => Volatile.Write(ref _warnsOfRefusalUntil, Environment.TickCount64 + RefusalWarningMs);
 
     /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
     public async Task RunAsync(Task ended)
@@ -58,6 +64,11 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         if (OpenFiles.Limit < OpenFiles.Enough)
         {
             warnings.Add($"the process may open only {OpenFiles.Limit} files, so it takes few connections: raise 'ulimit -n'");
+        }
+
+        if (Environment.TickCount64 < Volatile.Read(ref _warnsOfRefusalUntil))
+        {
+            warnings.Add($"connections of clients were refused because {OpenFiles.ForClients} were open: raise 'ulimit -n'");
         }
 
         if (!System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault)

@@ -77,6 +77,7 @@ internal sealed class NodeFeatures
         {
             Calls = calls,
             Memory = new MemoryBudget(settings.Memory.TransferBytes, time),
+            Connections = new MemoryBudget(OpenFiles.ForCalls, time),
             CapacityProblem = () => replica.SagasProblem,
         };
         Registers.HeapProblem = () => replica.Checkup.Heap?.Problem;
@@ -120,7 +121,9 @@ internal sealed class NodeFeatures
     }
 
     /// <summary>For the node's regular checkup.</summary>
-    public IEnumerable<string> Check() => _blocked?.Check() ?? [];
+    public IEnumerable<string> Check() => (_blocked?.Check() ?? []).Concat(sagas?.Connections is { IsAwaited: true }
+        ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
+        : []);
 
     public IEnumerable<string> Warnings() => _sharedParts switch
     {

@@ -7,7 +7,7 @@ namespace ActorCluster.Hosting;
 /// Closes a connection beyond the limit before it accepts the next one. Kestrel's own limit closes it later, so a burst of connections
 /// could still use up the process's files.
 /// </summary>
-internal sealed class LimitedConnections(IConnectionListenerFactory sockets, long limit) : IConnectionListenerFactory
+internal sealed class LimitedConnections(IConnectionListenerFactory sockets, long limit, Action onRefusal) : IConnectionListenerFactory
 {
     private long _open;
 
@@ -19,6 +19,7 @@ internal sealed class LimitedConnections(IConnectionListenerFactory sockets, lon
         if (Interlocked.Increment(ref _open) > limit)
         {
             Interlocked.Decrement(ref _open);
+            onRefusal();
             return false;
         }
 

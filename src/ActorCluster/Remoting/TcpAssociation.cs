@@ -53,6 +53,9 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     /// <summary>Where this side has connected to; null if it has accepted the connection.</summary>
     public IPEndPoint? Dialled { get; init; }
 
+    /// <summary>Called when the first message has arrived.</summary>
+    public Action? OnGreeted { get; init; }
+
     /// <summary>Called if another system answers than the one that was dialled, before the connection is closed.</summary>
     public Action? OnWrongPeer { get; init; }
 
@@ -263,7 +266,12 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
                     return;
                 }
 
-                (limit, isGreeted) = (_maxFrameBytes, true);
+                if (!isGreeted)
+                {
+                    (limit, isGreeted) = (_maxFrameBytes, true);
+                    OnGreeted?.Invoke();
+                }
+
                 if (!Volatile.Read(ref _isClosing))
                 {
                     listener.Notify(new InboundPayload(frame));

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using ActorCluster.Client.Wire;
+using ActorCluster.Settings;
 using ActorCluster.Tls;
 using Akka.Actor;
 using Akka.Configuration;
@@ -25,6 +26,7 @@ internal sealed class TcpTransport : Transport
     private readonly TimeSpan _flushWait;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpAssociation, bool> _associations = new();
+    private readonly UngreetedSockets _ungreeted = new(OpenFiles.ForUngreeted);
     private readonly PeerEncryption? _encryption;
     private readonly WrongAddresses _wrong;
     private Socket? _listener;
@@ -138,6 +140,7 @@ internal sealed class TcpTransport : Transport
     /// <summary>A slow handshake does not delay other connections.</summary>
     private async Task AdmitAsync(Socket socket, IAssociationEventListener remoting)
     {
+        _ungreeted.Add(socket);
         try
         {
             var remote = (IPEndPoint)socket.RemoteEndPoint!;
@@ -148,7 +151,7 @@ internal sealed class TcpTransport : Transport
                 remoting.Notify(new InboundAssociation(Begin(socket, tls, AddressOf(host, remote.Port), isDialled: false)));
             }
         }
-        catch (SocketException cause)
+        catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
         {
             socket.Dispose();
             _log.Warning("{0}: could not accept a connection: {1}", _localAddress, cause.Message);
@@ -173,6 +176,7 @@ internal sealed class TcpTransport : Transport
         var association = new TcpAssociation(_localAddress!, remoteAddress, socket, tls, _settings, _flushWait, _log)
         {
             Dialled = dialled,
+            OnGreeted = () => _ungreeted.Remove(socket),
             OnWrongPeer = () => _wrong.Note(remoteAddress, dialled!.Address),
         };
         _associations[association] = true;

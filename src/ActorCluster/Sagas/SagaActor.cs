@@ -22,7 +22,7 @@ internal sealed class SagaActor(
 
     private readonly CancellationTokenSource _stopping = new();
     private SagaRun _run = null!;
-    private CallMemory _memory = null!;
+    private CallRoom _room = null!;
 
     /// <summary>A commit or a read is under way, or the pause before a read.</summary>
     private bool _isBusy;
@@ -49,8 +49,8 @@ internal sealed class SagaActor(
 
     protected override void PreStart()
     {
-        _memory = new CallMemory(leader.Memory, Self, _stopping.Token);
-        _run = new SagaRun(leader, doubts) { TryReserve = _memory.TryReserve };
+        _room = new CallRoom(leader, Self, _stopping.Token);
+        _run = new SagaRun(leader, doubts) { TryReserve = _room.TryReserve };
         Take(first);
     }
 
@@ -80,11 +80,11 @@ internal sealed class SagaActor(
                 ReadLater(failure.Cause.Message);
                 break;
             case CallSucceeded ended:
-                ended.Memory?.Dispose();
+                ended.Room?.Dispose();
                 _run.Succeeded(ended.Call, ended.Outcome);
                 break;
             case CallFailed ended:
-                ended.Memory?.Dispose();
+                ended.Room?.Dispose();
                 _run.Failed(ended.Call, ended.Cause);
 
                 // The news that the breaker is closed may have overtaken its refusal.
@@ -94,8 +94,8 @@ internal sealed class SagaActor(
                 }
 
                 break;
-            case CallMemory.Granted granted:
-                _memory.Take(granted);
+            case CallRoom.Granted granted:
+                _room.Take(granted);
                 break;
             case BreakerStateChanged closed:
                 _breakerClosings++;
@@ -137,12 +137,12 @@ internal sealed class SagaActor(
             switch (_run.Next())
             {
                 case SagaTask.Call call:
-                    var (closings, memory) = (_breakerClosings, _memory.Use());
+                    var (closings, room) = (_breakerClosings, _room.Use());
                     call.Attempt.RunAsync(_stopping.Token).PipeTo(
                         Self,
                         useConfigureAwait: true,
-                        success: outcome => new CallSucceeded(call, outcome, memory),
-                        failure: cause => new CallFailed(call, cause, closings, memory));
+                        success: outcome => new CallSucceeded(call, outcome, room),
+                        failure: cause => new CallFailed(call, cause, closings, room));
                     break;
                 case SagaTask.Commit commit:
                     _isBusy = true;
@@ -162,7 +162,7 @@ internal sealed class SagaActor(
 
     private void Wait(long untilUnixMs)
     {
-        _memory.Use()?.Dispose();
+        _room.Use()?.Dispose();
         if (_run.CanRest && _run.Saga.IsEnded)
         {
             Rest(null);
@@ -171,7 +171,7 @@ internal sealed class SagaActor(
         {
             Read(Consistency.Local);
         }
-        else if (_run.CanRest && !_memory.IsAwaited && untilUnixMs - leader.NowUnixMs > RestAfterMs)
+        else if (_run.CanRest && !_room.IsAwaited && untilUnixMs - leader.NowUnixMs > RestAfterMs)
         {
             Rest(untilUnixMs);
         }
@@ -234,9 +234,9 @@ internal sealed class SagaActor(
     /// <summary>To the parent: there is nothing to do before this time. Without a time: this run is over.</summary>
     internal sealed record Resting(string Id, long? UntilUnixMs, OpenStep[] Doubts);
 
-    private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome, IDisposable? Memory);
+    private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome, IDisposable? Room);
 
-    private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings, IDisposable? Memory);
+    private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings, IDisposable? Room);
 
     private sealed record Committed(SagaTask.Commit Commit, SagaState After, Answer Answer);
 }

@@ -32,6 +32,9 @@ public sealed class SagaClient : ISagas
     /// <summary>For the calls of all sagas while this node leads.</summary>
     internal MemoryBudget? Memory { get; init; }
 
+    /// <inheritdoc cref="SagaLeader.Connections"/>
+    internal MemoryBudget? Connections { get; init; }
+
     /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     internal Func<string?> CapacityProblem { get; init; } = () => null;
 

@@ -19,6 +19,9 @@ internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, 
     /// <summary>For the calls of all sagas; null: no limit.</summary>
     public MemoryBudget? Memory { get; init; }
 
+    /// <summary>Counts the HTTP calls of all sagas, each as 1; null: no limit.</summary>
+    public MemoryBudget? Connections { get; init; }
+
     /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     public Func<string?> CapacityProblem { get; init; } = () => null;
 
@@ -69,13 +72,13 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private long _ledAtUnixMs;
 
     /// <summary>Another leader may have undone the saga meanwhile, and does not expect a call that begins so late.</summary>
-    private bool _hasWaitedForMemory;
+    private bool _hasWaitedForRoom;
 
     /// <summary>What an action gave after a saga without a plan had been canceled: its compensation may need it.</summary>
     private (int Step, ReadOnlyMemory<byte> Output)? _lateOutput;
 
-    /// <summary>Asked last before each call. If it refuses, the runner asks for the next task again when there is room.</summary>
-    public Func<SagaState, bool> TryReserve { get; init; } = _ => true;
+    /// <summary>Asked last before each call, and told if it is by HTTP. After a refusal the runner asks again when there is room.</summary>
+    public Func<SagaState, bool, bool> TryReserve { get; init; } = (_, _) => true;
 
     public SagaState Saga { get; private set; } = null!;
 
@@ -145,15 +148,15 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
                     return new SagaTask.Confirm();
                 }
 
-                if (call.Attempt.MakesCall && !TryReserve(Saga))
+                if (call.Attempt.MakesCall && !TryReserve(Saga, !_definition.Json.IsEmpty))
                 {
-                    _hasWaitedForMemory = true;
+                    _hasWaitedForRoom = true;
                     continue;
                 }
 
-                if (_hasWaitedForMemory && call.Attempt.MakesCall)
+                if (_hasWaitedForRoom && call.Attempt.MakesCall)
                 {
-                    _hasWaitedForMemory = false;
+                    _hasWaitedForRoom = false;
                     return new SagaTask.Confirm();
                 }
 

@@ -25,6 +25,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 Calls = client.Calls,
                 Stranded = client.Stranded,
                 Memory = client.Memory,
+                Connections = client.Connections,
                 CapacityProblem = client.CapacityProblem,
             };
         }

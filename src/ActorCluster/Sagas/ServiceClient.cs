@@ -1,13 +1,14 @@
 using System.Net;
 using System.Text;
 using ActorCluster.Client.Wire;
+using ActorCluster.Settings;
 
 namespace ActorCluster.Sagas;
 
 /// <summary>The HTTP client of sagas and web hooks. It keeps nothing of one call for the next, and follows no redirects.</summary>
 internal sealed class ServiceClient : DelegatingHandler
 {
-    private ServiceClient(IWebProxy? proxy) => InnerHandler = new SocketsHttpHandler
+    private ServiceClient(IWebProxy? proxy, MemoryBudget kept) => InnerHandler = new SocketsHttpHandler
     {
         Proxy = proxy,
         AllowAutoRedirect = false,
@@ -22,12 +23,15 @@ internal sealed class ServiceClient : DelegatingHandler
         // Names are resolved anew from time to time.
         PooledConnectionLifetime = TimeSpan.FromMinutes(2),
         ConnectCallback = ConnectAsync,
-        PlaintextStreamFilter = (context, _) => ValueTask.FromResult<Stream>(new Http10Stream(context.PlaintextStream)),
+        PlaintextStreamFilter = (context, _) =>
+            ValueTask.FromResult<Stream>(new ServiceStream(context.PlaintextStream, kept.TryTake(1, abort: null))),
     };
 
     /// <summary>It has no time limit: a step's or a web hook's own ends a call.</summary>
     /// <param name="proxy">Null: the one that the environment names.</param>
-    public static HttpClient Create(IWebProxy? proxy = null) => new(new ServiceClient(proxy)) { Timeout = Timeout.InfiniteTimeSpan };
+    /// <param name="maxKept">So many connections stay open after their call; null: as many as the limit of open files allows.</param>
+    public static HttpClient Create(IWebProxy? proxy = null, long? maxKept = null) =>
+        new(new ServiceClient(proxy, new(maxKept ?? OpenFiles.ForReuse, TimeProvider.System))) { Timeout = Timeout.InfiniteTimeSpan };
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {

@@ -18,7 +18,18 @@ internal static class OpenFiles
         OperatingSystem.IsLinux() && GetLimit(NoFileOnLinux, out var limit) == 0 && limit.Soft < int.MaxValue ? (long)limit.Soft : null;
 
     /// <summary>The most connections of clients.</summary>
-    public static long? ForClients => Limit is { } limit ? Math.Max(16, limit - Reserved) : null;
+    public static long ForClients => Share(70);
+
+    /// <summary>The most HTTP calls of sagas at one time.</summary>
+    public static long ForCalls => Share(20);
+
+    /// <summary>The most connections to services that stay open after their call.</summary>
+    public static long ForReuse => Share(5);
+
+    /// <summary>The most connections to the remoting port that have sent no message yet.</summary>
+    public static int ForUngreeted => (int)Math.Min(Share(5), 256);
+
+    private static long Share(int percent) => Math.Max(16, ((Limit ?? int.MaxValue) - Reserved) * percent / 100);
 
     [DllImport("libc", EntryPoint = "getrlimit")]
     private static extern int GetLimit(int resource, out Limits limits);

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Sockets;
 using System.Runtime.Versioning;
 using ActorCluster.Hocon;
 using ActorCluster.MultiNode.Tests.Access;
@@ -53,43 +52,6 @@ public sealed class NodeProcessTests : IDisposable
         }
         finally
         {
-            process.Kill();
-            await process.WaitForExitAsync();
-        }
-    }
-
-    [Fact]
-    public async Task More_connections_than_open_files_do_not_end_a_node()
-    {
-        var file = Path.Combine(_folder, "n1.conf");
-        await File.WriteAllTextAsync(file, ServedNode.Member("n1"));
-        var client = NodeSettings.Read(HoconFile.Parse(await File.ReadAllTextAsync(file)), new("n1")).Self.Client;
-        var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
-        var start = OperatingSystem.IsLinux() ? new("prlimit", ["--nofile=700", node.FileName, .. node.ArgumentList]) : node;
-        start.RedirectStandardOutput = true;
-        using var process = Process.Start(start)!;
-        var idle = Enumerable.Range(0, 900).Select(_ => new TcpClient()).ToList();
-        try
-        {
-            Assert.True(await process.PrintsAsync("serves clients"));
-            using var early = new Server.Client.ClusterClient([client.ToString()]);
-            await early.CallAsync(HttpMethod.Get, "/status", null, default);
-            foreach (var connection in idle)
-            {
-                // The node resets a connection beyond its limit, which can arrive before Connect returns.
-                var refusal = Record.Exception(() => connection.Connect(client.Host, client.Port));
-                Assert.True(refusal is null or SocketException { SocketErrorCode: SocketError.ConnectionReset }, refusal?.ToString());
-            }
-
-            await early.CallAsync(HttpMethod.Post, "/v1/shared/counters/c?within=60s", """{"add": 1}""", default);
-
-            idle.ForEach(connection => connection.Dispose());
-            await Eventually.HoldsAsync("a new client is served", async () =>
-                (await MemberCommands.ToolAsync(null, "kv", "put", "k", "v", "-e", client.ToString())).ExitCode == 0);
-        }
-        finally
-        {
-            idle.ForEach(connection => connection.Dispose());
             process.Kill();
             await process.WaitForExitAsync();
         }

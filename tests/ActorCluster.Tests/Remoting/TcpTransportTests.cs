@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using Akka.Event;
@@ -153,6 +154,27 @@ public sealed class TcpTransportTests()
             await peer.SendAsync(Frame(announced: 100_000_000, sent: 1000));
             Assert.IsType<Disassociated>(await server.NextAsync());
         });
+    }
+
+    [Fact]
+    public async Task Of_too_many_silent_connections_the_oldest_is_closed_and_one_that_has_spoken_stays()
+    {
+        var inbound = new InboundAssociations();
+        var (address, listener) = await Transport().Listen();
+        listener.SetResult(inbound);
+        using var peer = await ConnectPlainAsync(address);
+        var server = new TestEnd(await inbound.NextAsync());
+        await peer.SendAsync(Frame(announced: 10, sent: 10));
+        await server.ReceiveAsync();
+        using var oldest = await ConnectPlainAsync(address);
+        var evicted = new TestEnd(await inbound.NextAsync());
+
+        var silent = await Task.WhenAll(Enumerable.Range(0, OpenFiles.ForUngreeted).Select(_ => ConnectPlainAsync(address)));
+
+        Assert.IsType<Disassociated>(await evicted.NextAsync());
+        await peer.SendAsync(Frame(announced: 20, sent: 20));
+        Assert.Equal(20, (await server.ReceiveAsync()).Length);
+        Array.ForEach(silent, socket => socket.Dispose());
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class SagaTakeoverTests
     public void A_call_that_has_waited_for_memory_begins_only_after_a_confirmation()
     {
         var hasMemory = false;
-        var run = new SagaRun(_leader, []) { TryReserve = _ => hasMemory };
+        var run = new SagaRun(_leader, []) { TryReserve = (_, _) => hasMemory };
         run.Take(new SagaQueryResult(Begun(hasPlan: false)));
         Assert.IsType<SagaTask.Wait>(run.Next());
 

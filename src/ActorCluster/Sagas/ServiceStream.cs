@@ -4,7 +4,9 @@ namespace ActorCluster.Sagas;
 /// A connection to a service. A server of HTTP/1.0, such as Python's <c>http.server</c>, closes it after one answer without saying so.
 /// .NET would send the next call there, which then fails. So this adds <c>Connection: close</c> behind such a status line.
 /// </summary>
-internal sealed class Http10Stream(Stream connection) : Stream
+/// <param name="connection">The stream to the service.</param>
+/// <param name="place">Its place among the connections that stay open. Without one, it is closed after any answer.</param>
+internal sealed class ServiceStream(Stream connection, IDisposable? place) : Stream
 {
     private bool _isDecided;
     private int _position;
@@ -49,6 +51,7 @@ internal sealed class Http10Stream(Stream connection) : Stream
         if (disposing)
         {
             connection.Dispose();
+            place?.Dispose();
         }
 
         base.Dispose(disposing);
@@ -67,7 +70,7 @@ internal sealed class Http10Stream(Stream connection) : Stream
         {
             if (_position < Version.Length)
             {
-                _isDecided = read[i] != Version[_position];
+                _isDecided = place is not null && read[i] != Version[_position];
             }
             else if (read[i] == '\n')
             {

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Sagas;
 
-public sealed class Http10StreamTests
+public sealed class ServiceStreamTests
 {
     [Theory]
     [InlineData("HTTP/1.0", 1000, 2)]
@@ -36,6 +36,25 @@ public sealed class Http10StreamTests
 
         await Task.WhenAll(served).WaitAsync(LocalCluster.Patience);
         Assert.Equal(connections, served.Count);
+    }
+
+    [Fact]
+    public async Task A_connection_beyond_those_that_are_kept_is_closed_after_its_call()
+    {
+        var http = ServiceClient.Create(maxKept: 1);
+        using TcpListener one = new(IPAddress.Loopback, 0), other = new(IPAddress.Loopback, 0);
+        List<Task> served = [];
+        foreach (var server in new[] { one, other })
+        {
+            server.Start();
+            var body = http.GetStringAsync($"http://{server.LocalEndpoint}/");
+            served.Add(ServeAsync(await server.AcceptTcpClientAsync(), [.. "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nx"u8], 1000));
+            Assert.Equal("x", await body);
+        }
+
+        Assert.Same(served[1], await Task.WhenAny(served).WaitAsync(LocalCluster.Patience));
+        http.Dispose();
+        await Task.WhenAll(served).WaitAsync(LocalCluster.Patience);
     }
 
     /// <summary>It never closes first, like a server whose end of the connection is still on its way.</summary>
