@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using ActorCluster.Client.Wire;
-using ActorCluster.Settings;
 using ActorCluster.Tls;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using ActorCluster.Client.Wire;
-using ActorCluster.Settings;
 
 namespace ActorCluster.Sagas;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using Akka.Event;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Settings;
+namespace ActorCluster;
 
 /// <summary>How many files and connections this process may have open. .NET ends a process that has run out of them.</summary>
 internal static class OpenFiles
