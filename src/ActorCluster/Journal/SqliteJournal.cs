@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Microsoft.Data.Sqlite;
@@ -21,6 +22,7 @@ public sealed class SqliteJournal : AsyncWriteJournal
     private const int MaxRowsAtOnce = 1000;
 
     private readonly IActorRef _self = Context.Self;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SqliteJournalFile _file;
     private readonly EventSerializer _serializer;
     private readonly FileWork _commit;
@@ -133,7 +135,12 @@ public sealed class SqliteJournal : AsyncWriteJournal
             write.Answer(isOfOne ? Store(write) : failure);
         }
 
+        var known = _file.CheckpointProblem;
         _file.CheckpointWhenDue();
+        if (_file.CheckpointProblem is { } problem && problem != known)
+        {
+            _log.Warning("The journal's write-ahead log grows, because it cannot be moved into the database: {0}", problem);
+        }
     }
 
     /// <returns>Why nothing was stored; null where all was.</returns>

@@ -119,6 +119,9 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         return count;
     });
 
+    /// <summary>Why the last checkpoint has left the write-ahead log growing; otherwise null.</summary>
+    public string? CheckpointProblem { get; private set; }
+
     /// <summary>Moves the write-ahead log into the database where it has grown; it then begins anew.</summary>
     public void CheckpointWhenDue()
     {
@@ -133,7 +136,10 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         {
             // Where it fails the log has everything still, and the next one moves it.
             _pages = 0;
-            raw.sqlite3_wal_checkpoint_v2(database, "main", raw.SQLITE_CHECKPOINT_PASSIVE, out _, out _);
+            var result = raw.sqlite3_wal_checkpoint_v2(database, "main", raw.SQLITE_CHECKPOINT_PASSIVE, out var pages, out var moved);
+            CheckpointProblem = result != raw.SQLITE_OK ? raw.sqlite3_errstr(result).utf8_to_string()
+                : pages - moved > 10 * CheckpointPages ? "another connection reads the file in a long transaction"
+                : null;
         }
     }
 

@@ -48,6 +48,29 @@ public sealed class DataFlushTests : IDisposable
     }
 
     [Fact]
+    public void A_log_that_cannot_be_moved_into_the_file_is_reported_until_it_can()
+    {
+        using var file = new SqliteJournalFile($"Data Source={Database}", _ => { });
+        file.Write([Row(1)]);
+        using (var other = new Microsoft.Data.Sqlite.SqliteConnection($"Data Source={Database};Pooling=False"))
+        {
+            other.Open();
+            using var reading = new Microsoft.Data.Sqlite.SqliteCommand("SELECT 1 FROM journal", other).ExecuteReader();
+            Assert.Null(ProblemAfter(2, megabytes: 5));
+            Assert.Contains("reads the file", ProblemAfter(3, megabytes: 50));
+        }
+
+        Assert.Null(ProblemAfter(4, megabytes: 5));
+
+        string? ProblemAfter(long number, int megabytes)
+        {
+            file.Write([new(number, new byte[megabytes << 20], "", 1, "writer", 0) { PersistenceId = "a" }]);
+            file.CheckpointWhenDue();
+            return file.CheckpointProblem;
+        }
+    }
+
+    [Fact]
     public void A_stray_mark_of_deletion_hides_no_event_behind_one_that_is_kept()
     {
         using var file = new SqliteJournalFile($"Data Source={Database}", null);
