@@ -1,4 +1,6 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;
@@ -101,6 +103,24 @@ public sealed class AppliedMarkSpec
             Assert.Equal(warns, WarnsOfJournal(cluster.Nodes[0]));
             await KillAsync(cluster, cluster.Nodes);
         }
+    }
+
+    [Fact]
+    public async Task A_member_that_was_added_again_does_not_take_the_only_founder_of_its_name_for_itself()
+    {
+        var (view, applied) = (new NodeView(Names[0]), new EntryId(new Term(5), new LogIndex(9)));
+        var state = PersistedState.Of([new JournalEvent.Joined(77, new(Names)), .. Core.Raft.Bootstrap.Events(new(Names[..1]))]);
+        view.Machine = view.Machine with { Applied = applied };
+
+        foreach (var earlier in new[] { EntryId.Zero, applied })
+        {
+            var mark = new AppliedMark(_folder, view, Akka.Event.NoLogger.Instance);
+            mark.Open(state);
+            await mark.RunAsync(Task.CompletedTask);
+            Assert.Equal((earlier, null), (mark.Earlier, view.JournalLoss));
+        }
+
+        Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]
