@@ -90,6 +90,11 @@ internal static class SalvagedState
         var fits = files.List().ToLookup(id => log is null || log.Holds(id.Last) || id.Last.CompareTo(log.Last) > 0);
         if ((FirstWhole(fits[true]) ?? (log?.Base == EntryId.Zero ? new ReplicatedState() : null)) is { } state)
         {
+            if (log is null && damage != "")
+            {
+                onLoss($"the newest whole snapshot ends with entry {state.Applied.Index}{damage}");
+            }
+
             return state;
         }
 

@@ -68,7 +68,9 @@ internal sealed class EarlierNodes
         var lost = Names(Nodes).Where(name => !journals.ContainsKey(name)).ToList();
         return members.Members.Count == 0 || members.IsQuorum(voter => !lost.Contains(voter.Name))
             ? []
-            : [$"{directory} has no data of {List(lost)}, and the cluster of {members} cannot work without a majority: bring back what was there, or begin anew with --fresh"];
+            : [$"{directory} has no data of {List(lost)}, and the cluster of {members} cannot work without a majority: bring back "
+                + "what was there, or make a backup from a folder that is left (actorcluster snapshot salvage --help). "
+                + "--fresh deletes all data and begins anew"];
     }
 
     /// <summary>What people should know of members that are not started with these nodes, and of former ones; a line each.</summary>

@@ -102,6 +102,10 @@ public sealed class SalvageTests
         Assert.Matches("checksum is wrong.*--force takes", (await SalvageAsync(node, "n1")).Error);
         Assert.Matches("warning: .*checksum is wrong", (await SalvageAsync(node, "n1", "--force")).Error);
         Assert.True(new Backups.BackupFile(Path.Combine(node.Folder, "backup")).Revision > 1);
+
+        File.Delete(Path.Combine(node.Folder, "backup"));
+        File.Delete(Path.Combine(node.Folder, "n1", "journal.db"));
+        Assert.Contains("checksum is wrong", (await SalvageAsync(node, "n1", "--force")).Error);
     }
 
     [Fact]

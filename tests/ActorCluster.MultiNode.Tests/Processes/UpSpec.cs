@@ -67,6 +67,7 @@ public sealed class UpSpec : IDisposable
         Directory.Delete(Path.Combine(_data, "n2"), recursive: true);
         var refused = await ToolAsync(2, "up", "--data", _data);
         Assert.StartsWith($"error: {_data} has no data of n1, n2, and the cluster of", refused.Error);
+        Assert.Contains("snapshot salvage", refused.Error);
     }
 
     [Fact]
