@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -7,7 +6,7 @@ namespace ActorCluster.ReadModels;
 /// <summary>A query on a connection of its own, which has the file open for reading only.</summary>
 /// <param name="file">Null if the node has built-in tables only.</param>
 /// <param name="request">The query.</param>
-internal sealed partial class SqliteQuery(string? file, SqlRequest request) : IQuerySession
+internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySession
 {
     private const int StepsBetweenLooks = 1000;
 
@@ -97,9 +96,6 @@ internal sealed partial class SqliteQuery(string? file, SqlRequest request) : IQ
         return isAllowed ? raw.SQLITE_OK : raw.SQLITE_DENY;
     }
 
-    [GeneratedRegex(@"\bdatetime\s*\(", RegexOptions.IgnoreCase)]
-    private static partial Regex CallOfDateTime();
-
     private IReadOnlySet<string> Tables()
     {
         // This first read fixes what the transaction sees.
@@ -174,17 +170,12 @@ internal sealed partial class SqliteQuery(string? file, SqlRequest request) : IQ
         }
     }
 
-    /// <summary>A value is bound as it was stored: in a class's tables as the driver writes it, in the others as JSON does.</summary>
+    /// <summary>Decimals and GUIDs are bound as they were stored. Times have no one form: events bring their own.</summary>
     private object Bound(object? value) => value switch
     {
         ExactNumber number => SqliteDatabase.Nearest(number.Value),
         decimal exact when !ReadsClass => SqliteDatabase.Nearest(exact),
         Guid id when !ReadsClass => id.ToString(),
-
-        // SQLite's datetime() gives the driver's form.
-        DateTime or DateTimeOffset when ReadsClass || CallOfDateTime().IsMatch(request.Sql) => value,
-        DateTime time => Bound(time.Kind == DateTimeKind.Local ? new DateTimeOffset(time) : new DateTimeOffset(time, TimeSpan.Zero)),
-        DateTimeOffset time => time.ToUniversalTime().ToString("O"),
         ulong number when number > long.MaxValue => throw new QueryRefusedException($"SQLite has no whole number as large as {number}"),
         _ => value ?? DBNull.Value,
     };
