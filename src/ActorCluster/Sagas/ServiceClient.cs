@@ -21,6 +21,9 @@ internal sealed class ServiceClient : DelegatingHandler
 
         // Names are resolved anew from time to time.
         PooledConnectionLifetime = TimeSpan.FromMinutes(2),
+
+        // If few connections are kept, one service must not hold them all for long.
+        PooledConnectionIdleTimeout = TimeSpan.FromSeconds(OpenFiles.ForReuse < 1000 ? 4 : 60),
         ConnectCallback = ConnectAsync,
         PlaintextStreamFilter = (context, _) =>
             ValueTask.FromResult<Stream>(new ServiceStream(context.PlaintextStream, kept.TryTake(1, abort: null))),

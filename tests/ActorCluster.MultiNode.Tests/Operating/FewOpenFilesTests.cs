@@ -73,7 +73,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
         service.Run(context => allStarted.Task.WaitAsync(context.RequestAborted));
         await service.StartAsync();
         var definition = $$"""{ "name": "d", "steps": [{ "name": "a", "action": { "url": "{{service.Urls.Single()}}" } }] }""";
-        using var client = new ActorClusterClient(Endpoint);
+        using var client = new ActorClusterClient(Endpoint, ServedNode.Patience);
         using var status = new Server.Client.ClusterClient([Endpoint]);
 
         var ids = await Task.WhenAll(Enumerable.Range(0, Limit).Select(_ => client.Sagas.StartAsync(definition)));
