@@ -196,7 +196,7 @@ internal sealed class NodeView(NodeId name)
         if (_member.Missing is { } missing)
         {
             yield return $"the journal lacks entry {missing}, which this node had applied, so it elects only a member that has it. "
-                + "If none has, stop the node and delete the file 'applied' in its folder to give those writes up";
+                + "If none has, stop all nodes and restore the fullest backup that 'actorcluster snapshot salvage --force' makes of them";
         }
 
         if (HasSnapshotFailed)

@@ -32,6 +32,11 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
     public static EntryId? In(string folder, Guid dataId) =>
         Path.Combine(folder, Name) is var path && File.Exists(path) ? Decode(File.ReadAllBytes(path), dataId) : null;
 
+    /// <summary>Whether a node has applied anything in this folder, with whichever data.</summary>
+    public static bool IsAnyIn(string folder) =>
+        Path.Combine(folder, Name) is var path && File.Exists(path) && File.ReadAllBytes(path) is { Length: Bytes } bytes
+        && Decode(bytes, new Guid(bytes.AsSpan(0, 16)))?.Index > LogIndex.Zero;
+
     /// <summary>Opens the file, which is kept up to date from now on.</summary>
     /// <returns>The marked entry if the log holds it. Then all entries before it are committed too (§5.3).</returns>
     public EntryId? Open(PersistedState state)

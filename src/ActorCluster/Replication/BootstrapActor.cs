@@ -77,11 +77,16 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (HasEarlierSnapshot())
+        var folder = _parts.Settings.DataDirectory;
+        var trace = HasEarlierSnapshot() ? $"{DataDirectory.SnapshotsFolder(folder)} has snapshots"
+            : _parts.Settings.Journal.IsFile && AppliedMark.IsAnyIn(folder) ? $"the file 'applied' in {folder} names an entry"
+            : null;
+        if (trace is not null)
         {
             // Before the first greeting, which would let empty founders begin a cluster.
             _isGreeting = false;
-            var lost = $"The journal is empty, but {DataDirectory.SnapshotsFolder(_parts.Settings)} has snapshots: its log is lost. "
+            var lost = $"The journal is empty, but {trace}: its log is lost. "
+                + "If a majority has lost it, make a backup from a member that has not, with 'actorcluster snapshot salvage'. "
                 + "If no other member has the data, bring the journal back, or restore a backup into an empty data directory. Otherwise:";
             _parts.Fault.Report(DataErrorMessages.Damaged(_parts.Settings, lost), null, NodeFailureKind.Damaged);
             return;

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
+using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Envelope = ActorCluster.Core.Raft.Envelope;
@@ -187,9 +188,12 @@ internal sealed class RuleRunner(RoleParts parts)
         if (_replayed is var (last, mark) && last.Index >= output.Next.Log.Base.Index && !output.Next.Log.Holds(last))
         {
             // For example, the members' disks were restored from copies of different moments.
+            var lost = $"a majority has lost entry {last}, which this node had applied. Keep its writes with 'actorcluster snapshot "
+                + "salvage', or decide to drop them and follow the majority";
+            var refusal = DataDirectory.Refuse(parts.Settings, lost);
             mark.Discard();
             StandStill();
-            parts.Fault.Report($"a majority has lost entry {last}, which this node had applied: start it again, to follow them", null);
+            parts.Fault.Report(refusal, null, NodeFailureKind.Refused);
             return null;
         }
 

@@ -106,6 +106,22 @@ public sealed class AppliedMarkSpec
     }
 
     [Fact]
+    public async Task A_node_that_has_lost_its_whole_journal_before_its_first_snapshot_founds_no_new_cluster()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..1], "");
+        await PutEverywhereAsync(cluster);
+        await KillAsync(cluster, cluster.Nodes);
+        Array.ForEach(Directory.GetFiles(Path.Combine(_folder, "n1"), "journal.db*"), File.Delete);
+
+        for (var start = 0; start < 2; start++)
+        {
+            var node = cluster.Start(Names[0]);
+            await node.WhenTerminated.WaitAsync(LocalCluster.Patience);
+            Assert.Equal(NodeFailureKind.Damaged, node.Failed?.Kind);
+        }
+    }
+
+    [Fact]
     public async Task A_member_that_was_added_again_does_not_take_the_only_founder_of_its_name_for_itself()
     {
         var (view, applied) = (new NodeView(Names[0]), new EntryId(new Term(5), new LogIndex(9)));
@@ -124,17 +140,23 @@ public sealed class AppliedMarkSpec
     }
 
     [Fact]
-    public async Task A_node_stops_once_if_the_majority_has_lost_what_it_applied()
+    public async Task A_node_keeps_what_the_majority_has_lost_until_a_person_gives_it_up()
     {
         await using var cluster = await LocalCluster.OpenAsync(_folder, Names, "");
         await LoseLastWriteAsync(cluster, Names[1..]);
         Array.ForEach(Names[1..], name => File.Delete(Path.Combine(_folder, name.Name, "applied")));
         await cluster.StartNodesAsync(Names[1..]);
 
-        var ahead = cluster.Start(Names[0]);
-        await ahead.WhenTerminated.WaitAsync(LocalCluster.Patience);
-        Assert.Contains("a majority has lost", ahead.Failed?.What);
+        for (var start = 0; start < 2; start++)
+        {
+            var ahead = cluster.Start(Names[0]);
+            await ahead.WhenTerminated.WaitAsync(LocalCluster.Patience);
+            Assert.Matches("a majority has lost.*salvage", ahead.Failed?.What);
+            Assert.Equal(NodeFailureKind.Refused, ahead.Failed!.Kind);
+        }
 
+        Assert.Equal(3, SalvagedState.Read(Path.Combine(_folder, "n1"), _folder, Assert.Fail).Revision.Value);
+        File.Delete(Path.Combine(_folder, "n1", "refused.txt"));
         await cluster.StartNodesAsync(Names[..1]);
         Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));
     }
