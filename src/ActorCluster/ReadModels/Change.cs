@@ -17,7 +17,10 @@ internal sealed record Change(Event Event, long Stamp, Checkpoint? After)
     /// <summary>The version of the key or the saga that the read model took last.</summary>
     public Event? Previous { get; init; }
 
-    /// <summary>Names it at every node, and after a restart.</summary>
+    /// <summary><see cref="Previous"/> is of a deleted saga that had the same ID.</summary>
+    public bool FollowsDeletion { get; init; }
+
+    /// <summary>Names it after a restart, and at every node that has seen the same versions.</summary>
     public string Id => Digest.Short($"{Stamp} {Event.Key}");
 
     public static Change Of(Event source)

@@ -74,7 +74,8 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
             {
                 if (model.Declaration.EventType is not { } type || source.Type == type)
                 {
-                    calls.Add((index, projection.Read(source, model.Source.Kind, retracts, changes[index].IsDeletion)));
+                    var isDeleted = retracts && changes[index] is { IsDeletion: true } or { FollowsDeletion: true };
+                    calls.Add((index, projection.Read(source, model.Source.Kind, retracts, isDeleted)));
                 }
 
                 return null;

@@ -109,6 +109,6 @@ public abstract class Projection<T> : Projection
 /// <param name="Key">What it happened to.</param>
 public sealed record ProjectedEvent<T>(T Data, Offset Offset, DateTimeOffset At, string Type, string Key)
 {
-    /// <summary>For a version that is retracted: its key or saga was deleted, so no other version follows.</summary>
+    /// <summary>For a version that is retracted: its key or saga was deleted.</summary>
     public bool IsDeleted { get; init; }
 }

@@ -51,29 +51,33 @@ internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, M
     /// <exception cref="ProjectionFailedException">A change cannot be taken. Nothing was written.</exception>
     public List<SkippedEvents> Apply(ChangeBatch batch, string skips = "")
     {
-        var passed = batch.Changes.Where(change => skips != "" && skips.Contains(change.Id, StringComparison.Ordinal)).ToList();
-        var changes = passed.Count == 0 ? batch.Changes : [.. batch.Changes.Except(passed)];
-        changes = Seen is null || changes.Count == 0 ? changes : Seen.WithPrevious(changes);
+        var (changes, passed, versions) = Seen is null || batch.Changes.Count == 0
+            ? (batch.Changes.Where(change => !IsSkipped(change)).ToList(), batch.Changes.Where(IsSkipped).ToList(), [])
+            : Seen.Link(batch.Changes, model.Source.Kind, IsSkipped);
+        var hidesDeletion = changes.Concat(passed).Any(change => change.FollowsDeletion);
+        var after = hidesDeletion ? batch.After with { Mark = SagaSource.HasDeletions } : batch.After;
         List<SkippedEvents> skipped = batch.Missed is { } missed ? [missed] : [];
         if (changes.Count > 0)
         {
             _projector.Project(changes, database, Commit);
         }
-        else if (batch.After != Record.At || passed.Count > 0)
+        else if (after != Record.At || batch.Changes.Count > 0)
         {
             Commit(new ProjectedChanges(() => { }, []));
         }
 
         return skipped;
 
+        bool IsSkipped(Change change) => skips != "" && skips.Contains(change.Id, StringComparison.Ordinal);
+
         void Commit(ProjectedChanges projected) => Record = database.Read(() =>
         {
-            Record.MoveTo(database, batch.After);
+            Record.MoveTo(database, after);
             projected.Write();
-            Seen?.Write(changes);
+            Seen?.Write(versions);
             skipped.AddRange(passed.Select(change => Skip(change, "an operator has skipped it")));
             skipped.AddRange(projected.Skipped.Select(each => Skip(each.Change, each.Reason)));
-            var next = Record with { At = batch.After };
+            var next = Record with { At = after };
             if (skipped.Count > 0)
             {
                 next = next with { Skipped = skipped[^1] with { Count = Record.Skipped.Count + skipped.Sum(each => each.Count) } };

@@ -21,6 +21,10 @@ internal sealed class SagaSource(string definition, ReadModelParts parts) : Chan
 
     private SagaFollower? _follower;
 
+    /// <summary>Whether a change is of another saga than the previous version under its ID.</summary>
+    public static bool IsOfAnother(Change change, Event? previous) =>
+        !change.IsDeletion && previous is not null && !StartOf(previous).SequenceEqual(StartOf(change.Event));
+
     public override async Task<long> HeadAsync(Checkpoint at) => (await Parts.ReadAsync<SagaHead>(new SagaHeadQuery())).Result.Index.Value;
 
     public override async Task<ChangeBatch> NextAsync(ReadModelTable table, int maxChanges)
@@ -62,6 +66,13 @@ internal sealed class SagaSource(string definition, ReadModelParts parts) : Chan
 
     protected override async Task<bool?> ContainsAsync(Checkpoint at) =>
         (await Parts.CatchUpAsync(Consistency.Local)).Applied.Value < at.Position ? null : true;
+
+    /// <summary>The input and the outputs, which can have a field of the same name, come before the saga's own.</summary>
+    private static ReadOnlySpan<byte> StartOf(Event saga)
+    {
+        var field = saga.Data.Span[saga.Data.Span.LastIndexOf("\"startedUnixMs\":"u8)..];
+        return field[..field.IndexOf((byte)',')];
+    }
 
     private Event EventOf(string id, SagaState? saga) => saga is null ? new Event(Offset.Zero, 0, "delete", id, default) : new Event(
         new Offset(saga.History.Count),
