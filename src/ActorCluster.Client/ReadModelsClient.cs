@@ -35,7 +35,7 @@ public sealed class ReadModelsClient
     /// <param name="force">Also if its source has lost events, which the new tables will lack.</param>
     /// <param name="cancellationToken">Gives up the call, not the rebuild.</param>
     public Task<ReadModelReports> RebuildAsync(string name, bool force = false, CancellationToken cancellationToken = default) =>
-        SendAsync($"{PathOf(name)}/rebuild?force={force}", Repetition.Idempotent, cancellationToken);
+        SendAsync($"{PathOf(name)}/rebuild?force={force}", Repetition.OnlyIfNotDone, cancellationToken);
 
     /// <summary>Stops a read model until it is resumed, also across restarts.</summary>
     public Task<ReadModelReports> PauseAsync(string name, CancellationToken cancellationToken = default) =>

@@ -151,14 +151,16 @@ public sealed class SagasClient
         return id;
     }
 
-    /// <summary>Has a stuck saga go on, and one that waits for its next attempt make it now. Repeating it does no harm.</summary>
+    /// <summary>Has a stuck saga go on, and one that waits for its next attempt make it now.</summary>
     /// <param name="id">Its ID.</param>
     /// <param name="undone">The step that you have undone by hand, whose compensation is not to be called again; null: none.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The saga's status after it.</returns>
     /// <exception cref="ActorClusterException">The saga does not exist or is completed.</exception>
     public Task<SagaStatus> RetryAsync(string id, string? undone = null, CancellationToken cancellationToken = default) =>
-        MoveAsync(id, undone is null ? "retry" : $"retry?undone={Uri.EscapeDataString(undone)}", null, cancellationToken);
+        undone is null
+            ? RetryNowAsync(id, cancellationToken)
+            : MoveAsync(id, $"retry?undone={Uri.EscapeDataString(undone)}", null, cancellationToken);
 
     /// <summary>
     /// Says that somebody has done by hand the step at which a saga is, or undone it if the saga is being undone. Repeating it does no
@@ -194,7 +196,7 @@ public sealed class SagasClient
     public Task<SagaStatus> SignalAsync(string id, string name, object? data = null, CancellationToken cancellationToken = default) =>
         MoveAsync(id, $"signal?name={Uri.EscapeDataString(name)}", data is null ? (Bytes?)null : Json.Of(data), cancellationToken);
 
-    /// <summary>Changes a URL or the input of one saga, and has its failed steps tried again. Repeating it does no harm.</summary>
+    /// <summary>Changes a URL or the input of one saga, and has its failed steps tried again.</summary>
     /// <param name="id">Its ID.</param>
     /// <param name="step">The step whose call gets the URL; null: none.</param>
     /// <param name="url">The new URL of its action; of its compensation if the saga is being undone.</param>
@@ -228,6 +230,21 @@ public sealed class SagasClient
         catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
         {
             return false;
+        }
+    }
+
+    private async Task<SagaStatus> RetryNowAsync(string id, CancellationToken cancellation)
+    {
+        var (request, attempts) = (new ApiRequest(HttpMethod.Post, $"{PathOf(id)}/retry"), new Attempts(_calls, Repetition.Idempotent));
+        try
+        {
+            var answer = await attempts.RunAsync(node => node.SendAsync(request, cancellation), cancellation).ConfigureAwait(false);
+            return Saga.StatusOf(answer);
+        }
+        catch (ActorClusterException e) when (e.Code == ErrorCodes.Conflict && attempts.MayBeDone)
+        {
+            // Only a completed saga refuses this.
+            return SagaStatus.Completed;
         }
     }
 

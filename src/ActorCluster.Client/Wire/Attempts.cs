@@ -35,11 +35,13 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     private long? _firstFailure;
     private int _turn;
     private TimeSpan? _pause;
-    private bool _mayBeDone;
     private int _spared;
 
     /// <summary>Whether the call asks the node to wait, so that a long silence is no fault.</summary>
     public bool Waits { get; init; }
+
+    /// <summary>An earlier attempt may have taken effect.</summary>
+    public bool MayBeDone { get; set; }
 
     /// <summary>A living node has sent this call away. Its time begins anew, and it comes back before it gives up.</summary>
     public void SpareOneRound() => (_spared, _firstFailure) = (cluster.Count, null);
@@ -77,7 +79,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     public async Task AfterAsync(CallFailedException failure, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        _mayBeDone |= failure.MayBeDone && repetition != Repetition.Read;
+        MayBeDone |= failure.MayBeDone && repetition != Repetition.Read;
         if (_firstFailure is null)
         {
             // One frozen node can use up the time, so each endpoint is asked once in any case.
@@ -92,7 +94,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
 
         if (!failure.IsWorthRepeating
             || (failure.IsTimedOut && _timedOut.Add(_turn % cluster.Count) && _timedOut.Count == cluster.Count)
-            || (_mayBeDone && repetition == Repetition.OnlyIfNotDone)
+            || (MayBeDone && repetition == Repetition.OnlyIfNotDone)
             || (_spared-- <= 0 && Stopwatch.GetElapsedTime(_firstFailure.Value) >= cluster.RetryFor))
         {
             throw Explain(failure);
@@ -114,7 +116,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
 
     private void Reset()
     {
-        (_firstFailure, _pause, _mayBeDone, _spared) = (null, null, false, 0);
+        (_firstFailure, _pause, MayBeDone, _spared) = (null, null, false, 0);
         _unreachable.Clear();
         _timedOut.Clear();
         _round.Clear();
@@ -135,7 +137,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
         // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done.
         var saysNothing = failure.IsWorthRepeating || failure.MayBeDone
             || failure.Code is ErrorCodes.NoSpace or ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied;
-        return _mayBeDone && saysNothing ? new OutcomeUnknownException(message)
+        return MayBeDone && saysNothing ? new OutcomeUnknownException(message)
             : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
     }
 }

@@ -148,18 +148,32 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         catch (Exception e) when (
             parsed.GetValue(Id) is { Length: > 0 } && (IsLost(e) || e is GrpcException { Code: GrpcStatusCode.Unknown }))
         {
-            using var calls = await client.AcrossNodesAsync(cancellation);
-            var request = new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json));
-            return await calls.SendAsync(request, Repetition.Idempotent, cancellation);
+            return await RepeatAsync(new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json)), IsLost(e));
         }
         catch (Exception e) when (IsLost(e))
         {
-            const string Advice = "Events without a printed offset may or may not be published; with --id they are repeated safely";
-            throw new ActorClusterException(ErrorCodes.OutcomeUnknown, $"{e.Message.TrimEnd('.')}. {Advice}");
+            throw InDoubt(e, "with --id they are repeated safely");
         }
 
         static bool IsLost(Exception e) => e is HttpRequestException or GrpcException { Code: GrpcStatusCode.DeadlineExceeded };
     }
+
+    private async Task<JsonElement> RepeatAsync(ApiRequest request, bool mayBeDone)
+    {
+        using var calls = await client.AcrossNodesAsync(cancellation);
+        try
+        {
+            return await new Attempts(calls, Repetition.Idempotent) { MayBeDone = mayBeDone }
+                .RunAsync(node => node.SendAsync(request, cancellation), cancellation);
+        }
+        catch (OutcomeUnknownException e)
+        {
+            throw InDoubt(e, "repeat the command with the same --id");
+        }
+    }
+
+    private static OutcomeUnknownException InDoubt(Exception cause, string advice) =>
+        new($"{cause.Message.TrimEnd('.')}. Events without a printed offset may or may not be published; {advice}");
 
     private async Task PutAndPublishAsync((string Key, string Value) put)
     {

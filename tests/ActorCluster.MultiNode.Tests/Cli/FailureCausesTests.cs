@@ -32,6 +32,15 @@ public sealed class FailureCausesTests
     }
 
     [Fact]
+    public async Task A_publish_whose_repeat_is_refused_says_that_its_events_may_be_stored()
+    {
+        await using var node =
+            await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(507, """{"error": "full", "code": "no_space"}"""));
+        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "1", "--id", "a", "-e", node.Address));
+        Assert.Contains("may or may not be published", run.Error);
+    }
+
+    [Fact]
     public async Task Status_says_for_whom_a_founder_waits()
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;

@@ -111,6 +111,24 @@ public sealed class ClusterClientTests
     }
 
     [Fact]
+    public async Task A_retry_whose_lost_first_attempt_has_completed_the_saga_succeeds()
+    {
+        await using var node =
+            await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(409, """{"error": "completed", "code": "conflict"}"""));
+        await using var cluster = new ActorClusterClient(node.Address);
+        Assert.Equal(SagaStatus.Completed, await cluster.Sagas.RetryAsync("a"));
+        await Assert.ThrowsAsync<ActorClusterException>(() => cluster.Sagas.RetryAsync("a"));
+    }
+
+    [Fact]
+    public async Task A_rebuild_is_not_begun_twice()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(200, "{}"));
+        await using var cluster = new ActorClusterClient(node.Address);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster.ReadModels.RebuildAsync("m"));
+    }
+
+    [Fact]
     public async Task A_saga_is_started_again_under_the_ID_that_it_has()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(201, "{}"));
