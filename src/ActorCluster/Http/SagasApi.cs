@@ -164,7 +164,7 @@ internal sealed class SagasApi(ClusterNode node)
     public async Task SkipAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context, "step", "action");
-        var isOfAction = QueryParameters.Flag(context.Request, "action") ?? false;
+        var isOfAction = QueryParameters.Flag(context.Request, "action");
         var step = context.Request.Query["step"].ToString();
         if (step.Length == 0)
         {

@@ -103,9 +103,9 @@ public sealed class SagaClient : ISagas
 
     /// <inheritdoc/>
     public Task<Answer> SkipAsync(string id, string step, string output = "", CancellationToken cancellationToken = default) =>
-        SkipAsync(id, step, output, isOfAction: false, cancellationToken);
+        SkipAsync(id, step, output, isOfAction: null, cancellationToken);
 
-    internal Task<Answer> SkipAsync(string id, string step, string output, bool isOfAction, CancellationToken cancellationToken) =>
+    internal Task<Answer> SkipAsync(string id, string step, string output, bool? isOfAction, CancellationToken cancellationToken) =>
         interventions.SkipAsync(id, step, output, isOfAction, cancellationToken);
 
     /// <inheritdoc/>
@@ -123,10 +123,10 @@ public sealed class SagaClient : ISagas
     /// <inheritdoc/>
     public async Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default)
     {
-        ReadAnswer read;
+        SagaState? child;
         try
         {
-            read = await replica.ReadAsync(new SagaQuery(id) { WithChildren = true }, Consistency.Linearizable, cancellationToken);
+            child = await OpenDescendantAsync(id, Consistency.Linearizable, cancellationToken);
         }
         catch (ReadUnavailableException unavailable)
         {
@@ -134,7 +134,6 @@ public sealed class SagaClient : ISagas
         }
 
         // Such a child would be left behind, and a new saga of this id could not start its own.
-        var child = read.Result is SagaQueryResult { Saga.IsFinal: true } found ? found.Children.FirstOrDefault(one => !one.IsFinal) : null;
         return child is not null
             ? Failures.Of(Failure.Types.Code.Conflict, $"saga '{child.Id}', a step of '{id}', has not ended: bring it to its end first")
             : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), SagaCommands.Delete(id)), cancellationToken);
@@ -143,6 +142,21 @@ public sealed class SagaClient : ISagas
     /// <inheritdoc/>
     public Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>
         StartLikeAsync(id, earlier, input, null, cancellationToken);
+
+    /// <summary>A child of an ended saga, or a child of that, which has not ended itself.</summary>
+    private async Task<SagaState?> OpenDescendantAsync(string id, Consistency level, CancellationToken cancellationToken)
+    {
+        var read = await replica.ReadAsync(new SagaQuery(id) { WithChildren = true }, level, cancellationToken);
+        foreach (var child in read.Result is SagaQueryResult { Saga.IsFinal: true } found ? found.Children : [])
+        {
+            if ((child.IsFinal ? await OpenDescendantAsync(child.Id, Consistency.Local, cancellationToken) : child) is { } open)
+            {
+                return open;
+            }
+        }
+
+        return null;
+    }
 
     internal async Task<Answer> StartLikeAsync(
         string id, string earlier, string? input, SagaStartOptions? options, CancellationToken cancellationToken)

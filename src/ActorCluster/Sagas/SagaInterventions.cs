@@ -24,8 +24,8 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken) => RetryAsync(id, isMended: false, cancellationToken);
 
     /// <summary>Somebody has done a step by hand, or undone it where the saga is being undone.</summary>
-    /// <param name="isOfAction">It was done, not undone. An output says so too.</param>
-    public Task<Answer> SkipAsync(string id, string step, string output, bool isOfAction, CancellationToken cancellationToken)
+    /// <param name="isOfAction">It was done, not undone. An output says so too. Null if the caller has not said which.</param>
+    public Task<Answer> SkipAsync(string id, string step, string output, bool? isOfAction, CancellationToken cancellationToken)
     {
         // Plain words count as a text. Broken JSON would too, and the next step that reads it would undo the saga.
         if (output.TrimStart().TrimStart('\'') is ['{' or '[', ..] && JsonProblemOf(Encoding.UTF8.GetBytes(output)) is { } why)
@@ -34,19 +34,19 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         }
 
         var json = SagaJson.OutputOf(output);
-        isOfAction |= output.Trim() is not ("" or "{}" or "null");
+        isOfAction = output.Trim() is "" or "{}" or "null" ? isOfAction : true;
         return MoveAsync(
             id,
             saga => WhereIs(saga, step) switch
             {
                 (_, { } problem) => problem,
-                (var at, _) when FlowRules.IsBeingUndone(saga) && isOfAction && !IsDoneByHand(saga, at) =>
+                (var at, _) when FlowRules.IsBeingUndone(saga) && isOfAction == true && !IsDoneByHand(saga, at) =>
                     Refused(saga, $"it is too late to do step '{step}' by hand. If you have done it, see that it is undone"),
                 (var at, _) when FlowRules.IsBeingUndone(saga) && IsUndone(saga, at) => Already(saga),
 
                 // This may repeat the skip of the step's action, and must not pass over its compensation then.
                 (var at, _) when FlowRules.IsBeingUndone(saga) && IsDoneByHand(saga, at)
-                    && (saga.Status != SagaStatus.Stuck || !json.IsEmpty || isOfAction) => Conflict(
+                    && (saga.Status != SagaStatus.Stuck || isOfAction != false) => Conflict(
                         $"step '{step}' was done by hand, and now saga '{id}' is being undone. "
                         + $"If you have undone the step too, say so with 'actorcluster saga retry {id} --undone {step}'"),
                 (var at, _) when FlowRules.IsBeingUndone(saga) => Undone(saga, at, step),

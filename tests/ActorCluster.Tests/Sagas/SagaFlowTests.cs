@@ -177,6 +177,22 @@ public class SagaFlowTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_repeated_skip_does_not_pass_over_a_compensation_that_is_stuck()
+    {
+        var reserve = Reserve.Replace("/reserve", "/reserve?code=503&after=600").Replace("/release", "/{outputs.reserve.id}");
+        var id = await host.StartAsync($"{reserve},{Refused}");
+        await host.UntilAsync(id, saga => saga.History.Count == 1);
+        await Sagas.SkipAsync(id, "reserve");
+        await host.UntilAsync(id, saga => saga.Status == SagaStatus.Stuck);
+
+        await RefusedAsync("--undone reserve", Sagas.SkipAsync(id, "reserve"));
+
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var page = await http.PostAsync($"http://{host.Node.Settings.Self.Http}/v1/sagas/{id}/skip?step=reserve&action=false", null);
+        Assert.Equal(SagaStatus.Compensated, (await host.EndAsync(id)).Status);
+    }
+
+    [Fact]
     public async Task A_running_child_is_stopped_while_a_call_beside_it_is_still_under_way()
     {
         using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
