@@ -83,8 +83,8 @@ internal sealed partial class SagaTable
         var rows = Candidates(query).Where(row => Matches(row, query));
         if (query.DeletableBeforeUnixMs is not null)
         {
-            var parentsOfOpen = new Lazy<HashSet<string?>>(() => [.. _open.Select(row => row.Parent)]);
-            rows = rows.Where(row => !parentsOfOpen.Value.Contains(row.Id));
+            var ancestors = new Lazy<HashSet<string>>(AncestorsOfOpen);
+            rows = rows.Where(row => !ancestors.Value.Contains(row.Id));
         }
 
         var (sagas, bytes) = (new List<SagaState>(), 0L);
@@ -111,6 +111,20 @@ internal sealed partial class SagaTable
             || (old.Moves, old.StartedUnixMs) != (row.Moves, row.StartedUnixMs))
         .Concat(earlier._newestFirst.Where(row => !Contains(row.Id)))
         .Select(row => row.Id);
+
+    private HashSet<string> AncestorsOfOpen()
+    {
+        HashSet<string> ancestors = [];
+        foreach (var row in _open)
+        {
+            for (var id = row.Parent; id is not null && ancestors.Add(id);)
+            {
+                id = _rows.GetValueOrDefault(id)?.Parent;
+            }
+        }
+
+        return ancestors;
+    }
 
     private static SagaState Load(object content) => content as SagaState ?? SagaCursor.Unpack(((IArchivedSaga)content).Read());
 

@@ -27,6 +27,7 @@ internal sealed class SagaActor(
     /// <summary>A commit or a read is under way, or the pause before a read.</summary>
     private bool _isBusy;
     private bool _mayHaveMoved;
+    private bool _mayBeOver;
     private int _breakerClosings;
     private int? _refusedAt;
 
@@ -37,6 +38,9 @@ internal sealed class SagaActor(
     {
         /// <summary>The saga or a child has moved; perhaps by this actor.</summary>
         Moved,
+
+        /// <summary>The saga has ended or is deleted, so its ID may soon name another one.</summary>
+        Over,
         Due,
         ReadAgain,
     }
@@ -66,6 +70,9 @@ internal sealed class SagaActor(
         {
             case Hint.Moved:
                 _mayHaveMoved = true;
+                break;
+            case Hint.Over:
+                (_mayHaveMoved, _mayBeOver) = (true, true);
                 break;
             case Hint.Due:
                 break;
@@ -114,7 +121,7 @@ internal sealed class SagaActor(
 
     private void Take(SagaQueryResult? found)
     {
-        if (found is null)
+        if (found is null || found.Saga.StartedUnixMs != first.Saga.StartedUnixMs)
         {
             Rest(null);
         }
@@ -132,6 +139,12 @@ internal sealed class SagaActor(
 
     private void Work()
     {
+        if (_mayBeOver && !_isBusy && !_run.Saga.IsEnded)
+        {
+            _mayBeOver = false;
+            Read(Consistency.Local);
+        }
+
         while (!_isBusy)
         {
             switch (_run.Next())

@@ -164,7 +164,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         else if (saga.IsBusy)
         {
             (saga.IsTouched, saga.IsOver) = (true, touched.IsOver);
-            saga.Actor?.Tell(SagaActor.Hint.Moved);
+            saga.Actor?.Tell(touched.IsOver ? SagaActor.Hint.Over : SagaActor.Hint.Moved);
         }
         else
         {

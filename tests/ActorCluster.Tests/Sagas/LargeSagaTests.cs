@@ -15,7 +15,7 @@ public sealed class LargeSagaTests(SagaHost host)
     {
         var id = await host.Client.Sagas.StartAsync(host.Define("{'name':'wait','signal':'go'}", "'topic':'large-inputs',"));
         await host.WaitsAsync(id, "signal");
-        var input = $"{{\"a\":\"{new string('ж', 300_000)}\"}}";
+        var input = $"{{\"a\":\"{new string('\u007f', 300_000)}\"}}";
         (await host.Node.Sagas.MendAsync(id, new() { Input = input })).EnsureSuccess();
         await host.Client.Sagas.SignalAsync(id, "go");
 
@@ -51,11 +51,32 @@ public sealed class LargeSagaTests(SagaHost host)
     }
 
     [Fact]
-    public async Task A_saga_is_not_deleted_while_its_child_runs()
+    public async Task A_late_call_of_a_deleted_saga_does_not_move_the_next_one_of_its_ID()
     {
-        var id = await host.StartAsync("{'name':'k','saga':{'definition':{'name':'kid','steps':[{'name':'wait','signal':'go'}]}}}");
-        await host.WaitsAsync($"{id}:k", "signal");
-        (await host.Node.Sagas.SkipAsync(id, "k")).EnsureSuccess();
+        using var slow = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        slow.Start();
+        var id = await host.StartAsync($"{{'name':'a','timeout':'5m','action':{{'url':'http://{slow.LocalEndpoint}/'}}}}");
+        using var call = await slow.AcceptSocketAsync();
+        await host.Client.Sagas.SkipAsync(id, "a");
+        await host.Client.Sagas.DeleteAsync(id);
+        await host.Client.Sagas.StartAsync(host.Define("{'name':'a','action':{'url':'@/corrected'}}"), id: id);
+
+        await call.SendAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+
+        Assert.Equal(SagaStatus.Completed, (await host.EndAsync(id)).Status);
+        Assert.Equal(["POST /corrected"], host.Service.Calls);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(":k")]
+    public async Task A_saga_is_not_deleted_while_a_descendant_runs(string between)
+    {
+        static string Around(string step) => "{'name':'k','saga':{'definition':{'name':'kid','steps':[" + step + "]}}}";
+        var child = Around("{'name':'wait','signal':'go'}");
+        var id = await host.StartAsync(between == "" ? child : Around(child));
+        await host.WaitsAsync($"{id}{between}:k", "signal");
+        (await host.Node.Sagas.SkipAsync(id + between, "k")).EnsureSuccess();
         await host.EndAsync(id);
 
         await SagaHost.RefusedAsync("has not ended", host.Client.Sagas.DeleteAsync(id));
