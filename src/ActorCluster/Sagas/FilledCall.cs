@@ -62,6 +62,11 @@ internal sealed record FilledCall(
             HttpStepHeader.Add(message, name, value);
         }
 
+        if (!message.Headers.NonValidated.Contains("User-Agent"))
+        {
+            message.Headers.TryAddWithoutValidation("User-Agent", "ActorCluster"); // Firewalls often refuse a request without one.
+        }
+
         if (Trace is not null && !message.Headers.Contains(ActivityHeaders.Parent))
         {
             message.Headers.Add(ActivityHeaders.Parent, Trace.Parent);

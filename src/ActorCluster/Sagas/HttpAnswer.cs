@@ -83,14 +83,14 @@ internal static class HttpAnswer
             if (read.Length > maxBytes)
             {
                 read.SetLength(maxBytes);
-                problem = $"the answer has more than {maxBytes >> 10} KiB: only its beginning is kept";
+                problem = $"{LostOutputs.Cut}has more than {maxBytes >> 10} KiB: only its beginning is kept";
             }
         }
         catch (Exception cause) when (cause is IOException or HttpRequestException or OperationCanceledException
             or InvalidDataException or InvalidOperationException)
         {
             // The last two: it is not compressed as it says.
-            problem = $"the answer broke off, only its beginning is kept: {cause.Message}";
+            problem = $"{LostOutputs.Cut}broke off, only its beginning is kept: {cause.Message}";
         }
 
         return (read.ToArray(), problem);

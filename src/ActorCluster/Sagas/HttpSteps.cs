@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Mime;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
@@ -100,30 +98,12 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
             headers.Add((name, value));
         }
 
-        return new FilledCall(request.Method, target, FillBody(request, headers, context), headers, context.IdempotencyKey, context.Trace)
+        var body = CallBody.Fill(request.Body, headers.Find(header => HttpStepHeader.IsContentType(header.Name)).Value, context);
+        return new FilledCall(request.Method, target, body, headers, context.IdempotencyKey, context.Trace)
         {
             Secrets = secrets,
         }.WithUserInHeader();
     }
-
-    /// <summary>JSON; but a text is sent as it is where the headers name a type that is not JSON.</summary>
-    private static string? FillBody(HttpStepRequest request, List<(string Name, string Value)> headers, SagaStepContext context)
-    {
-        var type = headers.Find(header => HttpStepHeader.IsContentType(header.Name)).Value?.Split(';')[0].Trim();
-        if (type is null || IsOneJsonValue(type) || request.Body?.GetValueKind() != JsonValueKind.String)
-        {
-            return SagaTemplate.FillJson(request.Body, context)?.ToJsonString();
-        }
-
-        var text = request.Body.GetValue<string>();
-        return type.Equals(MediaTypeNames.Application.FormUrlEncoded, StringComparison.OrdinalIgnoreCase)
-            ? SagaTemplate.FillForm(text, context)
-            : SagaTemplate.FillText(text, context);
-    }
-
-    /// <summary>Types such as application/x-ndjson are lines of JSON.</summary>
-    private static bool IsOneJsonValue(string type) =>
-        type.Split('/', '+', '-', '.')[^1].Equals("json", StringComparison.OrdinalIgnoreCase);
 
     private async Task<HttpResponseMessage> SendAsync(FilledCall call, SagaStepContext context, CancellationToken cancellationToken)
     {

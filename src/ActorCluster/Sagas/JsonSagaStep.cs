@@ -56,6 +56,7 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         Check(when, $"{place}.when", done);
         return definition.When(SagaCondition.Parse(when, $"{place}.when")) with
         {
+            OutputsInConditions = [.. definition.OutputsInConditions, .. SagaCallCheck.OutputsIn(when)],
             Checks =
                 [.. definition.Checks, .. _checks.Select(check => (Func<string?, string?>)(input => input is null ? check(null) : null))],
         };
@@ -148,8 +149,11 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         return Waiting(SagaWait.Child) with { Child = (name, inline, context => ChildInput(input, context)) };
     }
 
-    private static string ChildInput(JsonNode template, SagaStepContext context) =>
-        SagaTemplate.FillJson(template, context)?.ToJsonString() ?? "null";
+    private static string ChildInput(JsonNode template, SagaStepContext context)
+    {
+        LostOutputs.RequireNoneIn(template, context, "its child");
+        return SagaJson.TextOf(SagaTemplate.FillJson(template, context));
+    }
 
     /// <returns>Null if it is not known before the parent's first step.</returns>
     private static string? KnownChildInput(JsonNode template, string? input) =>

@@ -88,8 +88,9 @@ internal sealed class SagaAttempt(
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
+            var note = $"{LostOutputs.Cut}was not whole within {timeout.TotalSeconds} s: it is not kept";
             return report.IsDone
-                ? new StepOutcome.Succeeded(default) { Note = $"the answer was not whole within {timeout.TotalSeconds} s: it is not kept" }
+                ? new StepOutcome.Succeeded(default) { Note = note }
                 : throw new TimeoutException($"step '{step.Name}' did not end within {timeout.TotalSeconds} s");
         }
     }
@@ -202,6 +203,7 @@ internal sealed class SagaAttempt(
     public SagaStepContext Context(SagaStepReport? report = null) => ContextOf(saga, compensating) with
     {
         Definition = definition,
+        Saga = saga,
         Report = report,
         IsRepeated = IsInDoubt,
         Trace = report?.Span is { } span ? TraceContext.Parse(span.Id, span.TraceStateString) : saga.Trace,

@@ -70,6 +70,11 @@ internal static partial class SagaCallCheck
         .Select(each => (Unknown(each.Text, isUrl: false) ?? Missing(each.Text, done, input)) is { } why ? $"{each.Place}: {why}" : null)
         .FirstOrDefault(problem => problem is not null) ?? FieldProblem(template, place);
 
+    /// <summary>The placeholders that read outputs.</summary>
+    public static IEnumerable<string> OutputsIn(JsonNode? template) => Texts(template, "")
+        .SelectMany(each => SagaTemplate.Placeholder().Matches(each.Text))
+        .Where(match => SagaTemplate.StepOf(match) is not null).Select(match => match.Value);
+
     private static string? KeyOf(HttpStepRequest request) =>
         request.Headers.FirstOrDefault(header => HttpStepHeader.IsIdempotencyKey(header.Key)).Value;
 

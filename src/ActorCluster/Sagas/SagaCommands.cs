@@ -66,7 +66,7 @@ internal static class SagaCommands
                 {
                     Type = type,
                     Key = saga.Id,
-                    Data = UnsafeByteOperations.UnsafeWrap(Encoding.UTF8.GetBytes(SagaJson.Summary(saga, detail).ToJsonString())),
+                    Data = UnsafeByteOperations.UnsafeWrap(Encoding.UTF8.GetBytes(SagaJson.TextOf(SagaJson.Summary(saga, detail)))),
                 },
             },
         },

@@ -36,7 +36,7 @@ internal static class SagaCondition
         {
             case "exists":
                 var exists = Flag(fields, test, place);
-                return context => Find(value, context) is not null == exists;
+                return context => (FindKept(value, context) ?? Find(value, context)) is not null == exists;
             case "equals" or "notEquals":
                 return context => JsonNode.DeepEquals(Find(value, context), Find(other, context)) == (test == "equals");
             case "in":
@@ -50,8 +50,14 @@ internal static class SagaCondition
         }
     }
 
-    /// <summary>A value that is missing counts as null.</summary>
     private static JsonNode? Find(JsonNode? template, SagaStepContext context)
+    {
+        LostOutputs.RequireNoneIn(template, context, "its condition");
+        return FindKept(template, context);
+    }
+
+    /// <summary>A value that is missing counts as null.</summary>
+    private static JsonNode? FindKept(JsonNode? template, SagaStepContext context)
     {
         try
         {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Core;
+using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Sagas;
 
@@ -37,6 +38,9 @@ public sealed record SagaStepContext(
     internal TraceContext? Trace { get; init; }
 
     internal SagaDefinition? Definition { get; init; }
+
+    /// <summary>Null before its start.</summary>
+    internal SagaState? Saga { get; init; }
 
     /// <summary>
     /// Runs a function of the definition that makes no call. It would throw the same again, so an exception fails the step.

@@ -1,15 +1,20 @@
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Sagas;
 
 /// <summary>Sagas in JSON, as the HTTP interface shows them and as events carry them.</summary>
-public static class SagaJson
+public static partial class SagaJson
 {
     private const int MaxDepth = 56;
+
+    private static readonly JsonSerializerOptions Compact =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 1000 };
 
     /// <summary>All of a saga: id, definition, status, steps, where it is, input, outputs by step, history.</summary>
     public static JsonObject Of(SagaState saga)
@@ -71,6 +76,10 @@ public static class SagaJson
     /// <summary>A status as one lower-case word: running, compensating, completed, compensated, stuck.</summary>
     public static string StatusWord(SagaStatus status) => status.ToString().ToLowerInvariant();
 
+    /// <summary>JSON for the log. .NET's default writes each letter outside ASCII as six bytes, and an emoji as twelve.</summary>
+    internal static string TextOf(JsonNode? json) => EscapedPairs().Replace(
+        json?.ToJsonString(Compact) ?? "null", match => match.Length == 2 ? match.Value : Regex.Unescape(match.Value));
+
     internal static string WaitWord(SagaWait wait) => wait.ToString().ToLowerInvariant();
 
     /// <summary>Why a saga is undone; null if it is not.</summary>
@@ -90,7 +99,7 @@ public static class SagaJson
         if (text.Length == 0)
             return default;
         var bytes = Encoding.UTF8.GetBytes(text);
-        return IsJson(bytes) ? SagaText.Mend(bytes) : JsonSerializer.SerializeToUtf8Bytes(text);
+        return IsJson(bytes) ? SagaText.Mend(bytes) : JsonSerializer.SerializeToUtf8Bytes(text, Compact);
     }
 
     /// <summary>Whether it is JSON, and no deeper than readers of a list of sagas allow it to be.</summary>
@@ -123,6 +132,10 @@ public static class SagaJson
         using var second = JsonDocument.Parse(Readable(other));
         return JsonElement.DeepEquals(first.RootElement, second.RootElement);
     }
+
+    /// <summary>An escaped backslash matches too, so that the text behind it is not taken for an escape.</summary>
+    [GeneratedRegex(@"\\\\|\\uD[89AB]..\\uD[C-F]..")]
+    private static partial Regex EscapedPairs();
 
     private static IReadOnlyList<OpenStep> Next(SagaState saga) =>
         saga.Flow is { Gate: not SagaWait.None } flow ? [new OpenStep(0, 1, saga.DueUnixMs, flow.Gate)] : FlowRules.OpenSteps(saga);

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Settings;
@@ -265,7 +266,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
                 when _definition.State is not null && _definition.Steps[step].IsCall =>
                 Decide(Open()).FailDone($"its changes of the state cannot be kept: {failure.Message}"),
             { Move.Outcome: StepOutcome.Succeeded { Output.IsEmpty: false } done } =>
-                done with { Output = default, Note = $"the output is not kept: {failure.Message}" },
+                done with { Output = default, Note = LostOutputs.Dropped + failure.Message },
             _ => null,
         };
         if (outcome is not null)
@@ -283,7 +284,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private bool MayShortenEvent(SagaTask.Commit commit, SagaState after) => _detail switch
     {
         EventDetail.All => true,
-        EventDetail.WithoutOutputs => SagaJson.Summary(after, _detail)["input"]?.ToJsonString().Length
+        EventDetail.WithoutOutputs => Encoding.UTF8.GetByteCount(SagaJson.TextOf(SagaJson.Summary(after, _detail)["input"]))
             > ((commit.Move.Outcome as StepOutcome.Succeeded)?.Output.Length ?? 0) + commit.Effects.Sum(effect => effect.CalculateSize()),
         _ => false,
     };

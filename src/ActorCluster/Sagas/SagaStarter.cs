@@ -84,6 +84,7 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
     private (StartSaga Start, string? Problem) PrepareRoot(string id, SagaDefinition definition, ReadOnlyMemory<byte> input, long? startAt)
     {
         var (start, problem) = Prepare(id, definition, input, startAt is > 0 and { } at ? new SagaPlan { StartAtUnixMs = at } : null);
+        problem ??= ChildOutputCheck.Problem(definition) is { } mistyped ? $"saga '{id}' cannot be started: {mistyped}" : null;
         return problem is null && registry.MissingChildOf(definition) is { } missing
             ? (start, $"saga '{id}' cannot be started: this node has no definition '{missing}' for its child saga")
             : (start, problem);

@@ -39,10 +39,10 @@ internal static partial class SagaTemplate
     /// <summary>Why <see cref="FillIdentity"/> must fail with an input that has all its values; null if it need not.</summary>
     public static string? IdentityProblem(string text, string? input) => IdentityProblem(text, match => Known(match, input, "1"));
 
-    /// <summary>Fills the fields of a form, as in <c>a=1&amp;b=2</c>: values are escaped, except one that is the whole form.</summary>
+    /// <summary>Fills a text: each value is escaped for its position, except one that is the whole text.</summary>
     /// <exception cref="SagaStepFailedException">A value is missing.</exception>
-    public static string FillForm(string form, SagaStepContext context) => Placeholder().Replace(form, match =>
-        match.Length == form.Length ? Text(Value(match, context)) : Uri.EscapeDataString(Text(Value(match, context))));
+    public static string FillEscaped(string text, SagaStepContext context, Func<string, int, string> escape) => Placeholder().Replace(
+        text, match => match.Length == text.Length ? Text(Value(match, context)) : escape(Text(Value(match, context)), match.Index));
 
     /// <summary>Fills all texts in a JSON value.</summary>
     /// <exception cref="SagaStepFailedException">A value is missing.</exception>

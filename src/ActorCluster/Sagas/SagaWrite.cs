@@ -1,4 +1,3 @@
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Events.Wire;
@@ -15,8 +14,6 @@ namespace ActorCluster.Sagas;
 /// </summary>
 internal sealed class SagaWrite
 {
-    private static readonly JsonSerializerOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
     private readonly List<Func<SagaStepContext, Compare>> _conditions = [];
     private readonly List<Func<SagaStepContext, RequestOp>> _changes = [];
     private readonly List<string> _keys = [];
@@ -130,7 +127,8 @@ internal sealed class SagaWrite
                 {
                     Type = SagaTemplate.FillText(type ?? "", context),
                     Key = key is null ? context.SagaId : SagaTemplate.FillText(key, context),
-                    Data = ByteString.CopyFromUtf8(fields["data"] is { } data ? Json(SagaTemplate.FillJson(data, context)) : "{}"),
+                    Data = ByteString.CopyFromUtf8(
+                        fields["data"] is { } data ? SagaJson.TextOf(SagaTemplate.FillJson(data, context)) : "{}"),
                 },
             },
         };
@@ -143,8 +141,6 @@ internal sealed class SagaWrite
     private static ByteString Value(JsonNode? template, SagaStepContext context)
     {
         var value = SagaTemplate.FillJson(template, context);
-        return ByteString.CopyFromUtf8(value?.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : Json(value));
+        return ByteString.CopyFromUtf8(value?.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : SagaJson.TextOf(value));
     }
-
-    private static string Json(JsonNode? value) => value?.ToJsonString(s_readable) ?? "null";
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 
@@ -60,7 +61,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
                 _ when saga.Status == SagaStatus.Compensating => Fail("the saga is undone", child),
                 _ when _step.Wait == SagaWait.None => Act(_step.Write, refusedUntilUnixMs),
                 _ when _step.Wait == SagaWait.Event && LacksEventKey() => FailWithoutEventKey(),
-                _ when saga.Flow!.MessageOf(open.Step) is { } message => Receive(Encoding.UTF8.GetString(message.Data.Span)),
+                _ when saga.Flow!.MessageOf(open.Step) is { } message => Receive(TextOf(message.Data.Span)),
                 { Wait: SagaWait.None } => BeginWait(child),
                 _ => EndWait(child),
             };
@@ -73,6 +74,9 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
     private static StepOutcome.Succeeded Skipped(string why) => new(default(ReadOnlyMemory<byte>)) { IsSkipped = true, Note = why };
 
+    private static string TextOf(ReadOnlySpan<byte> data) =>
+        Utf8.IsValid(data) ? Encoding.UTF8.GetString(data) : $"\"{Convert.ToBase64String(data)}\"";
+
     private bool IsPassedOver() => _step.Condition is { } condition && !attempt.MayHaveHappenedBefore() && !Evaluate(condition);
 
     private bool LacksEventKey() =>
@@ -84,14 +88,15 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
     private T Evaluate<T>(Func<SagaStepContext, T> function) => attempt.Context().Evaluate(function);
 
-    private SagaTask.Commit Succeed(ReadOnlyMemory<byte> output = default) => Move(new StepOutcome.Succeeded(output));
+    private SagaTask.Commit Succeed(ReadOnlyMemory<byte> output = default, string note = "") =>
+        Move(new StepOutcome.Succeeded(output) { Note = note });
 
-    private SagaTask.Commit Receive(string data)
+    private SagaTask.Commit Receive(string data, string note = "")
     {
         var output = SagaJson.OutputOf(data);
         return definition.ProblemWithOutput(saga, open.Step, output) is { } problem
             ? throw new SagaStepFailedException(problem)
-            : Succeed(output);
+            : Succeed(output, note);
     }
 
     private SagaTask.Commit Fail(string why, SagaState? child) => Move(new StepOutcome.Failed(SagaText.Short(why, SagaAttempt.MaxErrorText))
@@ -162,7 +167,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
     private SagaTask EndWait(SagaState? child) => child switch
     {
-        { Status: SagaStatus.Completed } => Receive(SagaJson.Summary(child)["outputs"]!.ToJsonString()),
+        { Status: SagaStatus.Completed } => Receive(SagaJson.TextOf(SagaJson.Summary(child)["outputs"]), LostOutputs.NoteOn(child)),
         { Status: SagaStatus.Compensated } => Fail($"saga '{child.Id}' was undone: {SagaJson.ErrorOf(child)}", child),
         _ when open.DueUnixMs == 0 => new SagaTask.Wait(),
         _ when open.DueUnixMs > leader.NowUnixMs => new SagaTask.Wait(open.DueUnixMs),
