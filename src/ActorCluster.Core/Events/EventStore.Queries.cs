@@ -58,8 +58,10 @@ public sealed partial class EventStore
             new GroupPosition(topic.Name, group.Name, group.Position) { DeadLetters = group.DeadLetters.Count });
 
     /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
-    internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) =>
-        _topics.Values.Where(topic => topic.Log.Last > earlier.LastOf(topic.Name).Value || topic.Generation > 0).Select(InfoOf);
+    internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) => _topics.Values
+        .Where(topic => topic.Log.Last > earlier.LastOf(topic.Name).Value || topic.Generation > 0
+            || !earlier.TopicOf(topic.Name).Groups.IsEmpty)
+        .Select(InfoOf);
 
     private static TopicInfo InfoOf(Topic topic) => new(topic.Name, new(topic.Log.Last));
 

@@ -53,6 +53,16 @@ public class ReplicatedStateTests
     }
 
     [Fact]
+    public void A_snapshot_without_its_group_wakes_an_exclusive_member()
+    {
+        Apply(1000, Publish("orders", "1"));
+        Apply(1001, new FetchGroup("orders", "billing", "m", 2, 1000));
+        var earlier = SnapshotProperties.Load(SnapshotProperties.Blocks(state.BeginSnapshot()));
+        Apply(1002, new DeleteGroup("orders", "billing"));
+        Assert.Equal([new TopicInfo("orders", new(1))], state.ChangesSince(earlier).Topics);
+    }
+
+    [Fact]
     public void A_rejected_command_changes_nothing()
     {
         Apply(1000, Order("o-1"));
