@@ -27,5 +27,6 @@ internal static class DataErrorMessages
     public static string Damaged(NodeSettings settings, string what) =>
         $"{what} This member's data is damaged and must not be used; the other members go on without it as long as they are a majority. It gets everything from them again with: {Repair(settings)}";
 
-    private static string Repair(NodeSettings settings) => $"actorcluster member repair {settings.Name} --config FILE";
+    private static string Repair(NodeSettings settings) =>
+        $"actorcluster member repair {settings.Name} --config FILE (and --data, if its node is started with that)";
 }

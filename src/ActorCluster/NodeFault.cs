@@ -51,7 +51,7 @@ internal sealed class NodeFault(ActorSystem system)
         var first = Interlocked.CompareExchange(ref _failure, new NodeFailure(what, cause, kind), null) is null;
         if (first)
         {
-            var promise = kind == NodeFailureKind.Removed ? "" : "; nothing that it acknowledged is lost";
+            var promise = kind is NodeFailureKind.Broken or NodeFailureKind.ShutOut ? "; nothing that it acknowledged is lost" : "";
             system.Log.Error(cause, "FATAL: {0}. The node stops{1}.", what, promise);
             _ = system.Terminate();
         }

@@ -100,6 +100,12 @@ internal static class StatusCommand
             Console.WriteLine($"{row.Name} is not reached: {PlainText.OneLine(row.Error!)}");
         }
 
+        if (rows.All(row => row.Leader.Length == 0) && 2 * rows.Count(row => row.Role == "unreachable") >= Math.Max(1, rows.Length))
+        {
+            Console.WriteLine("A leader needs a majority: start the missing members. If their data is lost for good, make a backup of a "
+                + "member that is left: 'actorcluster snapshot save --local' while it runs, or 'snapshot salvage' once it is stopped.");
+        }
+
         foreach (var names in from row in rows from warning in row.Warnings group row.Name by warning)
         {
             Console.WriteLine($"{string.Join(", ", names)} {(names.Count() == 1 ? "warns" : "warn")}: {names.Key}");

@@ -79,7 +79,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
         var folder = _parts.Settings.DataDirectory;
         var trace = HasEarlierSnapshot() ? $"{DataDirectory.SnapshotsFolder(folder)} has snapshots"
-            : _parts.Settings.Journal.IsFile && AppliedMark.IsAnyIn(folder) ? $"the file 'applied' in {folder} names an entry"
+            : AppliedMark.IsAnyIn(folder) ? $"the file 'applied' in {folder} names an entry"
             : null;
         if (trace is not null)
         {

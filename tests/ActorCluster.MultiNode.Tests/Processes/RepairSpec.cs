@@ -87,6 +87,7 @@ public sealed class RepairSpec
         await cluster.Nodes[1].StopAsync();
 
         Assert.Contains("once a majority of the members runs", (await RepairAsync(cluster, 1, "n1")).Error);
+        Assert.Contains("snapshot salvage", (await ToolAsync(1, "status", "-e", $"{cluster.Nodes[2].Client}")).Output);
 
         Assert.Empty(AsideOf(node));
         cluster.Nodes[1].Start();

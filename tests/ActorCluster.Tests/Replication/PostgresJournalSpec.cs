@@ -62,6 +62,22 @@ public sealed class PostgresJournalSpec(PostgresServer server)
         }
     }
 
+    [FactNeeding("postgres")]
+    public async Task A_young_node_whose_table_was_dropped_founds_no_new_cluster()
+    {
+        var (database, folder) = (server.NewDatabase(), Directory.CreateTempSubdirectory("actorcluster-").FullName);
+        await using var cluster = await LocalCluster.OpenAsync(
+            folder, [new("n1")], $"journal {{ database = postgresql, connection-string = \"{database}\" }}");
+        await cluster.Nodes[0].Topics.PublishAsync("t", [new NewEvent("type", "key", Encoding.UTF8.GetBytes("before"))]);
+        await cluster.KillAsync(cluster.Nodes[0]);
+        PostgresServer.Query(database, "DROP TABLE journal_n1; SELECT 'dropped'");
+
+        var node = cluster.Start(new("n1"));
+
+        await Task.WhenAny(node.WhenServing, node.WhenTerminated).WaitAsync(LocalCluster.Patience);
+        Assert.Contains("names an entry: its log is lost", node.Failed?.What);
+    }
+
     /// <summary>Names that PostgreSQL takes between quotes alone.</summary>
     [FactNeeding("postgres")]
     public async Task A_member_of_any_name_has_its_table()
