@@ -68,7 +68,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
         if (Environment.TickCount64 < Volatile.Read(ref _warnsOfRefusalUntil))
         {
-            warnings.Add($"connections of clients were refused because {OpenFiles.ForClients} were open: raise 'ulimit -n'");
+            warnings.Add($"connections of clients were refused because about {OpenFiles.ForClients} were open: raise 'ulimit -n'");
         }
 
         if (!System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault)

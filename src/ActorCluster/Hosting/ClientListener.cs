@@ -70,7 +70,10 @@ public sealed class ClientListener : IAsyncDisposable
         // By default each connection reads a megabyte ahead, before its request is given room.
         builder.Services.Configure<SocketTransportOptions>(options => options.MaxReadBufferSize = 2 * MemoryBudget.SmallBytes);
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedConnections(
-            ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), OpenFiles.ForClients, node.Checkup.NoteRefusedClient));
+            ActivatorUtilities.CreateInstance<SocketTransportFactory>(services),
+            OpenFiles.ForClients,
+            settings.Self.Http.Port,
+            node.Checkup.NoteRefusedClient));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

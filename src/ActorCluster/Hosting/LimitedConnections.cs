@@ -5,9 +5,10 @@ namespace ActorCluster.Hosting;
 
 /// <summary>
 /// Closes a connection beyond the limit before it accepts the next one. Kestrel's own limit closes it later, so a burst of connections
-/// could still use up the process's files.
+/// could still use up the process's files. The last connections are kept for the HTTP port, which liveness probes use.
 /// </summary>
-internal sealed class LimitedConnections(IConnectionListenerFactory sockets, long limit, Action onRefusal) : IConnectionListenerFactory
+internal sealed class LimitedConnections(IConnectionListenerFactory sockets, long limit, int httpPort, Action onRefusal)
+    : IConnectionListenerFactory
 {
     private long _open;
 
@@ -16,7 +17,8 @@ internal sealed class LimitedConnections(IConnectionListenerFactory sockets, lon
 
     private bool TryAdmit(ConnectionContext connection)
     {
-        if (Interlocked.Increment(ref _open) > limit)
+        var kept = (connection.LocalEndPoint as IPEndPoint)?.Port == httpPort ? 0 : Math.Min(limit / 8, 32);
+        if (Interlocked.Increment(ref _open) > limit - kept)
         {
             Interlocked.Decrement(ref _open);
             onRefusal();

@@ -7,7 +7,7 @@ namespace ActorCluster.Settings;
 /// <summary>
 /// Thins out what Akka.NET's remoting logs of a peer that is down: a warning at each attempt to reach it, which is several times a second
 /// here, and a stack trace where it has stopped in order. The warning that gives the reason stays, once a minute for each peer. What remoting
-/// says of its own orderly end is left out.
+/// says of its own orderly end is left out. Other programs at the remoting port are named once a minute.
 /// </summary>
 /// <remarks>
 /// It looks at a message without having it written out. That takes some 20 ms of processor time where the message holds the first
@@ -57,7 +57,7 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
         return isOfConnection && EndOfConnection().IsMatch(text) ? LogFilterDecision.Drop : LogFilterDecision.NoDecision;
     }
 
-    [GeneratedRegex(@"(Tried to associate with unreachable remote|Quarantined) address \[[^\]]*\]|^\S+ leads to")]
+    [GeneratedRegex(@"(Tried to associate with unreachable remote|Quarantined) address \[[^\]]*\]|^\S+ leads to|program than a node")]
     private static partial Regex Unreachable();
 
     /// <summary>Also gossip of shared data that reaches a new node before their first use there. It is repeated.</summary>

@@ -58,6 +58,8 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
 
         await early.CallAsync(HttpMethod.Post, "/v1/shared/counters/c?within=60s", """{"add": 1}""", default);
         await WarnsAsync(early, "connections of clients were refused");
+        using var probe = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Assert.StartsWith("ok", await probe.GetStringAsync($"http://{Settings.Self.Http}/livez"));
         _idle.ForEach(connection => connection.Dispose());
         await Eventually.HoldsAsync("a new client is served", async () =>
             (await MemberCommands.ToolAsync(null, "kv", "put", "k", "v", "-e", Endpoint)).ExitCode == 0);

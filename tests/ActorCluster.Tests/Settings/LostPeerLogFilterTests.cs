@@ -36,6 +36,14 @@ public sealed class LostPeerLogFilterTests
     }
 
     [Fact]
+    public void A_program_that_keeps_connecting_to_the_remoting_port_is_named_once()
+    {
+        const string Stray = "Another program than a node seems to have connected";
+        Assert.True(IsKept("TcpTransport", $"Closed the connection to host:1. {Stray}"));
+        Assert.False(IsKept("TcpTransport", $"Closed the connection to host:2. {Stray}"));
+    }
+
+    [Fact]
     public void The_orderly_end_of_remoting_is_dropped()
     {
         Assert.False(_filter.ShouldTryKeepMessage(new Info("remoting-terminator", typeof(LostPeerLogFilterTests), "Remoting shut down."), out _));
