@@ -14,7 +14,7 @@ public static partial class SagaJson
     private const int MaxDepth = 56;
 
     private static readonly JsonSerializerOptions Compact =
-        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 1000 };
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = JsonText.MaxDepth };
 
     /// <summary>All of a saga: id, definition, status, steps, where it is, input, outputs by step, history.</summary>
     public static JsonObject Of(SagaState saga)
@@ -99,7 +99,7 @@ public static partial class SagaJson
         if (text.Length == 0)
             return default;
         var bytes = Encoding.UTF8.GetBytes(text);
-        return IsJson(bytes) ? SagaText.Mend(bytes) : JsonSerializer.SerializeToUtf8Bytes(text, Compact);
+        return IsJson(bytes) ? SagaText.Mend(bytes) : Encoding.UTF8.GetBytes(TextOf(text));
     }
 
     /// <summary>Whether it is JSON, and no deeper than readers of a list of sagas allow it to be.</summary>

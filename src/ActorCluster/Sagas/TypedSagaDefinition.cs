@@ -66,7 +66,7 @@ public sealed class SagaDefinition<TState>
                 context.Report?.Add(SagaText.Short(loss, SagaAttempt.MaxErrorText));
             }
 
-            return changes.ToJsonString();
+            return SagaJson.TextOf(changes);
         }
 
         async Task<string> UndoAsync(SagaStepContext context, CancellationToken cancellationToken)

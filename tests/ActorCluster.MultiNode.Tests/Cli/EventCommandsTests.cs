@@ -54,6 +54,14 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    public async Task Publish_sends_a_text_without_escapes()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
+        await Tool.RunAsync(OwnProcess.Command("publish", "t", "Жук<🍵>", "-e", node.Address));
+        Assert.Contains("\"data\":\"Жук<🍵>\"", Assert.Single(node.Calls));
+    }
+
+    [Fact]
     public async Task An_exclusive_member_prints_no_more_than_its_count_of_the_events_that_it_still_held()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed.Replace("1}]", "1}, {\"offset\":2}]")));

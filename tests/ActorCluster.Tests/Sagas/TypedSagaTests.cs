@@ -30,6 +30,23 @@ public class TypedSagaTests(SagaHost host)
     }
 
     [Fact]
+    public async Task Changes_inputs_of_children_and_texts_are_stored_without_escapes()
+    {
+        const string Text = "Жук<🍵>";
+        var sagas = host.Node.Sagas;
+        sagas.Registry.Register(SagaDefinition.Named("letters-child").Step("say", (_, _) => Task.FromResult(Text)));
+        sagas.Registry.Register(SagaDefinition.Named<Trip>("letters")
+            .Step("seat", (trip, _, _) => Task.FromResult(trip with { Seat = Text }))
+            .Child("child", "letters-child").Build());
+        await sagas.StartAsync("letters", "letters", """{"guest":"a"}""");
+        var parent = await sagas.WhenEndedAsync("letters").WaitAsync(SagaHost.Patience);
+        var child = await sagas.WhenEndedAsync("letters:child").WaitAsync(SagaHost.Patience);
+        Assert.All(
+            [parent!.Outputs[0], child!.Input, child.Outputs[0]],
+            stored => Assert.Contains(Text, System.Text.Encoding.UTF8.GetString(stored.Span)));
+    }
+
+    [Fact]
     public Task An_input_of_another_type_is_refused() =>
         RefusedAsync("the input is no Trip", host.Client.Sagas.StartAsync("typed", new { room = "large" }));
 
