@@ -72,6 +72,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
                 RangeRequest range => AccessRule.LevelOfRead(context, range.Serializable ? Consistency.Local : Consistency.Linearizable),
                 TxnRequest txn when KvService.IsSerializable(txn) => AccessRule.LevelOfRead(context, Consistency.Local),
                 TxnRequest txn when KvService.IsReadOnly(txn) => AccessRule.LevelOfRead(context, Consistency.Linearizable),
+                AlarmRequest { Action: not AlarmRequest.Types.AlarmAction.Get } => Consistency.Linearizable,
                 _ => rule.IsLocal ? Consistency.Local : Consistency.Linearizable,
             };
             await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));

@@ -116,20 +116,23 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
                 "this node has had no majority since its start; if that is lost for good, use 'actorcluster snapshot salvage'");
         }
 
-        await node.Gate.CheckAsync(context.GetHttpContext(), caller =>
-        {
-            caller.RequireRoot();
-            return default;
-        });
+        await RequireRootAsync();
         var warning = await BackupWriter.WarnOfGapsAsync(node, stalled.Token);
         await BackupWriter.WriteAsync(node, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)
             {
+                await RequireRootAsync();
                 var blob = UnsafeByteOperations.UnsafeWrap(bytes[at..Math.Min(bytes.Length, at + MaxBlobBytes)]);
                 stalled.CancelAfter(LongestStall);
                 await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion, Warning = warning }, stalled.Token);
             }
+        });
+
+        ValueTask RequireRootAsync() => node.Gate.CheckAsync(context.GetHttpContext(), caller =>
+        {
+            caller.RequireRoot();
+            return default;
         });
     }
 

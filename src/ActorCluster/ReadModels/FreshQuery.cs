@@ -18,6 +18,9 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
 
     private bool TakesStale => level is { Consistency: Consistency.Local, MinRevision: 0 };
 
+    /// <summary>In PostgreSQL, "Orders" is another table than orders.</summary>
+    private StringComparer TableNames => parts.Store.IsShared ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase;
+
     public async Task<QueryTable> RunAsync()
     {
         var proof = await parts.CatchUpAsync(level, request.Cancellation);
@@ -55,8 +58,8 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
     private static bool IsOutdated(ModelState state) => state is { Next.Problem: null, Control: { IsPaused: false } control }
         && state.Live.Record is { } live && live.Declaration.Hash != control.Declaration.Hash;
 
-    private static bool IsInItsWay(List<string> foreignTables, ModelState state) =>
-        state.Model is Settings.ReadModelSettings declared && foreignTables.Contains(declared.Table, StringComparer.OrdinalIgnoreCase);
+    private bool IsInItsWay(List<string> foreignTables, ModelState state) =>
+        state.Model is Settings.ReadModelSettings declared && foreignTables.Contains(declared.Table.ToLowerInvariant(), TableNames);
 
     /// <summary>A read model that has reached its database, and cannot make its tables there, must not hold up queries of others.</summary>
     private string? WhyStarting(ModelState state) => state switch
@@ -90,7 +93,7 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
 
         // A table of no read model, such as _skipped, may tell of any of them.
         var records = await session.RecordsAsync();
-        var general = tables.Except(records.SelectMany(record => record.Tables), StringComparer.OrdinalIgnoreCase).ToList();
+        var general = tables.Except(records.SelectMany(record => record.Tables), TableNames).ToList();
         records = records.FindAll(record => general.Count > 0 || record.Tables.Any(tables.Contains));
         if (records.Find(record => !rights.MayQuery(record.Source)) is { } hidden)
         {

@@ -22,6 +22,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
     private readonly HashSet<string> _named = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, object?> _values = [];
     private SqliteConnection? _connection;
+    private string? _checked;
     private IReadOnlySet<string>? _tables;
     private List<ModelRecord>? _records;
 
@@ -108,6 +109,8 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         }
 
         SqlText.RequireEnd(tail);
+        SqlText.RequireEnd(tail.Replace('\r', ' ')); // For SQLite, only a line feed ends a comment.
+        _checked = raw.sqlite3_sql(statement).utf8_to_string();
         for (var i = 1; i <= raw.sqlite3_bind_parameter_count(statement); i++)
         {
             var name = raw.sqlite3_bind_parameter_name(statement, i).utf8_to_string()
@@ -152,7 +155,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
         end.CancelAfter(request.Timeout);
         using var stop = end.Token.Register(() => raw.sqlite3_interrupt(handle));
-        using var command = new SqliteCommand(request.Sql, Connection);
+        using var command = new SqliteCommand(_checked, Connection);
         foreach (var (name, value) in _values)
         {
             command.Parameters.AddWithValue(name, Bound(value));

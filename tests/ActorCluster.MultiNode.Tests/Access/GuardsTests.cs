@@ -198,6 +198,24 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     }
 
     [Fact]
+    public async Task A_backup_ends_when_its_user_is_no_longer_root()
+    {
+        await using var served = await ServedNode.AloneAsync("actorcluster.auth.bcrypt-cost = 4");
+        await Task.WhenAll(Enumerable.Range(0, 30).Select(key => served.Node.Keys.PutAsync($"{key}", new string('x', 1 << 20))));
+        await served.Node.AddUserAsync("ann");
+        await served.Node.ChangeAsync(new() { Kind = Kind.GrantRole, User = "ann", Role = "root" });
+        await served.Node.EnableAuthAsync();
+        using var channel = GrpcChannel.ForAddress($"http://{served.Client}");
+        using var backup = new Rpc.Maintenance.MaintenanceClient(channel).Snapshot(new(), [new("token", served.Node.TokenOf("ann"))]);
+        await backup.ResponseStream.MoveNext();
+
+        await served.Node.ChangeAsync(new() { Kind = Kind.RevokeRole, User = "ann", Role = "root" });
+
+        var end = await Assert.ThrowsAsync<RpcException>(async () => await backup.ResponseStream.ReadAllAsync().CountAsync());
+        Assert.Equal(StatusCode.PermissionDenied, end.StatusCode);
+    }
+
+    [Fact]
     public async Task Streams_from_before_end_when_authentication_is_switched_on()
     {
         await _node.ChangeAsync(new() { Kind = Kind.Disable });

@@ -28,6 +28,24 @@ public sealed class ReadModelAccessTests(PostgresServer server)
     public Task With_PostgreSQL_a_user_reads_no_more_than_the_roles_allow() =>
         RunAsync($$"""actorcluster.read-model-store { database = postgresql, connection-string = "{{server.NewDatabase()}}" }""");
 
+    [FactNeeding("postgres")]
+    public async Task A_table_of_the_application_needs_root_although_only_capitals_tell_it_from_a_read_model()
+    {
+        var database = server.NewDatabase();
+        await using var served = await ServedNode.AloneAsync(
+            $$"""{{Models}}actorcluster.read-model-store { database = postgresql, connection-string = "{{database}}" }""");
+        await served.Node.AddUserAsync("reader", TestUsers.Permission("read +queries"));
+        await served.Node.EnableAuthAsync();
+        using ActorClusterClient root = TestUsers.ClientOf(served.Client, "root"), reader = TestUsers.ClientOf(served.Client, "reader");
+        await root.QueryAsync("select * from events");
+        PostgresServer.Execute(database, """CREATE TABLE actorcluster."Events" AS SELECT 1 AS id""");
+
+        var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => reader.QueryAsync("select * from \"Events\""));
+
+        Assert.Equal(ErrorCodes.PermissionDenied, refusal.Code);
+        Assert.Single((await root.QueryAsync("select * from \"Events\"")).Rows);
+    }
+
     private static async Task RunAsync(string store)
     {
         await using var served = await ServedNode.AloneAsync(Models + store);

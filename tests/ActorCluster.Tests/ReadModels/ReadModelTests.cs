@@ -115,6 +115,7 @@ public sealed class ReadModelTests : IDisposable
     [InlineData("begin", "only a SELECT on the read models is allowed")]
     [InlineData("vacuum into 'copy.db'", "only a SELECT on the read models is allowed")]
     [InlineData("select 1; select 2", "one statement at a time, please: 'select 2' follows the first")]
+    [InlineData("select 1; --\r/*\nselect 2; --*/", "one statement at a time, please: 'select 2; --*/' follows the first")]
     [InlineData("  ", "there is no statement")]
     public async Task Anything_but_one_SELECT_is_refused(string sql, string message)
     {
