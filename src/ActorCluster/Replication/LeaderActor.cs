@@ -131,8 +131,9 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
                 break;
             }
 
-            var isAhead = CommandBytes.TimeOf(command.Bytes.Span, out _) - now > Core.Machine.AgreedTime.ToleranceMs;
-            commands.Add(isAhead ? CommandBytes.WithTime(command.Bytes.Span, now!.Value) : command.Bytes);
+            var at = CommandBytes.TimeOf(command.Bytes.Span, out _);
+            var isWrong = at != 0 && at - now is > Core.Machine.AgreedTime.ToleranceMs or < -Core.Machine.AgreedTime.ToleranceMs;
+            commands.Add(isWrong ? CommandBytes.WithTime(command.Bytes.Span, now!.Value) : command.Bytes);
         }
 
         var taken = commands.Count == 0 ? 0 : Rules.Propose(commands);

@@ -127,8 +127,9 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
                 && first.Term == Rules.Role!.Term;
             Parts.Peers.Heard(envelope.From, provesLeadership ? null : envelope.Identity.MemberId, Sender);
             Rules.Clock.Hear(envelope.From, envelope.UnixMs);
-            if (isLeader)
+            if (provesLeadership)
             {
+                // Not with other messages: a leader that has stepped down tells its machine's time.
                 Rules.Clock.Follow(envelope.From);
             }
         }
@@ -231,6 +232,12 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     {
         if (IsOver)
         {
+            if (_played is Leader)
+            {
+                // Its last appends must still carry the cluster's time.
+                Rules.Outbox.Flush();
+            }
+
             throw new RoleEndedException();
         }
     }

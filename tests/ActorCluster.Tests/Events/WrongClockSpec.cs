@@ -7,6 +7,20 @@ namespace ActorCluster.Tests.Events;
 
 public sealed class WrongClockSpec
 {
+    [Fact]
+    public async Task An_event_from_last_month_gets_the_time_of_the_cluster()
+    {
+        var began = DateTimeOffset.UtcNow;
+        await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], "");
+        var publish = new Machine.Wire.Operation { Publish = new() { Topic = "t" } };
+        publish.Publish.Events.Add(item: new());
+
+        (await cluster.Nodes[0].ExecuteAsync(CommandBytes.Of(began.AddDays(-30), publish), CancellationToken.None)).EnsureSuccess();
+
+        var stored = await cluster.Nodes[0].Topics.SubscribeAsync("t", new(1)).FirstAsync();
+        Assert.True(stored.AtUnixMs >= began.ToUnixTimeMilliseconds());
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(1)]
