@@ -107,7 +107,7 @@ internal sealed class SagaAttempt(
         var isRefused = didNothing && !isRepeated;
         var doubt = didNothing && isRepeated && !compensating ? " (an earlier call may have done it)" : "";
         var error = SagaText.Short(MessageOf(cause), MaxErrorText - doubt.Length) + doubt;
-        var (attempts, since) = Earlier();
+        var (attempts, since) = Earlier(now);
 
         // Where there is no way back, time ends the attempts instead of their number.
         var isByTime = compensating || (FlowRules.IsPastPivot(saga) && step.Retries?.MaxAttempts is null);
@@ -169,8 +169,8 @@ internal sealed class SagaAttempt(
 
     private static DateTimeOffset Earliest(DateTimeOffset one, DateTimeOffset other) => one < other ? one : other;
 
-    /// <summary>How many attempts at the same were made before this one, and when the first was due.</summary>
-    private (int Attempts, DateTimeOffset Since) Earlier()
+    /// <summary>How many attempts at the same were made before this one, and when the first one failed.</summary>
+    private (int Attempts, DateTimeOffset Since) Earlier(DateTimeOffset now)
     {
         var (attempts, first) = (0, saga.History.Count);
         for (var at = first - 1; at >= 0 && !(IsOwn(saga.History[at]) && saga.History[at].Outcome == "resumed"); at--)
@@ -179,8 +179,7 @@ internal sealed class SagaAttempt(
                 (attempts, first) = (attempts + 1, at);
         }
 
-        var since = first > 0 ? saga.History[first - 1].AtUnixMs : saga.StartedUnixMs;
-        return (attempts, DateTimeOffset.FromUnixTimeMilliseconds(since));
+        return (attempts, attempts == 0 ? now : DateTimeOffset.FromUnixTimeMilliseconds(saga.History[first].AtUnixMs));
     }
 
     private bool IsOwn(SagaHistoryEntry entry) => entry.Step == saga.Step && entry.Compensating == compensating;
@@ -192,6 +191,7 @@ internal sealed class SagaAttempt(
     private TimeSpan BackoffAfter(int attempt)
     {
         var (min, max) = step.Retries?.Backoff ?? definition.Backoff ?? (settings.BackoffMin, settings.BackoffMax);
+        min = min == TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : min; // Twice nothing would stay nothing.
         var factor = Math.Pow(2, Math.Min(attempt - 1, 1000));
         var wait = factor < max / min ? min * factor : max;
 

@@ -15,6 +15,7 @@ public class SagaAttemptTests
 
     [Theory]
     [InlineData(200, 10_000, 1, 100, 600)]
+    [InlineData(0, 10_000, 1, 100, 600)]
     [InlineData(15 * 60_000, 60 * 60_000, 30, 100, 600)]
     public void A_compensation_is_tried_until_its_time_is_over_and_anew_when_somebody_has_it_go_on(
         long minMs, long maxMs, int days, int fewest, int most)
@@ -25,6 +26,8 @@ public class SagaAttemptTests
         _saga = _saga with { StartedUnixMs = _now.ToUnixTimeMilliseconds() };
         for (var round = 1; round <= 2; round++)
         {
+            // An isolated breaker, or a backup on the shelf, holds back the first attempt.
+            _now += 2 * s_day;
             var (begun, attempts) = (_now, 0);
             for (; _saga.Status == SagaStatus.Compensating && attempts <= most; attempts++)
             {
