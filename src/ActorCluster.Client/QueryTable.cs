@@ -11,7 +11,10 @@ public sealed class QueryTable
     {
         Converters =
         {
-            new FlagConverter(), new TimeConverter<DateTime>(), new TimeConverter<DateTimeOffset>(), new JsonStringEnumConverter(),
+            new FlagConverter(),
+            new TimeConverter<DateTime>(text => text.Deserialize<DateTime>()),
+            new TimeConverter<DateTimeOffset>(InstantOf),
+            new JsonStringEnumConverter(),
         },
         TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
@@ -64,12 +67,17 @@ public sealed class QueryTable
         _ => value.ToString(),
     };
 
+    /// <summary>SQLite's functions give UTC without saying so.</summary>
+    private static DateTimeOffset InstantOf(JsonElement text) => text.Deserialize<DateTime>() is { Kind: DateTimeKind.Unspecified } time
+        ? new DateTimeOffset(time, TimeSpan.Zero)
+        : text.Deserialize<DateTimeOffset>();
+
     /// <summary>Both databases write a space between date and time, where JSON has a T.</summary>
-    private sealed class TimeConverter<T> : JsonConverter<T>
+    private sealed class TimeConverter<T>(Func<JsonElement, T> read) : JsonConverter<T>
         where T : struct
     {
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            JsonSerializer.SerializeToElement(reader.GetString()?.Replace(' ', 'T')).Deserialize<T>();
+            read(JsonSerializer.SerializeToElement(reader.GetString()?.Replace(' ', 'T')));
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
             JsonSerializer.Serialize(writer, value);
