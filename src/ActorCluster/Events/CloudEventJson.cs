@@ -12,11 +12,11 @@ internal static class CloudEventJson
     public const string Prefix = "ce-";
     public const string ContentTypeHeader = Prefix + "datacontenttype";
 
-    /// <summary>Marks data that came as <c>data_base64</c> without a media type. They leave so, even if they look like JSON.</summary>
+    /// <summary>Marks bytes that leave as <c>data_base64</c>, even if they look like JSON or UTF-8.</summary>
     public const string BinaryHeader = Prefix + "data_base64";
 
     /// <summary>Data without a media type are JSON.</summary>
-    public static bool IsJson(string? contentType) => contentType?.Split(';')[0].Trim() is not { } type
+    public static bool IsJson(string? contentType) => contentType?.Split(';')[0].Trim() is not { Length: > 0 } type
         || type.EndsWith("/json", StringComparison.OrdinalIgnoreCase) || type.EndsWith("+json", StringComparison.OrdinalIgnoreCase);
 
     public static bool IsAttribute(string name) =>
@@ -31,9 +31,10 @@ internal static class CloudEventJson
             writer.WriteString(name, value);
         }
 
-        var isText = attributes.GetValueOrDefault("datacontenttype") is { } type && !IsJson(type)
+        var isBinary = each.Headers.ContainsKey(BinaryHeader);
+        var isText = !isBinary && attributes.GetValueOrDefault("datacontenttype") is { } type && !IsJson(type)
             && (type.StartsWith("text/", StringComparison.OrdinalIgnoreCase) || type.Contains("xml", StringComparison.OrdinalIgnoreCase));
-        if (!each.Headers.ContainsKey(BinaryHeader) && EventJson.JsonOf(each) is { } json)
+        if (!isBinary && EventJson.JsonOf(each) is { } json)
         {
             writer.WritePropertyName("data");
             writer.WriteRawValue(json.Span, skipInputValidation: true);

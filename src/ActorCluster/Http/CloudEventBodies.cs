@@ -16,6 +16,7 @@ internal static class CloudEventBodies
     private const string BatchType = "application/cloudevents-batch+json";
 
     private static readonly string[] Required = ["specversion", "id", "source", "type"];
+    private static readonly string[] AsciiLookalikes = ["utf-16", "utf16", "ucs-2", "utf-7", "iso-2022"];
 
     /// <summary>
     /// How the server is to read a header; null: as always. Attributes should be percent-encoded, but the SDK for JavaScript sends
@@ -77,10 +78,22 @@ internal static class CloudEventBodies
         }
 
         var isJson = CloudEventJson.IsJson(type) && body.Length > 0;
-        attributes["datacontenttype"] = isJson ? type.Split(';')[0].Trim() : type;
+        attributes["datacontenttype"] = isJson ? WithoutCharset(type) : type;
         request.Body = new MemoryStream(body);
-        return EventOf(attributes, isJson ? JsonMarshal.GetRawUtf8Value(await JsonBodies.ReadAsync(context)).ToArray() : body);
+        var read = EventOf(attributes, isJson ? JsonMarshal.GetRawUtf8Value(await JsonBodies.ReadAsync(context)).ToArray() : body);
+        return !isJson && MayLookLikeAscii(type) ? AsBinary(read) : read;
     }
+
+    /// <summary>JSON is stored in UTF-8, however it came.</summary>
+    private static string WithoutCharset(string type) =>
+        string.Join(';', type.Split(';').Where(part => !part.Trim().StartsWith("charset=", StringComparison.OrdinalIgnoreCase))).Trim();
+
+    /// <summary>For example, 你好 in UTF-16 has the bytes of <c>`O}Y</c>.</summary>
+    private static bool MayLookLikeAscii(string type) => MediaTypeHeaderValue.TryParse(type, out var parsed)
+        && AsciiLookalikes.Any(name => HeaderUtilities.RemoveQuotes(parsed.Charset).StartsWith(name, StringComparison.OrdinalIgnoreCase));
+
+    private static NewEvent AsBinary(NewEvent read) =>
+        read with { Headers = new Dictionary<string, string>(read.Headers) { [CloudEventJson.BinaryHeader] = "true" } };
 
     /// <summary>Reads a header as UTF-8 if its bytes are that.</summary>
     private static string AsSent(string header) =>
@@ -114,8 +127,8 @@ internal static class CloudEventBodies
 
         var contentType = attributes.GetValueOrDefault("datacontenttype");
         var read = EventOf(attributes, DataOf(json, contentType));
-        return contentType is null && JsonBodies.Optional(json, "data_base64") is not null
-            ? read with { Headers = new Dictionary<string, string>(read.Headers) { [CloudEventJson.BinaryHeader] = "true" } }
+        return JsonBodies.Optional(json, "data_base64") is not null && (string.IsNullOrEmpty(contentType) || MayLookLikeAscii(contentType))
+            ? AsBinary(read)
             : read;
     }
 
@@ -129,7 +142,8 @@ internal static class CloudEventBodies
                 : throw new BadRequestException("\"data_base64\" must be a string in base64, and there must be no \"data\" beside it");
         }
 
-        return !json.TryGetProperty("data", out var data) ? []
+        return !json.TryGetProperty("data", out var data) || (data.ValueKind == JsonValueKind.Null && !CloudEventJson.IsJson(contentType))
+            ? []
             : data.ValueKind == JsonValueKind.String && !CloudEventJson.IsJson(contentType)
             ? Encoding.UTF8.GetBytes(JsonBodies.TextOf(data, "data"))
             : JsonMarshal.GetRawUtf8Value(data).ToArray();
@@ -154,7 +168,7 @@ internal static class CloudEventBodies
                 $"\"{wrong}\" cannot be an attribute of a CloudEvent: use lower-case letters and digits, and not the name \"data\"");
         }
 
-        var key = attributes.GetValueOrDefault("partitionkey") ?? attributes.GetValueOrDefault("subject", "");
+        var key = attributes.GetValueOrDefault("partitionkey") is { Length: > 0 } own ? own : attributes.GetValueOrDefault("subject", "");
         return new NewEvent(attributes["type"], key, data)
         {
             MessageId = $"{attributes["source"].Replace(" ", "%20", StringComparison.Ordinal)} {attributes["id"]}",

@@ -51,11 +51,38 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     [Theory]
     [InlineData("digits", "", "MTIz")]
     [InlineData("wide", "\"datacontenttype\": \"text/plain; charset=utf-16le\",", "aABpAA==")]
+    [InlineData("chinese", "\"datacontenttype\": \"text/plain; charset=UTF-16LE\",", "YE99WQ==")]
     public async Task Bytes_of_a_CloudEvent_that_look_like_JSON_or_text_stay_bytes(string topic, string type, string data)
     {
         var body = $$"""{"specversion": "1.0", "id": "1", "source": "/s", "type": "t", {{type}} "data_base64": "{{data}}"}""";
         await node.CallAsync(201, $"POST {topic}/events", body, Structured);
         Assert.Equal(data, Assert.Single(await PageAsync($"{topic}/events?format=cloudevents")).GetProperty("data_base64").GetString());
+    }
+
+    [Theory]
+    [InlineData("null-text", "'datacontenttype':'text/plain','data':null", "'key':'','data':''")]
+    [InlineData("empty-type", "'datacontenttype':'','data':[1]", "'key':'','data':[1]")]
+    [InlineData("empty-key", "'partitionkey':'','subject':'s','data':1", "'key':'s','data':1")]
+    public async Task Empty_fields_of_a_CloudEvent_count_as_missing(string topic, string fields, string expected)
+    {
+        var body = $"{{'specversion':'1.0','id':'1','source':'/s','type':'t',{fields}}}";
+        await node.CallAsync(201, $"POST {topic}/events", body.Replace('\'', '"'), Structured);
+        Assert.Contains(expected.Replace('\'', '"'), $"{Assert.Single(await PageAsync($"{topic}/events"))}");
+    }
+
+    [Theory]
+    [InlineData("forward-text", "text/plain", "hello", "text/plain")]
+    [InlineData("forward-json", "application/x+json; charset=utf-8; v=\"2;a\"", "\"QUJD\"", "application/x+json; v=\"2;a\"")]
+    public async Task A_CloudEvent_that_is_forwarded_in_its_plain_form_stays_the_same(string topic, string type, string data, string kept)
+    {
+        await node.CallAsync(
+            201, $"POST {topic}/events", data, "ce-specversion: 1.0", "ce-id: 1", "ce-source: /s", "ce-type: t", $"Content-Type: {type}");
+        var first = await node.Client.Topics.SubscribeAsync(topic, from: 1).FirstAsync();
+
+        await node.Client.Topics.PublishAsync(topic, [new(first.Type, first.Key, first.Data) { Headers = first.Headers }]);
+
+        var second = (await PageAsync($"{topic}/events?format=cloudevents")).Last();
+        Assert.Equal((data.Trim('"'), kept), (second.GetProperty("data").GetString(), second.GetProperty("datacontenttype").GetString()));
     }
 
     [Theory]
