@@ -97,6 +97,7 @@ internal sealed class NodeFeatures
         if (settings.ReadModelStore is null)
         {
             TablesFile.Prepare(databaseFile, isAnyDeclared: models.Count > 0, system.Log);
+            TablesFile.KeepUndeclared(databaseFile, [.. models.Select(model => model.Name)], system.Log);
         }
 
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, time);

@@ -71,17 +71,9 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
         {
             if (_copy is null)
             {
-                var (part, copy) = ($"{file}.part", FormattableString.Invariant($"{file}.{now:yyyyMMddTHHmmss}Z.dropped"));
-                try
-                {
-                    SqliteDatabase.CopyFile(file, part);
-                    File.Move(part, copy);
-                    _copy = copy;
-                }
-                finally
-                {
-                    SqliteDatabase.DeleteFiles(part);
-                }
+                var copy = FormattableString.Invariant($"{file}.{now:yyyyMMddTHHmmss}Z.dropped");
+                TablesFile.Copy(file, copy);
+                _copy = copy;
             }
 
             return _copy;

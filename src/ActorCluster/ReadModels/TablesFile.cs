@@ -30,8 +30,60 @@ internal static class TablesFile
         }
     }
 
+    /// <summary>
+    /// Copies the file before the tables of read models that were renamed or left out are dropped. The log is not read yet, so it is
+    /// unknown whether they could be built again. Without room there is no copy: a read model may have been removed to make room.
+    /// </summary>
+    public static void KeepUndeclared(string file, IReadOnlyCollection<string> declared, ILoggingAdapter log)
+    {
+        try
+        {
+            if (declared.Count == 0 || !File.Exists(file) || Undeclared(file, declared) is not [_, ..] rows)
+            {
+                return;
+            }
+
+            // Named by its content, so that a node which starts again and again makes one copy.
+            var copy = $"{file}.{Digest.Short(string.Join(' ', rows.SelectMany(row => row)))}.dropped";
+            if (!File.Exists(copy))
+            {
+                Copy(file, copy);
+            }
+
+            var names = string.Join(", ", rows.Select(row => row[0]));
+            log.Warning("{0} keeps the rows of read models that are not declared any more ({1}); delete it if they can go", copy, names);
+        }
+        catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
+        {
+            log.Error("Read models in {0} that are not declared any more are dropped without a copy: {1}", file, cause.Message);
+        }
+    }
+
+    /// <summary>The copy is whole, or not there.</summary>
+    public static void Copy(string file, string copy)
+    {
+        var part = $"{file}.part";
+        try
+        {
+            SqliteDatabase.CopyFile(file, part);
+            File.Move(part, copy);
+        }
+        finally
+        {
+            SqliteDatabase.DeleteFiles(part);
+        }
+    }
+
     /// <summary>Gives a person the chance to recover its rows.</summary>
     public static void PutAsideDamaged(string file) => Move(file, $"{file}.damaged");
+
+    private static List<object?[]> Undeclared(string file, IReadOnlyCollection<string> declared)
+    {
+        using var connection = SqliteDatabase.Connect(file, SqliteOpenMode.ReadWrite);
+        using var any = new SqliteCommand("SELECT 1 FROM sqlite_master WHERE name = '_projections'", connection);
+        using var filled = new SqliteCommand("SELECT * FROM _projections WHERE position > 0 ORDER BY name", connection);
+        return any.ExecuteScalar() is null ? [] : ModelDatabase.RowsOf(filled).FindAll(row => !declared.Contains((string)row[0]!));
+    }
 
     private static void Move(string from, string to)
     {

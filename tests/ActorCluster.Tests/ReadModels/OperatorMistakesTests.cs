@@ -27,9 +27,31 @@ public sealed class OperatorMistakesTests
 
         await using var last = await LocalCluster.OpenAsync(folder, names, Model);
         Assert.Equal(2L, await CountAsync(last));
+    }
 
-        static async Task<object?> CountAsync(LocalCluster cluster) =>
-            (await cluster.Nodes[0].ReadModels.QueryAsync("select count(*) from m", null, 1, default)).Table!.Rows[0][0];
+    [Fact]
+    public async Task The_rows_of_a_renamed_read_model_can_be_put_back()
+    {
+        const string Model = """{ topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }""";
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        NodeId[] names = [new("n1")];
+        var first = await LocalCluster.OpenAsync(folder, names, $"read-models.m {Model}");
+        await first.Nodes[0].Topics.PublishAllAsync([new("t", [new("", "", "1"u8.ToArray()), new("", "", "2"u8.ToArray())])]);
+        Assert.Equal(2L, await CountAsync(first));
+        await first.Nodes[0].Topics.ConfigureAsync("t", new TopicOptions { MaxEvents = 1 });
+        await first.KillAsync(first.Nodes[0]);
+        var renamed = await LocalCluster.OpenAsync(folder, names, $"read-models.other {Model}");
+        Assert.Equal(1L, await CountAsync(renamed));
+        await renamed.KillAsync(renamed.Nodes[0]);
+
+        var copy = Assert.Single(Directory.GetFiles(folder, "*.dropped", SearchOption.AllDirectories));
+        var file = Path.Combine(Path.GetDirectoryName(copy)!, "read-models.db");
+        SqliteDatabase.DeleteFiles(file);
+        File.Move(copy, file);
+
+        await using var last = await LocalCluster.OpenAsync(folder, names, $"read-models.m {Model}");
+        Assert.Equal(2L, await CountAsync(last));
+        Assert.Empty(Directory.GetFiles(folder, "*.dropped", SearchOption.AllDirectories));
     }
 
     [Fact]
@@ -59,4 +81,7 @@ public sealed class OperatorMistakesTests
             (await node.ReadModels.Controls.GetAsync("m")).ReadModels.Where(model => model.State == "failed")
                 .Select(model => model.Skipped).SequenceEqual(counts));
     }
+
+    private static async Task<object?> CountAsync(LocalCluster cluster) =>
+        (await cluster.Nodes[0].ReadModels.QueryAsync("select count(*) from m", null, 1, default)).Table!.Rows[0][0];
 }
