@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace ActorCluster;
 
-/// <summary>A way into a JSON document: names and indexes, as in <c>a.b</c> and <c>items[0].x</c>. Empty: the document itself.</summary>
-internal sealed class JsonPath
+/// <summary>A way into a JSON document, such as <c>a.b</c>, <c>items[0].x</c> or <c>['a.b']</c>. Empty: the document itself.</summary>
+internal sealed partial class JsonPath
 {
     private readonly object[] steps;
 
@@ -13,14 +14,10 @@ internal sealed class JsonPath
         this.steps = steps;
     }
 
-    public static JsonPath Parse(string text)
-    {
-        var steps = text.Replace("[", ".[").Split('.', StringSplitOptions.RemoveEmptyEntries);
-        return new JsonPath([.. steps.Select(Step)]);
+    /// <summary>The name, if the path has nothing else.</summary>
+    public string? OnlyName => steps is [string name] ? name : null;
 
-        static object Step(string step) =>
-            step is ['[', .. var inner, ']'] && int.TryParse(inner, NumberStyles.None, CultureInfo.InvariantCulture, out var at) ? at : step;
-    }
+    public static JsonPath Parse(string text) => new([.. StepPattern().Matches(text).Select(step => StepOf(step.Value))]);
 
     /// <summary>What stands there; null where nothing does.</summary>
     public JsonElement? Find(JsonElement json)
@@ -41,4 +38,14 @@ internal sealed class JsonPath
 
         return json;
     }
+
+    private static object StepOf(string step) => step switch
+    {
+        ['[', '\'', .. var name, '\'', ']'] => name.Replace("''", "'", StringComparison.Ordinal),
+        ['[', .. var inner, ']'] when int.TryParse(inner, NumberStyles.None, CultureInfo.InvariantCulture, out var at) => at,
+        _ => step,
+    };
+
+    [GeneratedRegex(@"\['(?:[^']|'')*'\]|[^.][^.\[]*")]
+    private static partial Regex StepPattern();
 }

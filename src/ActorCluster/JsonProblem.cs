@@ -49,7 +49,7 @@ internal static class JsonProblem
             return ("something follows behind its end", at);
         }
 
-        if (at == json.Length || IsCutWord(json[at..]))
+        if (at == json.Length || (place.Opened is not null && IsCutWord(json[at..])))
         {
             at = json.Length;
             return (place.Opened is { } opened ? $"it breaks off before the {opened} is closed" : "it breaks off", at);

@@ -32,6 +32,9 @@ public sealed class JsonTextTests
     [InlineData("{\"a\": }", "a value is missing (line 1, position 7, field a)")]
     [InlineData("{\"a\": [1}", "'}' does not close the list (line 1, position 9, field a[1])")]
     [InlineData("{\"a\": 01}", "'01' is no value: names and texts stand in double quotes; else there are numbers, true, false and null (line 1, position 7, field a)")]
+    [InlineData(
+        "oops",
+        "'oops' is no value: names and texts stand in double quotes; else there are numbers, true, false and null (line 1, position 1)")]
     [InlineData("{\"a\": [1", "it breaks off before the list is closed (line 1, position 9, field a[0])")]
     [InlineData("{\"a\": \"b", "it breaks off inside a text (line 1, position 9, field a)")]
     [InlineData("{\"a\": \"b\nc\"}", "a text has a line break in it, which JSON writes as \\n, or its closing quote is missing (line 1, position 9, field a)")]

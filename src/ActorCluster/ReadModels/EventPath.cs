@@ -28,8 +28,11 @@ internal sealed class EventPath(string text)
         "@key" => view.Event.Key,
         "@data" => Encoding.UTF8.GetString(view.Text.Span),
         "@index" => view.Index,
+        _ when IsOfHeader(text) => view.Event.Headers.GetValueOrDefault(_path.OnlyName!),
         _ => _path.Find(view.Item),
     };
+
+    public static bool IsOfHeader(string path) => path.StartsWith("@headers", StringComparison.Ordinal);
 
     public static string TimeText(long unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("O", CultureInfo.InvariantCulture);

@@ -89,13 +89,13 @@ internal sealed record ModelRecord(string Name, Declaration Declaration, long Bu
         }
     }
 
-    /// <summary>Gives the table a declaration that differs only in its indexes.</summary>
+    /// <summary>Gives the table a declaration with the same rows, and its indexes.</summary>
     /// <returns>The record as it is then.</returns>
     public ModelRecord Reindex(ModelDatabase database, Declaration wanted)
     {
         if (wanted.Hash == Declaration.Hash
             || (Declaration.ToSettings(), wanted.ToSettings()) is not ({ } old, { } next)
-            || Declaration.Of(next with { Rules = next.Rules with { Indexes = old.Rules.Indexes } }).Hash != Declaration.Hash
+            || !Declaration.HasRowsOf(next)
             || (!database.IsPostgres && database.TablesOf(Name).Count < Tables.Count))
         {
             return this;

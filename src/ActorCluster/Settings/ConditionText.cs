@@ -9,7 +9,8 @@ namespace ActorCluster.Settings;
 /// <param name="Values">With what: strings, decimals, booleans or null.</param>
 internal sealed partial record ConditionText(string Path, string Operator, IReadOnlyList<object?> Values)
 {
-    private const string AnyPath = @"(\$|@item)(\.[\w-]+|\[[0-9]+\])*|@offset|@at|@type|@key|@data|@index";
+    private const string Name = @"\.[\w-]+|\['([^']|'')*'\]";
+    private const string AnyPath = $@"(\$|@item)({Name}|\[[0-9]+\])*|@headers({Name})|@offset|@at|@type|@key|@data|@index";
     private const string Value = @"\s*(?<value>'([^']|'')*'|""[^""]*""|-?[0-9]{1,20}(\.[0-9]{1,8})?|true|false|null)\s*";
 
     public static bool IsPath(string text) => PathPattern().IsMatch(text);
@@ -21,6 +22,11 @@ internal sealed partial record ConditionText(string Path, string Operator, IRead
     public static ConditionText? Parse(string text) => Pattern().Match(text) is { Success: true, Groups: var groups }
         ? new(groups["path"].Value, groups["op"].Value, [.. groups["value"].Captures.Select(value => ValueOf(value.Value))])
         : null;
+
+    /// <summary>The same for conditions that differ only in the spaces between their parts.</summary>
+    public static string Normalized(string text) => Pattern().Match(text) is { Success: true, Groups: var groups }
+        ? $"{groups["path"]} {groups["op"]} {string.Join(',', groups["value"].Captures)}"
+        : text;
 
     private static object? ValueOf(string text) => text switch
     {

@@ -10,7 +10,9 @@ internal static partial class NodeSettingsReader
     /// <summary>SQLite takes no more.</summary>
     private const int MaxColumns = 2000;
     private const string SqlName = "must be letters, digits and '_', and not begin with a digit";
-    private const string EventPath = "must be like $.a.b, or one of @offset, @at, @type, @key, @data; with 'each' also @item.a or @index";
+    private const string EventPath =
+        "must be like $.a.b, or one of @offset, @at, @type, @key, @data; with 'each' also @item.a or @index. "
+        + "An unusual name is written $['first name'], and a header @headers.name";
 
     [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]{0,63}$")]
     private static partial Regex SqlNamePattern();

@@ -207,6 +207,21 @@ public sealed class LossyRebuildTests(PostgresServer server)
         Assert.EndsWith("(n, id)", (string)Assert.Single(indexes)[0]!);
     }
 
+    [Theory, BothDatabases]
+    public async Task A_filter_that_is_only_written_otherwise_keeps_the_rows_of_removed_events(string database)
+    {
+        var before = ModelBench.Declare($"""{Counting}, m.types = [y, x], m.columns.n.where = ["$ >= 1", "@key != 'a b'"]""");
+        using var bench = await AfterRetentionAsync(database, before);
+        using (var node = bench.Start($"""{Counting}, m.types = [x, y], m.columns.n.where = ["$>=1", "@key!='a b'"]"""))
+        {
+            bench.Publish("x", "2");
+            Assert.Equal("1 1; 2 2", await node.SettledAsync(All));
+            Assert.Null(node.State.Problem);
+        }
+
+        await HeldAsync(bench.Start($"""{Counting}, m.types = [x, y], m.columns.n.where = ["$>=1", "@key!='ab'"]"""));
+    }
+
     private static ProjectionClass Class(ProjectionAttribute declaration) => new(declaration, work => work(new Offsets()));
 
     private static async Task<SteppedNode> HeldAsync(SteppedNode node)

@@ -46,6 +46,25 @@ public sealed class RulesTests(PostgresServer server)
     }
 
     [Theory]
+    [InlineData("$['@timestamp']", "a")]
+    [InlineData("$['user.name']", "b")]
+    [InlineData("$.user['it''s [0]'][1].x", "c")]
+    [InlineData("$['0']", "d")]
+    [InlineData("@headers.ce-source", "e")]
+    [InlineData("@headers['x.y']", "f")]
+    public async Task A_path_reaches_any_name_and_the_headers(string path, string value)
+    {
+        using var bench = server.Bench("sqlite");
+        var data = """{"@timestamp": "a", "user.name": "b", "user": {"name": "no", "it's [0]": [0, {"x": "c"}]}, "0": "d"}"""u8.ToArray();
+        Dictionary<string, string> headers = new() { ["ce-source"] = "e", ["x.y"] = "f" };
+        bench.Apply(new Core.Events.Publish("t", [new("", "", "{}"u8.ToArray()), new("", "", data) { Headers = headers }]));
+        var node = bench.Start($$"""
+            m { topic = t, table = m, key = id, where = "{{path}} = '{{value}}'", columns.id { path = "{{path}}", type = TEXT } }
+            """);
+        Assert.Equal((value, ""), (await node.SettledAsync("select * from m"), await node.RowsAsync("select * from _skipped")));
+    }
+
+    [Theory]
     [InlineData("$.n >= 10", "b; c")]
     [InlineData("$.n<10.5", "a; b")]
     [InlineData("$.n != 10", "a; c; d")]
