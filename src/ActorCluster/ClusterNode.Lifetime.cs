@@ -72,6 +72,10 @@ public sealed partial class ClusterNode
         var settings = NodeSettings.Read(config, name);
         var features = new NodeFeatures(settings, sagas, projections);
         var claim = DataDirectory.Claim(settings);
+
+        // What begins here runs as long as the node, and must not wait for the caller's UI thread.
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
         try
         {
             DataDirectory.MakeJournal(settings);
@@ -108,6 +112,10 @@ public sealed partial class ClusterNode
         {
             claim.Dispose();
             throw;
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
         }
     }
 

@@ -3,8 +3,9 @@ using Akka.Actor;
 namespace ActorCluster;
 
 /// <summary>
-/// The time of an actor system, as .NET's own waits take it: whoever drives the system's scheduler, a test or a seed, drives them too. As with .NET's own timers nothing is called on the
-/// thread that counts the time, which all of the system waits for: it is called in the synchronization context of whoever made the timer or, where that has none, on the thread pool.
+/// The time of an actor system, for .NET's own waits: a test or a seed that drives the scheduler drives them too. Nothing is called on the
+/// thread that counts the time. With the node's own scheduler, timers fire on the thread pool; with another one, in the synchronization
+/// context that made them, if there is one.
 /// </summary>
 internal sealed class SchedulerTime(IScheduler scheduler) : TimeProvider
 {
@@ -16,7 +17,7 @@ internal sealed class SchedulerTime(IScheduler scheduler) : TimeProvider
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var context = SynchronizationContext.Current;
+        var context = scheduler is SleepingScheduler ? null : SynchronizationContext.Current;
         var timer = new ScheduledTimer(scheduler.Advanced, Fire);
         timer.Change(dueTime, period);
         return timer;

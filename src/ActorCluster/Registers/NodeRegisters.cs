@@ -124,6 +124,11 @@ public sealed class NodeRegisters
         string key, RegisterOperationKind kind, ReadOnlyMemory<byte> value, long? expected, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
+        if (cancellationToken.IsCancellationRequested)
+        {
+            return Task.FromCanceled<RegisterAnswer>(cancellationToken);
+        }
+
         if (_isClosed)
         {
             return Task.FromResult(RegisterAnswer.Of(Failures.Stopped().Failure));

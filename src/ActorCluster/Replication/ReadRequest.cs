@@ -66,9 +66,11 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
         });
     }
 
-    public void Fail(string message, bool isOfDisk = false)
+    public void Fail(string message, bool isOfDisk = false) => Fail(new ReadUnavailableException(message) { IsOfDisk = isOfDisk });
+
+    public void Fail(Exception cause)
     {
-        if (_answer.TrySetException(new ReadUnavailableException(message) { IsOfDisk = isOfDisk }))
+        if (_answer.TrySetException(cause))
         {
             _cancellation.Unregister();
         }

@@ -66,13 +66,13 @@ public sealed class SharedData
         }
     }
 
-    /// <summary>The texts, none of which is null.</summary>
+    /// <summary>A copy of the texts: a change is made later, when the caller may have changed them.</summary>
     /// <exception cref="ArgumentNullException">They are null, or one of them is; names the caller's parameter.</exception>
     internal static IReadOnlyList<string> Texts(
         IReadOnlyList<string> texts, [CallerArgumentExpression(nameof(texts))] string? parameter = null)
     {
         ArgumentNullException.ThrowIfNull(texts, parameter);
-        return texts.Contains(null) ? throw new ArgumentNullException(parameter, "One of the texts is null.") : texts;
+        return texts.Contains(null) ? throw new ArgumentNullException(parameter, "One of the texts is null.") : [.. texts];
     }
 
     /// <summary>The text, which is not null.</summary>
@@ -103,6 +103,7 @@ public sealed class SharedData
                 : "the level must be one, majority or all");
         }
 
+        cancellationToken.ThrowIfCancellationRequested();
         var request = new SharedRequest(key, change is null ? null : Limited(key, change), demand.Level, within);
         Tell(request);
         await WaitAsync(request.Task, within + SharedRequest.Grace, cancellationToken);

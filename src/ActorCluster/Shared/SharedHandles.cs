@@ -103,7 +103,8 @@ public sealed class SharedSet
         SharedDemand demand = default,
         CancellationToken cancellationToken = default)
     {
-        foreach (var member in SharedData.Texts(add).Concat(SharedData.Texts(remove)))
+        (add, remove) = (SharedData.Texts(add), SharedData.Texts(remove));
+        foreach (var member in add.Concat(remove))
         {
             SharedData.Check("a member", member, 1, SharedData.MaxKeyBytes);
         }
@@ -156,8 +157,9 @@ public sealed class SharedMap
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(set);
+        (set, remove) = (set.ToDictionary(), SharedData.Texts(remove));
         SharedData.Texts([.. set.Values], nameof(set));
-        foreach (var key in set.Keys.Concat(SharedData.Texts(remove)))
+        foreach (var key in set.Keys.Concat(remove))
         {
             SharedData.Check("a key", key, 1, SharedData.MaxKeyBytes);
         }

@@ -101,7 +101,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             age));
     }
 
-    /// <summary>Null if the read has failed at an event file. A query changes no state, so the node can go on.</summary>
+    /// <summary>Null if the read has failed. A query changes no state, so the node can go on.</summary>
     private (QueryResult? Result, Rejection? Rejection)? Ask(ReadRequest read, ReplicatedState state)
     {
         try
@@ -118,6 +118,12 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             var problem = $"this node cannot read a file of events or sagas, ask another node: {cause.Message}";
             view.Warn(problem, read.EnqueuedAt);
             read.Fail(problem, isOfDisk: true);
+            return null;
+        }
+        catch (Exception cause) when (cause is ArgumentException or NullReferenceException)
+        {
+            // An application in this process can ask anything.
+            read.Fail(new ArgumentException($"The {read.Query!.GetType().Name} cannot be answered. Is a name or an ID in it null?", cause));
             return null;
         }
     }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Hosting;
@@ -15,6 +16,11 @@ public sealed class CarelessHostSpec : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-host-").FullName;
     private readonly TaskCompletionSource _began = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _mayGoOn = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private string Hocon => $$"""
+        actorcluster.data-directory = "{{_folder}}"
+        actorcluster.members.host { client = "127.0.0.1:0", http = "127.0.0.1:0", remoting = "127.0.0.1:0" }
+        """;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -104,6 +110,49 @@ public sealed class CarelessHostSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_node_does_not_depend_on_the_context_that_started_it_or_first_called_a_breaker()
+    {
+        var config = Akka.Configuration.ConfigurationFactory.ParseString($"""
+            {Regex.Replace(Hocon, ":0", _ => $":{Replication.PostgresServer.FreePort()}")}
+            actorcluster.breakers.pay.call-timeout = 50ms
+            """);
+        var node = InBlockedContext(() => ClusterNode.Start(config, new Core.NodeId("host")));
+        await node.WhenServing.WaitAsync(LocalCluster.Patience);
+        _ = InBlockedContext(HangAsync);
+
+        var second = await Record.ExceptionAsync(() => HangAsync().WaitAsync(LocalCluster.Patience));
+        await node.StopAsync();
+
+        Assert.Equal((true, true), (second.Message.Contains("pay"), node.WhenTerminated.IsCompleted));
+
+        Task HangAsync() => node.Breakers.CallAsync("pay", new TaskCompletionSource<int>().Task.WaitAsync, CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task A_read_with_a_null_name_fails_alone()
+    {
+        using var host = await StartAsync();
+        var node = NodeOf(host);
+
+        await Assert.ThrowsAsync<ArgumentException>(() => node.Sagas.WhenEndedAsync(null!).WaitAsync(LocalCluster.Patience));
+        await Assert.ThrowsAsync<ArgumentException>(() => node.Topics.ListGroupsAsync(null!));
+
+        Assert.Empty(await node.Topics.ListAsync());
+    }
+
+    [Fact]
+    public async Task A_call_that_is_canceled_already_writes_nothing()
+    {
+        using var host = await StartAsync();
+        var (registers, counter, canceled) = (NodeOf(host).Registers, NodeOf(host).Shared.Counter("c"), new CancellationToken(true));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => registers.SetAsync("a", new byte[1], canceled));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => counter.IncrementAsync(1, default, canceled));
+
+        Assert.Equal((false, 0L), ((await registers.GetAsync("a")).Value.HasValue, (await counter.GetAsync()).Value));
+    }
+
+    [Fact]
     public async Task A_register_keeps_its_value_when_the_buffer_is_used_again()
     {
         using var host = await StartAsync();
@@ -157,6 +206,15 @@ public sealed class CarelessHostSpec : IDisposable
 
     private static ClusterNode NodeOf(IHost host) => host.Services.GetRequiredService<ClusterNode>();
 
+    private static T InBlockedContext<T>(Func<T> work)
+    {
+        var before = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(new BlockedContext());
+        var result = work();
+        SynchronizationContext.SetSynchronizationContext(before);
+        return result;
+    }
+
     private static SagaDefinition Saga(Func<CancellationToken, Task> work) => SagaDefinition.Named("one")
         .Step("only", async (_, cancellation) =>
         {
@@ -190,10 +248,7 @@ public sealed class CarelessHostSpec : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<Disposal>().AddSingleton(_mayGoOn.Task).AddActorCluster(options =>
         {
-            options.Hocon = $$"""
-                actorcluster.data-directory = "{{_folder}}"
-                actorcluster.members.host { client = "127.0.0.1:0", http = "127.0.0.1:0", remoting = "127.0.0.1:0" }
-                """;
+            options.Hocon = Hocon;
             configure?.Invoke(options);
         });
         var host = builder.Build();

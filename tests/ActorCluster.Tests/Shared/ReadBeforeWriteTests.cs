@@ -19,6 +19,21 @@ public sealed class ReadBeforeWriteTests : TestKit
         Assert.False((await removal).IsReached);
     }
 
+    [Fact]
+    public void A_change_keeps_what_it_was_given_when_the_caller_clears_it()
+    {
+        var shared = new SharedData(Replication.Given.Settings(N1), Sys, TestActor);
+        List<string> members = ["x"];
+        Dictionary<string, string> entries = new() { ["x"] = "1" };
+
+        _ = shared.Set("s").ChangeAsync(members, [], SharedLevel.One);
+        _ = shared.Map("m").ChangeAsync(entries, [], SharedLevel.One);
+        members.Clear();
+        entries.Clear();
+
+        Assert.All(ReceiveN(2).Cast<SharedRequest>(), request => Assert.Single(SharedSet.Entries(request.Change!(null, default)).Values));
+    }
+
     private void Answer(params Core.NodeId[] nodes)
     {
         var request = ExpectMsg<SharedRequest>();
