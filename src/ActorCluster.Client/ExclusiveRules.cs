@@ -8,12 +8,25 @@ internal sealed class ExclusiveRules(TimeSpan hold, TimeProvider time)
     /// <summary>Before events come again that were not acknowledged. It uses up their time, so they are then fetched anew.</summary>
     public static readonly TimeSpan RedeliveryPause = TimeSpan.FromSeconds(1);
 
+    private Task? _lastFetch;
     private long _fetched;
     private long _offered;
     private long _position;
 
     /// <summary>Whether a member that ends has events to release.</summary>
     public bool HoldsEvents => _position < _fetched;
+
+    /// <summary>
+    /// A fetch was canceled, and may have got events. They are released only if the group exists: a fetch would make it again.
+    /// </summary>
+    public bool MayHoldEvents => _lastFetch?.IsCanceled == true;
+
+    /// <summary>Notes a fetch that has begun, and gives it back.</summary>
+    public Task<T> Track<T>(Task<T> fetch)
+    {
+        _lastFetch = fetch;
+        return fetch;
+    }
 
     /// <summary>Takes the answer to a fetch.</summary>
     /// <returns>The events for the application; null if <see cref="RedeliveryPause"/> is due instead.</returns>

@@ -20,7 +20,7 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
     public async Task<IEnumerable<ConsumedEvent>> FetchAsync(CancellationToken cancellation)
     {
         var (turn, attempts) = (calls.Turn, 0);
-        var answer = await _fetches.RunAsync(AskAsync, cancellation).ConfigureAwait(false);
+        var answer = await _rules.Track(_fetches.RunAsync(AskAsync, cancellation)).ConfigureAwait(false);
         var hasNoLeader = answer.TryGetProperty("noLeader", out _);
         if (hasNoLeader)
         {
@@ -66,7 +66,7 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
     /// <summary>Lets others have what this member was handed and has not done: it fetches that again for a moment only.</summary>
     public async Task ReleaseAsync()
     {
-        if (!_rules.HoldsEvents)
+        if (!_rules.HoldsEvents && !_rules.MayHoldEvents)
         {
             return;
         }
@@ -74,6 +74,12 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
         using var patience = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
+            if (!_rules.HoldsEvents)
+            {
+                // It fails if the group is gone.
+                await calls.NodeAt(calls.Turn).SendAsync(new ApiRequest(HttpMethod.Get, path), patience.Token).ConfigureAwait(false);
+            }
+
             var request = Fetch(max: 1, TimeSpan.FromMilliseconds(1), waitMs: 0);
             await calls.NodeAt(calls.Turn).SendAsync(request, patience.Token).ConfigureAwait(false);
         }

@@ -24,6 +24,7 @@ public sealed class KeyLease : IAsyncDisposable
     private long _askedAt;
     private volatile bool _isObserved;
     private bool _hasEnded;
+    private bool _isDisposing;
 
     internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
     {
@@ -92,6 +93,12 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>Revokes the lease. If no node answers, it runs out by itself.</summary>
     public async ValueTask DisposeAsync()
     {
+        // The other disposal waits for the callbacks. This one must neither overtake them nor wait: it may be one of them.
+        if (Interlocked.Exchange(ref _isDisposing, true))
+        {
+            return;
+        }
+
         using var patience = new CancellationTokenSource(AtMostLeft(TimeToLive));
         try
         {

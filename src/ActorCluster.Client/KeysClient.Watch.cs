@@ -39,8 +39,16 @@ public sealed partial class KeysClient
             }
         }
 
+        var revision = 0L;
         await foreach (var change in FollowAsync(watch, now.Header.ClusterId, cancellationToken).ConfigureAwait(false))
         {
+            // Not within a transaction: a watch that goes on at the next revision would miss the rest of it.
+            if (change.Kv.ModRevision != revision)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                revision = change.Kv.ModRevision;
+            }
+
             var (current, previous) = (change.IsDeletion ? null : Found(change.Kv), change.PrevKv is null ? null : Found(change.PrevKv));
             yield return new KeyChange(change.Kv.Key.Memory, change.Kv.ModRevision, current, previous);
         }

@@ -124,6 +124,7 @@ public sealed partial class KeysClient
             var page = await RangeAsync(request, level, cancellationToken).ConfigureAwait(false);
             foreach (var each in page.Kvs)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return Found(each);
             }
 

@@ -101,6 +101,7 @@ public sealed class SagasClient
             var page = await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
             foreach (var saga in page.GetProperty("sagas").EnumerateArray())
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return new Saga(saga);
             }
 

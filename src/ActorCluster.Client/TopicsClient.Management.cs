@@ -70,8 +70,9 @@ public sealed partial class TopicsClient
     [OverloadResolutionPriority(-1)]
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
-        new GroupReceiver(_calls, PathOf(topic, group), member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}", maxEvents)
-            .ReceiveAsync(cancellationToken);
+        new EachLoop<ReceivedEvent>(() =>
+            new GroupReceiver(_calls, PathOf(topic, group), member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}", maxEvents)
+                .ReceiveAsync(cancellationToken));
 
     /// <summary>Creates a topic, or replaces its settings. What they do not keep is removed at once.</summary>
     public Task ConfigureAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default) =>

@@ -73,6 +73,7 @@ public sealed partial class TopicsClient
             cluster.Require(stream.Response);
             while (await stream.NextAsync().ConfigureAwait(false) is { } next)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 from = next.Offset + 1;
                 yield return next;
             }

@@ -29,7 +29,7 @@ internal sealed class GroupCalls(
 
     public static bool IsPassing(Code? code) => code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests;
 
-    public async Task<T> AskAsync<T>(EventQuery query, ReadDemand level, CancellationToken cancellationToken)
+    public async Task<T> AskAsync<T>(Query query, ReadDemand level, CancellationToken cancellationToken)
         where T : QueryResult
     {
         var answer = await replica.ReadAsync(query, level, cancellationToken);

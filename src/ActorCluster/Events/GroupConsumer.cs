@@ -50,9 +50,9 @@ internal sealed class GroupConsumer(
 
     private async Task<IEnumerable<Wire.Event>> FetchAsync(CancellationToken cancellationToken)
     {
-        var answer = await RepeatAsync(
+        var answer = await _rules.Track(RepeatAsync(
             () => topics.FetchAsync(topic, group, member, settings.MaxFetchEvents, Client.BatchRules.Wait, null, cancellationToken),
-            cancellationToken);
+            cancellationToken));
         if (_rules.Take(answer.Results[0].Fetched.Events, each => each.Offset) is { } offered)
         {
             return offered;
@@ -65,7 +65,7 @@ internal sealed class GroupConsumer(
     /// <summary>Lets other members have what this one was handed and has not done: it fetches that again for a moment only.</summary>
     private async Task ReleaseAsync()
     {
-        if (!_rules.HoldsEvents || signals.IsClosed)
+        if (!(_rules.HoldsEvents || _rules.MayHoldEvents) || signals.IsClosed)
         {
             return;
         }
@@ -73,7 +73,12 @@ internal sealed class GroupConsumer(
         using var patience = new CancellationTokenSource(Client.BatchRules.LeaveWithin, time);
         try
         {
-            await topics.FetchAsync(topic, group, member, maxEvents: 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(1), patience.Token);
+            var query = new GroupQuery(topic, group) { WithExistence = true };
+            if (_rules.HoldsEvents
+                || await topics.Calls.AskAsync<GroupResult>(query, Consistency.Linearizable, patience.Token) is { Exists: true })
+            {
+                await topics.FetchAsync(topic, group, member, maxEvents: 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(1), patience.Token);
+            }
         }
         catch (Exception e) when (e is OperationCanceledException or ReadUnavailableException)
         {

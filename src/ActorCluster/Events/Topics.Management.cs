@@ -51,6 +51,7 @@ public sealed partial class Topics
         {
             foreach (var each in page)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return each;
             }
         }
@@ -76,8 +77,9 @@ public sealed partial class Topics
     [OverloadResolutionPriority(-1)]
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
-        new GroupReceiver(Calls, topic, group, member ?? $"{replica.Name.Name}-{Guid.NewGuid():N}", maxEvents)
-            .ReceiveAsync(cancellationToken);
+        new Client.EachLoop<ReceivedEvent>(() =>
+            new GroupReceiver(Calls, topic, group, member ?? $"{replica.Name.Name}-{Guid.NewGuid():N}", maxEvents)
+                .ReceiveAsync(cancellationToken));
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>
     public Task ConfigureAsync(string topic, TopicOptions options, CancellationToken cancellationToken = default) =>

@@ -12,6 +12,9 @@ namespace ActorCluster.Events;
 public sealed partial class Topics : ITopics
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>A timer does not take every time span.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromDays(1);
     private static readonly TimeSpan UnreadyPause = TimeSpan.FromMilliseconds(200);
 
     private readonly IReplica replica;
@@ -67,6 +70,7 @@ public sealed partial class Topics : ITopics
         {
             foreach (var each in page)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return each;
             }
         }
@@ -135,8 +139,9 @@ public sealed partial class Topics : ITopics
     /// <exception cref="CommandFailedException">A name is wrong.</exception>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     public IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default) =>
-        new GroupConsumer(this, signals, settings, time, topic, group, member: $"{replica.Name.Name}-{Guid.NewGuid():N}")
-            .ConsumeAsync(cancellationToken);
+        new Client.EachLoop<ConsumedEvent>(() =>
+            new GroupConsumer(this, signals, settings, time, topic, group, member: $"{replica.Name.Name}-{Guid.NewGuid():N}")
+                .ConsumeAsync(cancellationToken));
 
     /// <summary>
     /// Hands the next events to a member of a consumer group, waiting for some. Goes through the log only where this node's own state
@@ -159,6 +164,7 @@ public sealed partial class Topics : ITopics
         var fetch = new FetchGroup(topic, group, member, Math.Min(maxEvents, settings.MaxFetchEvents), redeliverAfterMs);
         if (EventRules.Check(fetch) is { } rejection)
             return Failures.Invalid(rejection.Message);
+        wait = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
         var (existed, mayLag) = (false, wait <= TimeSpan.Zero);
         while (true)
         {
@@ -198,7 +204,8 @@ public sealed partial class Topics : ITopics
 
             if (left <= TimeSpan.Zero)
                 return Nothing(read, new Fetched([], groupState.Position, busy));
-            var woken = news.WaitAsync(busy is null || left < BusyPause ? left : BusyPause, time, cancellationToken);
+            var pause = busy is null ? LongestPause : BusyPause;
+            var woken = news.WaitAsync(left < pause ? left : pause, time, cancellationToken);
             if (busy is not null)
             {
                 await woken;

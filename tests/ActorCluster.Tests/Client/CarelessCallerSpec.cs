@@ -43,6 +43,68 @@ public sealed class CarelessCallerSpec(EventNode node) : IClassFixture<EventNode
     }
 
     [Fact]
+    public async Task A_second_disposal_does_not_free_a_lock_whose_callback_still_runs()
+    {
+        var mayEnd = new TaskCompletionSource();
+        var held = await node.Client.Locks.AcquireAsync("twice", Long);
+        held.Lost.Register(mayEnd.Task.Wait);
+
+        var first = held.DisposeAsync();
+        await held.DisposeAsync();
+        var meanwhile = await node.Client.Keys.GetAsync(held.Key);
+        mayEnd.SetResult();
+        await first;
+
+        Assert.NotNull(meanwhile);
+        Assert.Null(await node.Client.Keys.GetAsync(held.Key));
+    }
+
+    [Theory]
+    [InlineData("subscribe")]
+    [InlineData("subscribe-from")]
+    [InlineData("client-subscribe")]
+    [InlineData("list")]
+    [InlineData("watch")]
+    public async Task A_canceled_loop_gets_no_more_of_its_backlog(string name)
+    {
+        await node.Client.Topics.PublishAsync(name, [new("", "", "1"), new("", "", "2")]);
+        var revision = await node.Client.Keys.PutAsync($"{name}/1", "1");
+        await node.Client.Keys.PutAsync($"{name}/2", "2");
+        IAsyncEnumerable<object> items = name switch
+        {
+            "subscribe" => node.Node.Topics.SubscribeAsync(name, new(1)),
+            "subscribe-from" => node.Node.Topics.SubscribeFromAsync(name, Core.Events.StartAt.First),
+            "client-subscribe" => node.Client.Topics.SubscribeAsync(name, from: 1),
+            "list" => node.Client.Keys.ListAsync($"{name}/"),
+            _ => node.Client.Keys.WatchAsync($"{name}/", new() { IsPrefix = true, From = revision }),
+        };
+        using var stop = new CancellationTokenSource();
+        await using var loop = items.GetAsyncEnumerator(stop.Token);
+        await loop.MoveNextAsync();
+
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await loop.MoveNextAsync());
+    }
+
+    [Theory]
+    [InlineData("embedded-loops")]
+    [InlineData("client-loops")]
+    public async Task Two_loops_over_one_enumerable_are_two_members(string topic)
+    {
+        await node.Client.Topics.PublishAsync(topic, [new("", "", "1"), new("", "", "2")]);
+        IAsyncEnumerable<object> events = topic == "client-loops"
+            ? node.Client.Topics.ReceiveAsync(topic, "g", 1)
+            : node.Node.Topics.ReceiveAsync(topic, "g", 1);
+        await using IAsyncEnumerator<object> one = events.GetAsyncEnumerator(), other = events.GetAsyncEnumerator();
+
+        await one.MoveNextAsync();
+        await other.MoveNextAsync();
+
+        Assert.Equal(2, Assert.Single(await node.Client.Topics.ListGroupsAsync(topic)).Members.Count);
+    }
+
+    [Fact]
     public async Task A_lock_is_released_although_its_callback_throws()
     {
         var held = await node.Client.Locks.AcquireAsync("throws", Long);

@@ -207,6 +207,21 @@ public sealed class ClusterClientTests
         Assert.Equal("GET /v1/topics/t/events?from=5", second.Calls.Single());
     }
 
+    [Theory]
+    [InlineData(200, 1)]
+    [InlineData(404, 0)]
+    public async Task A_consumer_that_is_canceled_in_a_fetch_gives_back_its_events_if_the_group_exists(int statusOfGroup, int releases)
+    {
+        using var stop = new CancellationTokenSource();
+        await using var node = await ScriptedNode.StartAsync(_ => stop.CancelAsync(), ScriptedNode.Json(statusOfGroup, "{}"));
+        await using var cluster = new ActorClusterClient(node.Address);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            async () => await cluster.Topics.ConsumeAsync("t", "g").FirstAsync(stop.Token));
+
+        Assert.Equal(releases, node.Calls.Count(call => call.Contains("\"redeliverAfterMs\":1,")));
+    }
+
     [Fact]
     public async Task A_consumer_that_leaves_gives_back_what_it_has_not_done()
     {

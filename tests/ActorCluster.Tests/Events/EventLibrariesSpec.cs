@@ -42,6 +42,16 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
         Assert.True(await topics.ListGroupsAsync("e") is [{ DeadLetters: 1 }]);
     }
 
+    [Theory]
+    [InlineData(-TimeSpan.TicksPerMillisecond)]
+    [InlineData(long.MaxValue)]
+    public async Task A_fetch_can_wait_for_ever(long ticks)
+    {
+        using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(200));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => node.Node.Topics.FetchAsync("silent", "g", "m", 1, TimeSpan.FromTicks(ticks), null, soon.Token));
+    }
+
     [Fact]
     public async Task A_client_passes_a_bad_event_and_gets_it_again_after_a_redrive()
     {

@@ -77,6 +77,30 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
         Assert.Equal("g", Assert.Single(await _topics.ListGroupsAsync("t")).Group);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_exclusive_member_that_is_canceled_in_a_fetch_releases_its_events_unless_the_group_is_deleted(bool isDeleted)
+    {
+        var replica = new CanceledOnce(_replica, () => isDeleted ? _topics.DeleteGroupAsync("t", "x") : Task.CompletedTask);
+        var events = new Topics(replica, new Signals(), Settings, TimeProvider.System).ConsumeAsync("t", "x");
+
+        await Assert.ThrowsAsync<OperationCanceledException>(async () => await events.FirstAsync());
+
+        Assert.Equal(isDeleted ? [30_000] : [30_000, 1], replica.HoldsMs);
+    }
+
+    [Fact]
+    public async Task Each_loop_over_the_events_of_an_exclusive_group_is_another_member()
+    {
+        var events = _topics.ConsumeAsync("t", "x");
+
+        Assert.NotEqual(await MemberAsync(), await MemberAsync());
+
+        ValueTask<string> MemberAsync() =>
+            events.Select(_ => _replica.Ask<GroupResult>(new GroupQuery("t", "x")).Delivery!.Member).FirstAsync();
+    }
+
     [Fact]
     public async Task A_web_hook_posts_the_events_of_a_lost_answer()
     {
@@ -93,6 +117,25 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
         Assert.Single(hook.Calls);
+    }
+
+    /// <summary>Its first fetch is committed, but the caller gives up before the answer.</summary>
+    private sealed class CanceledOnce(FakeReplica replica, Func<Task> meanwhile) : IReplica
+    {
+        public NodeId Name => replica.Name;
+
+        public List<long> HoldsMs { get; } = [];
+
+        public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+        {
+            HoldsMs.Add(ActorCluster.Machine.Wire.Command.Parser.ParseFrom(command.Span).Operations[0].Fetch.RedeliverAfterMs);
+            var answer = await replica.ExecuteAsync(command, cancellationToken);
+            await meanwhile();
+            return HoldsMs.Count == 1 ? throw new OperationCanceledException() : answer;
+        }
+
+        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+            replica.ReadAsync(query, level, cancellationToken);
     }
 
     /// <summary>For some calls it confirms no read, and its commands are committed without an answer.</summary>
