@@ -13,6 +13,7 @@ internal static class EnvelopeCoding
         Refused = 2,
         IsOverLimit = 4,
         Time = 8,
+        Tick = 16,
     }
 
     public static void Write(ref CompactWriter writer, PeerEnvelope envelope)
@@ -41,6 +42,11 @@ internal static class EnvelopeCoding
         {
             writer.Number(unixMs);
         }
+
+        if (envelope.Tick is { } tick)
+        {
+            writer.Number(tick.Ticks);
+        }
     }
 
     public static PeerEnvelope Read(ref CompactReader reader)
@@ -62,6 +68,7 @@ internal static class EnvelopeCoding
             holds.HasFlag(Holds.Refused) ? ReadRefused(ref reader, holds.HasFlag(Holds.IsOverLimit)) : null)
         {
             UnixMs = holds.HasFlag(Holds.Time) ? reader.Number() : null,
+            Tick = holds.HasFlag(Holds.Tick) ? new TimeSpan(reader.Number()) : null,
         };
     }
 
@@ -69,7 +76,8 @@ internal static class EnvelopeCoding
         (envelope.Commands is null ? 0 : Holds.Commands)
         | (envelope.Refused is null ? 0 : Holds.Refused)
         | (envelope.Refused is { IsOverLimit: true } ? Holds.IsOverLimit : 0)
-        | (envelope.UnixMs is null ? 0 : Holds.Time);
+        | (envelope.UnixMs is null ? 0 : Holds.Time)
+        | (envelope.Tick is null ? 0 : Holds.Tick);
 
     private static void Write(ref CompactWriter writer, ForwardedCommands forwarded)
     {

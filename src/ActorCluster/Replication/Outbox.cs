@@ -33,6 +33,9 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     /// <summary>As whom this member speaks.</summary>
     public MemberIdentity Identity { get; set; }
 
+    /// <summary>How long this member's ticks are.</summary>
+    public TimeSpan? Tick { get; set; }
+
     /// <summary>The time of day that the other members are told.</summary>
     public Func<long?> TimeToTell { get; set; } = () => null;
 
@@ -140,7 +143,11 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         _parcels.Remove(to);
 
         // A member that is asked for its vote may not know this one: it answers the sender.
-        var envelope = new PeerEnvelope(self, to, Identity, parcel.Messages, parcel.Commands, parcel.Refused) { UnixMs = TimeToTell() };
+        var envelope = new PeerEnvelope(self, to, Identity, parcel.Messages, parcel.Commands, parcel.Refused)
+        {
+            UnixMs = TimeToTell(),
+            Tick = Tick,
+        };
         peers.RoleOf(to)?.Tell(envelope, Role);
     }
 

@@ -21,6 +21,9 @@ internal sealed record PeerEnvelope(
 {
     /// <summary>The sender's time of day, for <see cref="ClusterClock"/>; earlier releases tell none.</summary>
     public long? UnixMs { get; init; }
+
+    /// <summary>How long the sender's ticks are; earlier releases do not tell.</summary>
+    public TimeSpan? Tick { get; init; }
 }
 
 /// <summary>Commands of a node's clients for the leader of a term: in no other term may they be appended.</summary>

@@ -24,6 +24,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     {
         (Parts, Rules, _played) = (parts, rules, rules.Role);
         rules.Outbox.Role = Self;
+        rules.Outbox.Tick = parts.Settings.Raft.Tick;
         rules.Outbox.TimeToTell = () => (_played is Leader ? rules.Clock.AgreedUnixMs : null) ?? rules.Clock.MachineUnixMs;
         if (_played is not null)
         {
@@ -117,7 +118,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         Rules.Outbox.Heard(envelope.From);
         for (var i = 0; i < envelope.Messages.Count; i++)
         {
-            Rules.Take(new Input.Received(envelope.From, envelope.Messages[i], envelope.Identity));
+            Rules.Take(new Input.Received(envelope.From, InOwnTicks(envelope.Messages[i], envelope.Tick), envelope.Identity));
         }
 
         if (envelope.Identity.ClusterId == Parts.View.ClusterId)
@@ -144,6 +145,12 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             Parts.Requests.Refused(refused);
         }
     }
+
+    /// <summary>Leases and ages are counts of ticks. Those of a leader whose ticks have another length are left out.</summary>
+    private RaftMessage InOwnTicks(RaftMessage message, TimeSpan? tick) =>
+        tick is not null && tick != Parts.Settings.Raft.Tick && message is AppendRequest append
+            ? append with { Stamps = new RequestStamps(append.Stamps.SentAt, LeaseTicks: 0, Echo: Stamp.None, AgeTicks: 0) }
+            : message;
 
     private void CountTicks()
     {

@@ -70,6 +70,24 @@ public sealed class MemberActorSpec : TestKit
         Assert.Equal(reads, answer.Reads);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(10, false)]
+    public void A_follower_promises_no_lease_to_a_leader_with_another_tick(int times, bool promises)
+    {
+        _member.Change = raft => raft with { Tick = TimeSpan.FromSeconds(1) };
+        _member.Start(N1, N2, N3);
+        var serializer = new ActorCluster.Raft.RaftSerializer((ExtendedActorSystem)Sys);
+        AppendRequest append = new(new Term(2), Id(1, 1), [], LogIndex.Zero, 0, new RequestStamps(new Stamp(1), 1, Stamp.None, 0));
+        var sent = new PeerEnvelope(N2, N1, default, [append]) { UnixMs = 1, Tick = TimeSpan.FromSeconds(times) };
+
+        _member.Role.Tell(serializer.FromBinary(serializer.ToBinary(sent), serializer.Manifest(sent)));
+        _member.Role.Tell(new RoleMessage.Persisted(FishForHardState(new HardState(new Term(2), null)).AppendId));
+
+        var reply = _member.N2.FishForMessage<PeerEnvelope>(envelope => envelope.Messages is [AppendReply, ..]);
+        Assert.Equal((promises, TimeSpan.FromSeconds(1)), (((AppendReply)reply.Messages[0]).Stamps.Promises, reply.Tick));
+    }
+
     [Fact]
     public void A_local_read_asks_no_other_member()
     {
