@@ -28,13 +28,25 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
             case LogEvent line when !Context.System.Settings.LogFilter.ShouldTryKeepMessage(line, out _):
                 break;
             case LogEvent line:
-                // A text of a user that has a line break must not look like two lines.
-                _loggers.CreateLogger(CategoryOf(line)).Log(
-                    LevelOf(line), line.Cause, "{Message}", PlainText.OneLine(line.Message.ToString() ?? ""));
+                Write(line);
                 break;
             default:
                 Unhandled(message);
                 break;
+        }
+    }
+
+    private void Write(LogEvent line)
+    {
+        try
+        {
+            // A text of a user that has a line break must not look like two lines.
+            _loggers.CreateLogger(CategoryOf(line)).Log(
+                LevelOf(line), line.Cause, "{Message}", PlainText.OneLine(line.Message.ToString() ?? ""));
+        }
+        catch (Exception cause)
+        {
+            ObserverFailures.Report("a logger", cause);
         }
     }
 

@@ -72,9 +72,16 @@ internal sealed partial class NodeService(
         await node.WhenTerminated;
         if (node.Failed is { } failure)
         {
-            LogFailed(node.Name.Name, failure.What);
-            Environment.ExitCode = 1;
-            host.StopApplication();
+            try
+            {
+                LogFailed(node.Name.Name, failure.What);
+            }
+            finally
+            {
+                // A full disk can fail both the node and its logger.
+                Environment.ExitCode = 1;
+                host.StopApplication();
+            }
         }
     }
 

@@ -57,7 +57,7 @@ internal sealed class SagaAttempt(
         // What this thread did before belongs to other traces.
         Activity.Current = null;
         Traces.Enter(saga.Trace);
-        using var span = SagaSpans.BeginAttempt(saga, isCall: !definition.Json.IsEmpty, compensating);
+        var span = SagaSpans.BeginAttempt(saga, isCall: !definition.Json.IsEmpty, compensating);
         try
         {
             return await RunAsync(action, span, cancellationToken);
@@ -66,6 +66,10 @@ internal sealed class SagaAttempt(
         {
             span.Fail(cause.GetType().FullName!, TextOf(cause));
             throw;
+        }
+        finally
+        {
+            Traces.End(span);
         }
     }
 

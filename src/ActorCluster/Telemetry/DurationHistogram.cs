@@ -36,7 +36,14 @@ internal sealed class DurationHistogram
         Interlocked.Add(ref _ticks, duration.Ticks);
         if (Volatile.Read(ref _instrument) is { Enabled: true } instrument)
         {
-            instrument.Record(seconds, _tags);
+            try
+            {
+                instrument.Record(seconds, _tags);
+            }
+            catch (Exception cause)
+            {
+                ObserverFailures.Report("a MeterListener", cause);
+            }
         }
     }
 

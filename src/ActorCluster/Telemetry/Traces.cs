@@ -51,8 +51,31 @@ internal static class Traces
     }
 
     /// <summary>Begins a span at a place in a trace; null where nobody listens.</summary>
-    public static Activity? Begin(TraceContext parent, ActivityKind kind, string name) =>
-        Source.HasListeners() ? Source.StartActivity(name, kind, parent.ToActivityContext()) : null;
+    public static Activity? Begin(TraceContext parent, ActivityKind kind, string name)
+    {
+        try
+        {
+            return Source.HasListeners() ? Source.StartActivity(name, kind, parent.ToActivityContext()) : null;
+        }
+        catch (Exception cause)
+        {
+            ObserverFailures.Report("an ActivityListener", cause);
+            return null;
+        }
+    }
+
+    /// <summary>Ends the span of work whose outcome no listener may change.</summary>
+    public static void End(Activity? span)
+    {
+        try
+        {
+            span?.Dispose();
+        }
+        catch (Exception cause)
+        {
+            ObserverFailures.Report("an ActivityListener", cause);
+        }
+    }
 
     /// <summary>Says that what a span stands for has failed.</summary>
     /// <param name="span">The span; null where there is none.</param>
