@@ -265,6 +265,12 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
             { Move: { Outcome: StepOutcome.Succeeded { Output.IsEmpty: false }, Step: var step } }
                 when _definition.State is not null && _definition.Steps[step].IsCall =>
                 Decide(Open()).FailDone($"its changes of the state cannot be kept: {failure.Message}"),
+            { Move: { Outcome: StepOutcome.Succeeded { Output.IsEmpty: false }, Step: var step } }
+                when _definition.ProblemWithOutput(Saga, step, default) is not null =>
+                new StepOutcome.Failed($"the state needs its output, which cannot be kept: {failure.Message}")
+                {
+                    MayHaveHappened = _definition.Steps[step].Child is not null,
+                },
             { Move.Outcome: StepOutcome.Succeeded { Output.IsEmpty: false } done } =>
                 done with { Output = default, Note = LostOutputs.Dropped + failure.Message },
             _ => null,
