@@ -7,6 +7,8 @@ namespace ActorCluster.Settings;
 /// <summary>A member's address in remoting.</summary>
 internal static class MemberAddress
 {
+    private const int MaxText = 1000;
+
     /// <param name="settings">Of any node of the cluster.</param>
     /// <param name="remoting">Where the member is reached.</param>
     public static Address Of(NodeSettings settings, HostPort remoting) => Of(settings.RemotingProtocol, settings.ClusterName, remoting);
@@ -19,7 +21,12 @@ internal static class MemberAddress
     public static void Check(ConfigurationChange change)
     {
         var (name, addresses) = PartsOf(change);
-        if (name is not null && !NodeSettingsReader.IsName(name))
+        if (name is null || addresses.Append(name).Any(text => text is not { Length: <= MaxText }))
+        {
+            throw new ArgumentException($"a change of members needs a name; it and each address may have {MaxText} characters");
+        }
+
+        if (addresses.Length > 0 && !NodeSettingsReader.IsName(name))
         {
             throw new ArgumentException($"'{name}' is no member's name: it must be letters, digits, '-' and '_'");
         }
@@ -58,6 +65,8 @@ internal static class MemberAddress
     {
         ConfigurationChange.AddLearner { Member: var member } => (member.Name.Name, [member.Remoting, member.Client, member.Http]),
         ConfigurationChange.ChangeAddress moved => (moved.Name.Name, [moved.Remoting, moved.Client, moved.Http]),
+        ConfigurationChange.Promote promoted => (promoted.Name.Name, []),
+        ConfigurationChange.Remove removed => (removed.Name.Name, []),
         _ => (null, []),
     };
 

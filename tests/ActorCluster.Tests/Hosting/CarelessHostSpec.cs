@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Hosting;
 using ActorCluster.ReadModels;
@@ -138,6 +139,22 @@ public sealed class CarelessHostSpec : IDisposable
         await Assert.ThrowsAsync<ArgumentException>(() => node.Topics.ListGroupsAsync(null!));
 
         Assert.Empty(await node.Topics.ListAsync());
+    }
+
+    [Fact]
+    public async Task A_change_of_members_without_a_name_is_refused()
+    {
+        using var host = await StartAsync();
+        ConfigurationChange?[] changes =
+        [
+            null,
+            new ConfigurationChange.Promote(default),
+            new ConfigurationChange.AddLearner(new MemberInfo(default, 42, "127.0.0.1:1")),
+            new ConfigurationChange.AddLearner(new MemberInfo(new(new string('n', 70_000)), 42, "127.0.0.1:1")),
+        ];
+
+        await Assert.AllAsync(
+            changes, change => Assert.ThrowsAnyAsync<ArgumentException>(() => NodeOf(host).ChangeMembersAsync(change!, default)));
     }
 
     [Fact]
