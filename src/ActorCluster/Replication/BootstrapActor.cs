@@ -86,6 +86,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             // Before the first greeting, which would let empty founders begin a cluster.
             _isGreeting = false;
             var lost = $"The journal is empty, but {trace}: its log is lost. "
+                + $"It was sought in {DataDirectory.JournalPlace(_parts.Settings)}: if actorcluster.journal was changed, change it back. "
                 + "If a majority has lost it, make a backup from a member that has not, with 'actorcluster snapshot salvage'. "
                 + "If no other member has the data, bring the journal back, or restore a backup into an empty data directory. Otherwise:";
             _parts.Fault.Report(DataErrorMessages.Damaged(_parts.Settings, lost), null, NodeFailureKind.Damaged);

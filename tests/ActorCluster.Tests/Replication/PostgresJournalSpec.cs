@@ -76,6 +76,7 @@ public sealed class PostgresJournalSpec(PostgresServer server)
 
         await Task.WhenAny(node.WhenServing, node.WhenTerminated).WaitAsync(LocalCluster.Patience);
         Assert.Contains("names an entry: its log is lost", node.Failed?.What);
+        Assert.Contains("change it back", node.Failed?.What);
     }
 
     /// <summary>Names that PostgreSQL takes between quotes alone.</summary>
