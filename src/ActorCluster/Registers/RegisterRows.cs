@@ -36,7 +36,8 @@ internal sealed class RegisterRows(long minBytes)
                     keys.Add(stored.Key);
                     break;
                 case PaxosEvent.Promised promised when !_places.TryGetValue(promised.Key, out var place) || !place.IsWhole:
-                    Put(promised.Key, new Place(sequenceNr, size, IsWhole: false));
+                    // Nothing of it is written anew. Counted as needed, promises for absent registers would stay for ever.
+                    Put(promised.Key, new Place(sequenceNr, Bytes: 0, IsWhole: false));
                     keys.Add(promised.Key);
                     break;
                 case PaxosEvent.Forgotten forgotten:

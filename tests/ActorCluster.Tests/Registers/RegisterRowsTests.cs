@@ -47,6 +47,22 @@ public sealed class RegisterRowsTests
         }
     }
 
+    [Fact]
+    public void Promises_for_registers_that_never_exist_are_forgotten()
+    {
+        var (rows, acceptor) = (new RegisterRows(minBytes: 10_000), new Acceptor());
+        acceptor.Step(new Enter(new Eras(Era.Index, [Era])));
+        var most = 0;
+        for (var round = 1; round <= 5000; round++)
+        {
+            List<PaxosEvent> events = [.. acceptor.Step(new Prepare(Era.Index, $"k{round}", new Ballot(round, new("n1"), 1))).Persist];
+            rows.Written(round, [.. events, .. rows.IsDue ? acceptor.Rewrite(rows.TakeOldest().Keys) : []]);
+            most = Math.Max(most, acceptor.Count);
+        }
+
+        Assert.InRange(most, 10, 500);
+    }
+
     /// <summary>What is accepted, and the lowest ballot that is still taken.</summary>
     private static (Ballot?, long?, Ballot) Last(Acceptor acceptor, int key)
     {
