@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
@@ -77,17 +76,8 @@ internal static class EventBodies
             headers[JsonBodies.NameOf(header)] = TextOf(header.Value, $"headers.{header.Name}");
         }
 
-        return described with { Headers = headers, Data = ForwardedBytes(json.GetProperty("data"), headers) ?? described.Data };
+        return described with { Headers = headers };
     }
-
-    /// <summary>The plain form gives a CloudEvent that is no JSON in base64. Published again, it gets its bytes back.</summary>
-    private static ReadOnlyMemory<byte>? ForwardedBytes(JsonElement data, Dictionary<string, string> headers) =>
-        data.ValueKind == JsonValueKind.String && headers.ContainsKey("ce-specversion")
-        && (headers.ContainsKey(CloudEventJson.BinaryHeader)
-            || !CloudEventJson.IsJson(headers.GetValueOrDefault(CloudEventJson.ContentTypeHeader)))
-        && JsonBodies.TextOf(data, "data") is var text && !text.Any(char.IsWhiteSpace) && System.Buffers.Text.Base64.IsValid(text)
-            ? Convert.FromBase64String(text)
-            : default(ReadOnlyMemory<byte>?);
 
     private static byte[] Raw(JsonElement json) => JsonMarshal.GetRawUtf8Value(json).ToArray();
 

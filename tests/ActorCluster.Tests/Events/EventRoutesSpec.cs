@@ -70,19 +70,13 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         Assert.Contains(expected.Replace('\'', '"'), $"{Assert.Single(await PageAsync($"{topic}/events"))}");
     }
 
-    [Theory]
-    [InlineData("forward-text", "text/plain", "hello", "text/plain")]
-    [InlineData("forward-json", "application/x+json; charset=utf-8; v=\"2;a\"", "\"QUJD\"", "application/x+json; v=\"2;a\"")]
-    public async Task A_CloudEvent_that_is_forwarded_in_its_plain_form_stays_the_same(string topic, string type, string data, string kept)
+    [Fact]
+    public async Task A_media_type_of_JSON_keeps_all_parameters_but_its_charset()
     {
-        await node.CallAsync(
-            201, $"POST {topic}/events", data, "ce-specversion: 1.0", "ce-id: 1", "ce-source: /s", "ce-type: t", $"Content-Type: {type}");
-        var first = await node.Client.Topics.SubscribeAsync(topic, from: 1).FirstAsync();
-
-        await node.Client.Topics.PublishAsync(topic, [new(first.Type, first.Key, first.Data) { Headers = first.Headers }]);
-
-        var second = (await PageAsync($"{topic}/events?format=cloudevents")).Last();
-        Assert.Equal((data.Trim('"'), kept), (second.GetProperty("data").GetString(), second.GetProperty("datacontenttype").GetString()));
+        const string Type = "Content-Type: application/x+json; charset=utf-8; v=\"2;a\"";
+        await node.CallAsync(201, "POST versioned/events", "1", "ce-specversion: 1.0", "ce-id: 1", "ce-source: /s", "ce-type: t", Type);
+        var stored = Assert.Single(await PageAsync("versioned/events?format=cloudevents"));
+        Assert.Equal("application/x+json; v=\"2;a\"", stored.GetProperty("datacontenttype").GetString());
     }
 
     [Theory]
