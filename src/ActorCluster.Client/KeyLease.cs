@@ -24,7 +24,7 @@ public sealed class KeyLease : IAsyncDisposable
     private long _askedAt;
     private volatile bool _isObserved;
     private bool _hasEnded;
-    private bool _isDisposing;
+    private Task? _callbacks;
 
     internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
     {
@@ -73,7 +73,13 @@ public sealed class KeyLease : IAsyncDisposable
         End();
 
         // The work that the callbacks stop ends before another process can take over.
-        var callbacks = _lost.CancelAsync();
+        Task callbacks;
+        lock (_gate)
+        {
+            callbacks = _lost.CancelAsync();
+            _callbacks ??= callbacks;
+        }
+
         await callbacks.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
@@ -93,10 +99,13 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>Revokes the lease. If no node answers, it runs out by itself.</summary>
     public async ValueTask DisposeAsync()
     {
-        // The other disposal waits for the callbacks. This one must neither overtake them nor wait: it may be one of them.
-        if (Interlocked.Exchange(ref _isDisposing, true))
+        lock (_gate)
         {
-            return;
+            // An earlier call waits for the callbacks. This one must neither overtake them nor wait: it may be one of them.
+            if (_callbacks is { IsCompleted: false })
+            {
+                return;
+            }
         }
 
         using var patience = new CancellationTokenSource(AtMostLeft(TimeToLive));

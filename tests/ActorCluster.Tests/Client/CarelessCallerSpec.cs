@@ -59,6 +59,19 @@ public sealed class CarelessCallerSpec(EventNode node) : IClassFixture<EventNode
         Assert.Null(await node.Client.Keys.GetAsync(held.Key));
     }
 
+    [Fact]
+    public async Task A_second_disposal_waits_for_the_end_of_a_lease_without_callbacks()
+    {
+        var lease = await node.Client.Leases.GrantAsync(Long);
+        await lease.PutAsync("leased", "1");
+
+        var first = lease.DisposeAsync();
+        await lease.DisposeAsync();
+
+        Assert.Null(await node.Node.Keys.GetAsync("leased"));
+        await first;
+    }
+
     [Theory]
     [InlineData("subscribe")]
     [InlineData("subscribe-from")]
