@@ -47,6 +47,7 @@ internal static class TablesFile
             var copy = $"{file}.{Digest.Short(string.Join(' ', rows.SelectMany(row => row)))}.dropped";
             if (!File.Exists(copy))
             {
+                log.Info("{0} is copied, because tables in it are about to be dropped", file);
                 Copy(file, copy);
             }
 
@@ -65,6 +66,7 @@ internal static class TablesFile
         var part = $"{file}.part";
         try
         {
+            SqliteDatabase.DeleteFiles(part); // That of a killed node takes room.
             SqliteDatabase.CopyFile(file, part);
             File.Move(part, copy);
         }
