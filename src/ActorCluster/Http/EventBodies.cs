@@ -33,11 +33,35 @@ internal static class EventBodies
 
     public static bool IsEnvelope(HttpRequest request) => QueryParameters.Flag(request, Envelope) ?? false;
 
+    /// <summary>Reads as the request asks, and warns of an envelope that is taken for data.</summary>
+    public static (Publish Publish, string[] Warnings) Read(string topic, JsonElement body, HttpRequest request)
+    {
+        var read = Read(topic, body, IsEnvelope(request));
+        return (read, Warnings(request, body, read.Events));
+    }
+
+    private static string[] Warnings(HttpRequest request, JsonElement body, IReadOnlyList<NewEvent> read)
+    {
+        // The search spares nearly all requests a second walk through their JSON.
+        var mayHaveOne = read.Any(each => each.Data.Span.IndexOf("\"data\""u8) >= 0 || each.Data.Span.IndexOf("\"events\""u8) >= 0);
+        return mayHaveOne && QueryParameters.Flag(request, Envelope) is null && HasEnvelope(body)
+            ? [$"an object with messageId, headers or {Expected} was stored whole, without a key or an ID: "
+                + "add ?envelope=true to have its fields read, or ?envelope=false if it is your own data"]
+            : [];
+    }
+
     /// <summary>{"batches": [list, …]}, each list with its "topic".</summary>
     public static async Task<IReadOnlyList<Publish>> ReadBatchesAsync(HttpContext context) =>
         JsonBodies.Optional(await JsonBodies.ReadObjectAsync(context, "batches"), "batches") is { ValueKind: JsonValueKind.Array } all
             ? [.. all.EnumerateArray().Select(ReadBatch)]
             : throw new BadRequestException("the body needs \"batches\", an array");
+
+    private static bool HasEnvelope(JsonElement body) => Is(body, "events", PlainListFields, isEnvelope: false)
+        ? body.GetProperty("events").EnumerateArray().Any(NeedsEnvelope)
+        : Is(body, "events", ListFields, isEnvelope: false) || NeedsEnvelope(body);
+
+    private static bool NeedsEnvelope(JsonElement json) =>
+        Is(json, "data", SingleFields, isEnvelope: false) && !Is(json, "data", PlainFields, isEnvelope: false);
 
     private static Publish ReadBatch(JsonElement batch) => Is(batch, "events", BatchFields, isEnvelope: false)
         ? List(EventRequests.Addressable(JsonBodies.Text(batch, "topic")), batch, isEnvelope: true)

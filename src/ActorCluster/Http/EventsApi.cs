@@ -48,9 +48,9 @@ internal sealed class EventsApi(ClusterNode node)
 
     public async Task PublishAsync(HttpContext context)
     {
-        var read = CloudEventBodies.Takes(context.Request)
-            ? new Publish(context.Topic(), await CloudEventBodies.ReadAsync(context))
-            : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context), EventBodies.IsEnvelope(context.Request));
+        var (read, doubts) = CloudEventBodies.Takes(context.Request)
+            ? (new Publish(context.Topic(), await CloudEventBodies.ReadAsync(context)), [])
+            : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context), context.Request);
         var publish = EventsTranslation.ToWire(WithIds(context.Request, [read])[0]);
         if (context.Request.QueryString.HasValue && context.Request.Query.ContainsKey(EventBodies.Expected))
         {
@@ -61,7 +61,8 @@ internal sealed class EventsApi(ClusterNode node)
 
         var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
         var reply = PublishedReply.Of(EventsTranslation.ToCore(answer.Results[0].Published));
-        var warnings = CloudEventBodies.Warnings(context.Request, read.Events).Concat(IgnoredNames.InDescribedQuery(context) ?? []);
+        var warnings = CloudEventBodies.Warnings(context.Request, read.Events).Concat(doubts)
+            .Concat(IgnoredNames.InDescribedQuery(context) ?? []);
         await HttpReplies.WriteAsync(context, reply with { Warnings = warnings.ForReply() }, StatusCodes.Status201Created);
     }
 

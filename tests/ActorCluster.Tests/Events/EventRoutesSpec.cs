@@ -88,6 +88,20 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         Assert.Contains(warning, Assert.Single(answer.GetProperty("warnings").EnumerateArray()).GetString());
     }
 
+    [Theory]
+    [InlineData("", "{'key':'k','messageId':'a','data':1}", true)]
+    [InlineData("", "{'events':[1,{'headers':{},'data':1}]}", true)]
+    [InlineData("", "{'events':[1],'expectedLastOffset':0}", true)]
+    [InlineData("", "{'messageId':'a','data':1,'own':2}", false)]
+    [InlineData("", "{'data':{'messageId':'a','data':1}}", false)]
+    [InlineData("?envelope=false", "{'messageId':'a','data':1}", false)]
+    [InlineData("?envelope=true", "{'messageId':'a','data':{'data':1}}", false)]
+    public async Task An_envelope_that_is_taken_for_data_is_published_with_a_warning(string query, string body, bool warns)
+    {
+        var answer = await node.CallAsync(201, $"POST unasked/events{query}", body.Replace('\'', '"'));
+        Assert.Equal(warns, $"{answer}".Contains("envelope=true"));
+    }
+
     [Fact]
     public async Task A_stream_tells_its_position_in_events_on_request()
     {
