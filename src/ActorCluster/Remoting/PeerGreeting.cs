@@ -3,33 +3,27 @@ using Akka.Actor;
 
 namespace ActorCluster.Remoting;
 
-/// <summary>
-/// Reads the first frame of remoting's protocol. Remoting takes whichever system answers for the one that it has dialled. If a stale name
-/// leads to another member, it files that member's ID under the wrong address and later quarantines it, which ends that node.
-/// </summary>
-internal static class PeerGreeting
+/// <summary>The first frame of remoting's protocol: the sender's address, and the ID of its actor system, new with each start.</summary>
+internal sealed record PeerGreeting(string Host, long Port, ulong SystemId)
 {
     // Field numbers of Akka.Remote's WireFormats.proto.
     private const int Instruction = 2;
     private const int HandshakeInfo = 2;
     private const int Origin = 1;
+    private const int Uid = 2;
     private const int Hostname = 2;
-    private const int Port = 3;
+    private const int PortNumber = 3;
 
-    /// <summary>The host and port of the system that greets; null if they are those that were dialled, or this is no greeting.</summary>
-    public static string? UnexpectedSender(ReadOnlyMemory<byte> frame, Address dialled)
+    /// <returns>Null if this is no greeting.</returns>
+    public static PeerGreeting? Read(ReadOnlyMemory<byte> frame)
     {
         try
         {
-            var origin = At(At(At(frame, Instruction)?.Bytes(), HandshakeInfo)?.Bytes(), Origin)?.Bytes();
-            if (At(origin, Hostname)?.Bytes() is not { } name || At(origin, Port)?.Varint() is not { } port)
-            {
-                return null;
-            }
-
-            var host = Encoding.UTF8.GetString(name.Span);
-            var isSameHost = host.Trim('[', ']').Equals(dialled.Host.Trim('[', ']'), StringComparison.OrdinalIgnoreCase);
-            return isSameHost && port == dialled.Port ? null : $"{host}:{port}";
+            var handshake = At(At(frame, Instruction)?.Bytes(), HandshakeInfo)?.Bytes();
+            var origin = At(handshake, Origin)?.Bytes();
+            return At(origin, Hostname)?.Bytes() is { } name && At(origin, PortNumber)?.Varint() is { } port
+                ? new PeerGreeting(Encoding.UTF8.GetString(name.Span), port, At(handshake, Uid)?.Fixed64() ?? 0)
+                : null;
         }
         catch (FormatException)
         {
@@ -37,6 +31,11 @@ internal static class PeerGreeting
             return null;
         }
     }
+
+    /// <summary>An address in one spelling.</summary>
+    public static string PlaceOf(string host, long? port) => $"{host.Trim('[', ']').ToLowerInvariant()}:{port}";
+
+    public bool IsFrom(Address address) => PlaceOf(Host, Port) == PlaceOf(address.Host, address.Port);
 
     private static WireReader? At(ReadOnlyMemory<byte>? message, int field)
     {

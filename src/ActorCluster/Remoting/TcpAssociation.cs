@@ -56,8 +56,8 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     /// <summary>Called when the first message has arrived.</summary>
     public Action? OnGreeted { get; init; }
 
-    /// <summary>Called if another system answers than the one that was dialled, before the connection is closed.</summary>
-    public Action? OnWrongPeer { get; init; }
+    /// <summary>Asked before remoting sees the other side's greeting. False closes the connection.</summary>
+    public required Func<TcpAssociation, PeerGreeting, bool> Admits { get; init; }
 
     /// <summary>Ends with the connection. The result: whether everything that was accepted was sent.</summary>
     public Task<bool> WhenClosed => _closed.Task;
@@ -257,12 +257,8 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
                 var payload = buffer.AsMemory(taken + HeaderBytes, there);
                 taken += HeaderBytes + there;
                 var frame = there == length ? ByteString.CopyFrom(payload.Span) : await ReceiveRestAsync(payload, (int)length);
-                if (!isGreeted && Dialled is not null && PeerGreeting.UnexpectedSender(frame.Memory, RemoteAddress) is { } stranger)
+                if (!isGreeted && PeerGreeting.Read(frame.Memory) is { } greeting && !Admits(this, greeting))
                 {
-                    _log.Warning(
-                        "{0}:{1} leads to {2}, where {3} answers: a name is stale, or an address is not written as in that node's file",
-                        RemoteAddress.Host, RemoteAddress.Port, Dialled, stranger);
-                    OnWrongPeer?.Invoke();
                     return;
                 }
 

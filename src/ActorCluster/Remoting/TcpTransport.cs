@@ -26,6 +26,7 @@ internal sealed class TcpTransport : Transport
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpAssociation, bool> _associations = new();
     private readonly UngreetedSockets _ungreeted = new(OpenFiles.ForUngreeted);
+    private readonly PeerRestarts _restarts = new();
     private readonly PeerEncryption? _encryption;
     private readonly WrongAddresses _wrong;
     private Socket? _listener;
@@ -77,6 +78,7 @@ internal sealed class TcpTransport : Transport
         var host = remoteAddress.Host.Trim('[', ']');
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         giveUp.CancelAfter(_settings.ConnectionTimeout / 2);
+        var round = _restarts.BeginDial(remoteAddress);
         Socket? socket = null;
         try
         {
@@ -92,7 +94,7 @@ internal sealed class TcpTransport : Transport
                 throw new InvalidAssociationException($"{remoteAddress}: TLS has failed");
             }
 
-            return Begin(socket, tls, remoteAddress, isDialled: true);
+            return Begin(socket, tls, remoteAddress, round);
         }
         catch (Exception cause) when (cause is IOException or SocketException or OperationCanceledException)
         {
@@ -147,7 +149,7 @@ internal sealed class TcpTransport : Transport
             var tls = _encryption is null ? null : await _encryption.AcceptAsync(socket, host, _stopping.Token);
             if (_encryption is null || tls is not null)
             {
-                remoting.Notify(new InboundAssociation(Begin(socket, tls, AddressOf(host, remote.Port), isDialled: false)));
+                remoting.Notify(new InboundAssociation(Begin(socket, tls, AddressOf(host, remote.Port), dialRound: null)));
             }
         }
         catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
@@ -157,7 +159,7 @@ internal sealed class TcpTransport : Transport
         }
     }
 
-    private TcpAssociation Begin(Socket socket, SslStream? tls, Address remoteAddress, bool isDialled)
+    private TcpAssociation Begin(Socket socket, SslStream? tls, Address remoteAddress, int? dialRound)
     {
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
@@ -171,17 +173,35 @@ internal sealed class TcpTransport : Transport
             socket.ReceiveBufferSize = _settings.ReceiveBufferBytes;
         }
 
-        var dialled = isDialled ? (IPEndPoint?)socket.RemoteEndPoint : null;
         var association = new TcpAssociation(_localAddress!, remoteAddress, socket, tls, _settings, _flushWait, _log)
         {
-            Dialled = dialled,
+            Dialled = dialRound is null ? null : (IPEndPoint?)socket.RemoteEndPoint,
             OnGreeted = () => _ungreeted.Remove(socket),
-            OnWrongPeer = () => _wrong.Note(remoteAddress, dialled!.Address),
+            Admits = (made, greeting) => dialRound is { } round ? AdmitsAnswer(made, greeting, round) : _restarts.AdmitsCall(greeting),
         };
         _associations[association] = true;
         _ = ForgetAsync(association);
         association.Start();
         return association;
+    }
+
+    /// <summary>
+    /// Remoting takes whichever system answers for the one that it has dialled. If a stale name leads to another member, it files that
+    /// member's ID under the wrong address and later quarantines it, which ends that node.
+    /// </summary>
+    private bool AdmitsAnswer(TcpAssociation association, PeerGreeting answer, int round)
+    {
+        var wanted = association.RemoteAddress;
+        if (answer.IsFrom(wanted))
+        {
+            return _restarts.AdmitsAnswer(answer, round, association.WhenClosed);
+        }
+
+        _log.Warning(
+            "{0}:{1} leads to {2}, where {3}:{4} answers: a name is stale, or an address is not written as in that node's file",
+            wanted.Host, wanted.Port, association.Dialled, answer.Host, answer.Port);
+        _wrong.Note(wanted, association.Dialled!.Address);
+        return false;
     }
 
     private async Task ForgetAsync(TcpAssociation association)

@@ -157,6 +157,50 @@ public sealed class RemotingTests() : TransportTestKit("maximum-frame-size = 640
         Assert.Equal("again", await AskAsync(address, "again"));
     }
 
+    [Fact]
+    public async Task A_system_is_reached_after_one_at_its_address_has_called_and_died_unreached()
+    {
+        using var door = new Door();
+        using var brief = ActorSystem.Create("other", Config($"public-port = {door.Port}"));
+        var echo = Sys.ActorSelection($"{Echo(brief)}/user/echo");
+        await Assert.ThrowsAsync<AskTimeoutException>(() => echo.Ask<string>("nobody", TimeSpan.FromMilliseconds(200)));
+        await CallAsync(brief);
+        await brief.Terminate();
+
+        var port = Door.FreePort();
+        using var next = ActorSystem.Create("other", Config($"port = {port}, public-port = {door.Port}"));
+        var address = Echo(next);
+        door.Open(port);
+
+        await AwaitAssertAsync(async () => Assert.Equal("hello", await AskAsync(address, "hello", TimeSpan.FromSeconds(1))), Patience);
+    }
+
+    /// <summary>For example, the call has waited in the backlog of a process that was paused.</summary>
+    [Fact]
+    public async Task A_late_call_of_an_earlier_system_does_not_shut_out_the_one_that_answers()
+    {
+        using var present = ActorSystem.Create("other", Config(""));
+        var address = Echo(present);
+        present.ActorOf(dsl => dsl.ReceiveAny((message, _) => TestActor.Tell(message)), "silent");
+        Sys.ActorSelection($"{address}/user/silent").Tell("reached");
+        await ExpectMsgAsync("reached", Patience);
+
+        using var earlier = ActorSystem.Create("other", Config($"public-port = {address.Port}"));
+        await CallAsync(earlier);
+        await earlier.Terminate();
+
+        await AwaitAssertAsync(async () => Assert.Equal("hello", await AskAsync(address, "hello", TimeSpan.FromSeconds(1))), Patience);
+    }
+
+    /// <summary>Returns when this system has taken or refused the connection.</summary>
+    private async Task CallAsync(ActorSystem caller)
+    {
+        var probe = CreateTestProbe();
+        caller.EventStream.Subscribe(probe, typeof(AssociationEvent));
+        caller.ActorSelection($"{((ExtendedActorSystem)Sys).Provider.DefaultAddress}/user/nobody").Tell("hello");
+        await probe.ExpectMsgAsync<AssociationEvent>(Patience);
+    }
+
     private static Address Echo(ActorSystem system)
     {
         system.ActorOf(dsl => dsl.ReceiveAny((message, context) => context.Sender.Tell(message)), "echo");
