@@ -193,6 +193,10 @@ public sealed partial class ClusterNode
             {
                 // No majority yet: the other members may still be starting. The next read waits for one again.
             }
+            catch (ReadUnavailableException) when (Failed is { } failure)
+            {
+                throw new ReadUnavailableException($"{Name} stopped before it served: {failure.What}");
+            }
         }
     }
 }

@@ -41,7 +41,7 @@ public sealed class DamagedJournalSpec
         Assert.Matches($"sequence number {damaged} of persistence id raft|after sequence number {damaged - 1}: ", what);
         Assert.Contains("has a wrong checksum", what);
         Assert.Contains("must not be used; the other members go on without it", what);
-        await Assert.ThrowsAsync<ReadUnavailableException>(() => node.WhenServing).WaitAsync(Patience);
+        Assert.EndsWith(what, (await Assert.ThrowsAsync<ReadUnavailableException>(() => node.WhenServing).WaitAsync(Patience)).Message);
         Directory.Delete(_folder, recursive: true);
     }
 
