@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Settings;
@@ -11,23 +12,68 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 internal sealed class ClassProjector(ProjectionClass model) : IProjector
 {
-    public void Create(ModelDatabase database) =>
-        Attempt(database, 0, null, () => model.Use(projection => database.Lend(mayCreate: true, projection.CreateIn)));
+    public void Create(ModelDatabase database, Action<Action> commit) => Use(projection => commit(() =>
+        Attempt(database, 0, null, () => database.Lend(mayCreate: true, tables => Watched(() => projection.CreateIn(tables))))));
 
-    public void Project(IReadOnlyList<Change> changes, ModelDatabase database, Action<ProjectedChanges> commit) =>
-        Attempt(database, 0, changes[0], () => model.Use(projection =>
+    public void Project(IReadOnlyList<Change> changes, ModelDatabase database, Action<ProjectedChanges> commit) => Use(projection =>
+    {
+        var projected = Read(projection, changes, database);
+        try
         {
-            var projected = Read(projection, changes, database);
+            commit(projected);
+        }
+        catch (Exception cause) when (IsOfClass(cause, database))
+        {
+            // What fails as late as that, such as a foreign key, names no event.
+            throw ProjectionFailedException.Among(changes, Explain(cause), cause);
+        }
+    });
+
+    /// <summary>No change is to blame if the instance cannot be made or disposed. A failure of the work comes before that.</summary>
+    private void Use(Action<Projection> work)
+    {
+        ExceptionDispatchInfo? failure = null;
+        try
+        {
+            Watched(() => model.Use(Work));
+        }
+        catch (Exception cause)
+        {
+            failure?.Throw();
+            throw new ProjectionFailedException(0, null, $"in the constructor or the disposal of its class: {Explain(cause)}", cause);
+        }
+
+        void Work(Projection projection)
+        {
+            model.Progress.Leave();
             try
             {
-                commit(projected);
+                work(projection);
             }
-            catch (Exception cause) when (IsOfClass(cause, database))
+            catch (Exception cause)
             {
-                // What fails as late as that, such as a foreign key, names no event.
-                throw ProjectionFailedException.Among(changes, Explain(cause), cause);
+                failure = ExceptionDispatchInfo.Capture(cause);
+                throw;
             }
-        }));
+            finally
+            {
+                model.Progress.Enter();
+            }
+        }
+    }
+
+    private void Watched(Action call)
+    {
+        model.Progress.Enter();
+        try
+        {
+            call();
+        }
+        finally
+        {
+            model.Progress.Leave();
+        }
+    }
 
     private ProjectedChanges Read(Projection projection, IReadOnlyList<Change> changes, ModelDatabase database)
     {
@@ -54,17 +100,9 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
 
         void Write(ProjectionTables tables)
         {
-            try
+            foreach (var (index, call) in calls)
             {
-                foreach (var (index, call) in calls)
-                {
-                    model.Progress.Applying = changes[index];
-                    Attempt(database, index, changes[index], () => call(tables));
-                }
-            }
-            finally
-            {
-                model.Progress.Applying = null;
+                Watched(() => Attempt(database, index, changes[index], () => call(tables)));
             }
         }
 

@@ -9,7 +9,7 @@ internal sealed class ColumnsProjector(ReadModelSettings model, bool isPostgres)
 {
     private readonly RowRules _rules = new(model, isPostgres);
 
-    public void Create(ModelDatabase database) => database.Create(_rules.Shape, _rules.Indexes);
+    public void Create(ModelDatabase database, Action<Action> commit) => commit(() => database.Create(_rules.Shape, _rules.Indexes));
 
     public void Project(IReadOnlyList<Change> changes, ModelDatabase database, Action<ProjectedChanges> commit)
     {

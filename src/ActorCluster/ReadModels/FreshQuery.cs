@@ -64,7 +64,7 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
     /// <summary>A read model that has reached its database, and cannot make its tables there, must not hold up queries of others.</summary>
     private string? WhyStarting(ModelState state) => state switch
     {
-        { Live.Record: not null } => null,
+        { Live.Record: not null } or { Model: ProjectionClass { Progress.IsBlocked: true } } => null,
 
         // A problem from before the database was reached, such as a damaged file, is about to be cleared.
         { Control: not null, Live.Problem.Control: not null } => null,

@@ -20,7 +20,7 @@ internal interface IModelStore : IDisposable
 
     /// <summary>Opens nothing yet.</summary>
     static IModelStore Of(NodeSettings settings, IReadOnlyList<IReadModel> models) => settings.ReadModelStore is { } shared
-        ? new PostgresStore(shared, settings.Name.Name)
+        ? new PostgresStore(shared, settings.Name.Name, models)
         : new SqliteStore(DataDirectory.ReadModelsFile(settings), models);
 
     /// <summary>Reads records or changes controls, in a short transaction beside the live tables.</summary>

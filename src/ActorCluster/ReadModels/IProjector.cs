@@ -3,8 +3,8 @@ namespace ActorCluster.ReadModels;
 /// <summary>How a read model makes tables of changes.</summary>
 internal interface IProjector
 {
-    /// <summary>Makes the tables, in an open transaction.</summary>
-    void Create(ModelDatabase database);
+    /// <summary>Hands <paramref name="commit"/> the work that makes the tables in an open transaction.</summary>
+    void Create(ModelDatabase database, Action<Action> commit);
 
     /// <summary>Reads changes before the transaction, for which other read models may wait.</summary>
     /// <param name="changes">The next ones.</param>
@@ -20,7 +20,7 @@ internal sealed record ProjectedChanges(Action Write, IReadOnlyList<(Change Chan
 
 /// <summary>A read model cannot take a change, or cannot make its tables.</summary>
 /// <param name="index">How many changes of the batch may be tried without it.</param>
-/// <param name="change">That change; null for the tables.</param>
+/// <param name="change">That change; null if none is to blame.</param>
 /// <param name="reason">Why, on one line.</param>
 /// <param name="cause">What was thrown.</param>
 internal sealed class ProjectionFailedException(int index, Change? change, string reason, Exception? cause) : Exception(reason, cause)

@@ -109,7 +109,7 @@ internal sealed class LocalControls(ReadModelParts parts)
         ModelControl Moved(ModelControl control) => move switch
         {
             ModelMove.Pause or ModelMove.Resume => control with { IsPaused = move == ModelMove.Pause },
-            ModelMove.Skip => control with { Skips = $"{control.Skips} {failed}" },
+            ModelMove.Skip => control.Skipping(failed!, isLiveOnly: state.Next.Problem?.ChangeId != failed),
             ModelMove.Rebuild or ModelMove.RebuildFromRest =>
                 control.Rebuilding(state.Declaration, move == ModelMove.RebuildFromRest) with { Cluster = parts.Owner, IsPaused = false },
             _ => control,

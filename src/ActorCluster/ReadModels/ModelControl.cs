@@ -14,10 +14,11 @@ internal sealed record ModelControl(Declaration Declaration, long Build, bool Is
     /// <summary>Stands among the skips, which each rebuild clears and in which earlier releases ignore it.</summary>
     private const string Forced = "gaps";
 
+    /// <summary>Stands before the ID of a change that a rebuild must still try.</summary>
+    private const string LiveOnly = "live:";
+
     /// <summary>An operator has accepted that this build lacks what its source has lost.</summary>
     public bool IsForced => Skips.StartsWith(Forced, StringComparison.Ordinal);
-
-    public string SkippedIds => IsForced ? Skips[Forced.Length..] : Skips;
 
     public (string Hash, long Build) Identity => (Declaration.Hash, Build);
 
@@ -94,6 +95,13 @@ internal sealed record ModelControl(Declaration Declaration, long Build, bool Is
         Skips = isForced ? Forced : "",
         Known = Knows(own) ? Known : $"{Known} {own.Hash}",
     };
+
+    public ModelControl Skipping(string ids, bool isLiveOnly) =>
+        this with { Skips = Skips + string.Concat(ids.Split(' ').Select(id => isLiveOnly ? $" {LiveOnly}{id}" : $" {id}")) };
+
+    /// <summary>A text that contains the IDs of the changes that a lane passes over.</summary>
+    public string SkippedIn(Lane lane) => string.Join(
+        ' ', Skips.Split(' ').Where(id => id != Forced && (lane == Lane.Live || !id.StartsWith(LiveOnly, StringComparison.Ordinal))));
 
     private bool Knows(Declaration declaration) => Known.Contains(declaration.Hash, StringComparison.Ordinal);
 }

@@ -116,6 +116,9 @@ internal abstract class ModelDatabase : IDisposable
 
     public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
+    protected static ProjectionException DropOfOther(string table) =>
+        new($"its Create drops {table}, which it has not made. It needs no DROP: the node drops its earlier tables", null);
+
     protected abstract void Drop(List<(string Name, string Kind)> tables);
 
     protected virtual string NameOf(string declared) => Quote(declared);

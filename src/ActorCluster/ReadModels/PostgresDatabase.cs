@@ -15,6 +15,9 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
     /// <summary>The schema of its tables, ready for SQL.</summary>
     public required string Schema { get; set; }
 
+    /// <summary>The names of this node's read models.</summary>
+    public required string[] Declared { get; init; }
+
     public override bool IsPostgres => true;
 
     public override void Write(Action work)
@@ -49,7 +52,16 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
     public override void Lend(bool mayCreate, Action<ProjectionTables> work)
     {
         Execute("DECLARE the_node_alone_commits CURSOR WITH HOLD FOR SELECT ('the node alone commits' || left(random()::text, 0))::int");
-        work(new ProjectionTables(this, connection, _transaction!));
+        var tables = new ProjectionTables(this, connection, _transaction!);
+        if (mayCreate)
+        {
+            SpareOtherTables(() => work(tables));
+        }
+        else
+        {
+            work(tables);
+        }
+
         Execute("CLOSE the_node_alone_commits");
     }
 
@@ -143,6 +155,44 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
 
     [GeneratedRegex("""'[^']*'|"[^"]*"|--.*|/\*(?s:.*?)\*/|(?<!\w)\$([0-9]{1,5})""")]
     private static partial Regex Placeholder();
+
+    /// <summary>
+    /// DROP … IF EXISTS finds a user's table in <c>public</c>. CREATE … IF NOT EXISTS finds the table that a class had under its former
+    /// name, where all events would count twice. Either fails here, and so is rolled back.
+    /// </summary>
+    private void SpareOtherTables(Action create)
+    {
+        const string InReach = """
+            SELECT c.oid::bigint, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE nspname = ANY(current_schemas(false)) ORDER BY c.oid
+            """;
+        Execute("SET LOCAL client_min_messages = notice");
+        var (before, existing) = (Rows(InReach), "");
+        connection.Notice += Note;
+        try
+        {
+            create();
+        }
+        finally
+        {
+            connection.Notice -= Note;
+        }
+
+        if (before.ExceptBy(Rows(InReach).Select(row => row[0]), row => row[0]).FirstOrDefault() is [_, string dropped])
+        {
+            throw DropOfOther(dropped);
+        }
+
+        // Only a notice's text has the name, within the quotation marks of the server's language.
+        var left = Rows("SELECT name, model FROM _tables WHERE model <> ALL($0)", [Declared]);
+        if (left.Find(row => Regex.IsMatch(existing, $@"[""«»]\s?{Regex.Escape((string)row[0]!)}\s?[""«»]")) is [var table, var owner])
+        {
+            throw new ProjectionException($"table {table} is one of read model {owner}: drop it first, or use another", null);
+        }
+
+        void Note(object sender, NpgsqlNoticeEventArgs told) =>
+            existing += told.Notice.SqlState == PostgresErrorCodes.DuplicateTable ? told.Notice.MessageText : "";
+    }
 
     private string Given(TableShape table, int[] columns) =>
         $"ROWS FROM ({string.Join(", ", columns.Select((_, i) => $"unnest(${i})"))}) given ({List(table, columns)})";

@@ -25,15 +25,16 @@ internal sealed class PostgresStore : IModelStore
         """;
 
     private readonly PostgresSettings _settings;
+    private readonly string[] _declared;
     private readonly Lazy<NpgsqlDataSource> _controls;
     private readonly Lazy<NpgsqlDataSource> _lanes;
     private readonly Lazy<NpgsqlDataSource> _queries;
     private readonly ConcurrentDictionary<long, (int Times, long At)> _ended = new();
     private volatile bool _isPrepared;
 
-    public PostgresStore(PostgresSettings settings, string node)
+    public PostgresStore(PostgresSettings settings, string node, IReadOnlyList<IReadModel> models)
     {
-        _settings = settings;
+        (_settings, _declared) = (settings, [.. models.Select(model => model.Name)]);
         var silence = (long)settings.TakeoverAfter.TotalMilliseconds;
         _controls = Source(ControlConnections, $"-c idle_in_transaction_session_timeout={silence}");
         _queries = Source(
@@ -222,7 +223,8 @@ internal sealed class PostgresStore : IModelStore
         database.Execute($"DROP TABLE {from}._projections, {from}._skipped, {from}._tables, {from}._controls; DROP SCHEMA {from}");
     }
 
-    private PostgresDatabase Open(Lazy<NpgsqlDataSource> source) => new(source.Value.OpenConnection(), LockOf("")) { Schema = Schema };
+    private PostgresDatabase Open(Lazy<NpgsqlDataSource> source) =>
+        new(source.Value.OpenConnection(), LockOf("")) { Schema = Schema, Declared = _declared };
 
     private string NextSchema(string model) => $"{_settings.Schema}_next_{Digest.Short(model)}";
 

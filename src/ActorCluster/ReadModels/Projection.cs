@@ -16,7 +16,10 @@ public abstract class Projection
     /// <param name="tables">The open transaction.</param>
     protected abstract void Create(ProjectionTables tables);
 
-    internal void CreateIn(ProjectionTables tables) => Create(tables);
+    internal void CreateIn(ProjectionTables tables) => Awaited(Create, AsyncVoidCall.IsNeededFor(Create))(tables);
+
+    private protected static Action<ProjectionTables> Awaited(Action<ProjectionTables> call, bool isAsync) =>
+        isAsync ? tables => AsyncVoidCall.Run(() => call(tables)) : call;
 
     /// <summary>Reads an event, outside of the transaction.</summary>
     /// <returns>What the event changes.</returns>
@@ -51,6 +54,8 @@ public abstract class Projection<T> : Projection
     private static readonly JsonSerializerOptions Json = new(ApplicationJson.Reading) { MaxDepth = JsonText.MaxDepth };
     private static readonly JsonSerializerOptions PlainJson = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
 
+    private bool? _isAsync;
+
     /// <summary>
     /// Takes the next event into the tables. It runs in a transaction that other read models wait for: have it return soon, and change
     /// nothing but the tables. If it throws, nothing of the event is kept, and it is called again later.
@@ -82,7 +87,8 @@ public abstract class Projection<T> : Projection
             : Deserialize(JsonText.EscapeHalves(text), kind) ?? throw new JsonException("its data is null");
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
         var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
-        return retracts ? tables => Retract(next, tables) : tables => Apply(next, tables);
+        _isAsync ??= AsyncVoidCall.IsNeededFor(Apply) || AsyncVoidCall.IsNeededFor(Retract);
+        return Awaited(retracts ? tables => Retract(next, tables) : tables => Apply(next, tables), _isAsync.Value);
     }
 
     private static T? Deserialize(ReadOnlyMemory<byte> text, SourceKind kind)

@@ -27,5 +27,26 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
 /// <summary>Where the code of a class is. Any thread may read it.</summary>
 internal sealed class ClassProgress
 {
-    public Change? Applying { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    private const int ChecksUntilBlocked = 3;
+    private const int Outside = -1;
+
+    private int _checks = Outside;
+
+    /// <summary>One call has lasted for several checks.</summary>
+    public bool IsBlocked => Volatile.Read(ref _checks) > ChecksUntilBlocked;
+
+    public void Enter() => Volatile.Write(ref _checks, 0);
+
+    public void Leave() => Volatile.Write(ref _checks, Outside);
+
+    /// <returns><see cref="IsBlocked"/>.</returns>
+    public bool Check()
+    {
+        if (Volatile.Read(ref _checks) is not Outside and var seen)
+        {
+            Interlocked.CompareExchange(ref _checks, seen + 1, seen);
+        }
+
+        return IsBlocked;
+    }
 }

@@ -13,6 +13,7 @@ internal sealed class ProjectionGuard
     public const string LiveSchema = "live";
 
     private Stage _stage;
+    private List<string> _dropped = [];
 
     private enum Stage
     {
@@ -30,7 +31,13 @@ internal sealed class ProjectionGuard
     }
 
     /// <summary>Has an application's class make its tables.</summary>
-    public void Create(Action work) => Run(Stage.Creates, work);
+    /// <returns>The tables and views that it has dropped.</returns>
+    public IReadOnlyList<string> Create(Action work)
+    {
+        _dropped = [];
+        Run(Stage.Creates, work);
+        return _dropped;
+    }
 
     /// <summary>Has an application's class write into its tables.</summary>
     public void Apply(Action work) => Run(Stage.Applies, work);
@@ -55,6 +62,11 @@ internal sealed class ProjectionGuard
             is raw.SQLITE_DROP_TABLE or raw.SQLITE_DROP_VIEW or raw.SQLITE_DROP_VTABLE or raw.SQLITE_DROP_INDEX or raw.SQLITE_DROP_TRIGGER)
         {
             return raw.SQLITE_IGNORE;
+        }
+
+        if (_stage == Stage.Creates && action is raw.SQLITE_DROP_TABLE or raw.SQLITE_DROP_VIEW or raw.SQLITE_DROP_VTABLE)
+        {
+            _dropped.Add(a.utf8_to_string());
         }
 
         var isAllowed = _stage == Stage.Open || action switch

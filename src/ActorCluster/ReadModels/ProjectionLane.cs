@@ -274,7 +274,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         var record = _table!.Record;
         try
         {
-            foreach (var (count, last, reason) in _table.Apply(batch, _control!.SkippedIds).Take(MaxLoggedSkips))
+            foreach (var (count, last, reason) in _table.Apply(batch, _control!.SkippedIn(lane)).Take(MaxLoggedSkips))
             {
                 var which = count == 1 ? "the event at" : $"{count} events through";
                 log.Warning("Read model {0} skips {1} offset {2} of {3}: {4}", _name, which, last, _table.Record.Source, reason);
@@ -284,10 +284,10 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         }
         catch (ProjectionFailedException failure) when (!ReferenceEquals(record, _table.Record))
         {
-            log.Error(failure, "Read model {0} has taken a batch, but its class cannot be disposed: {1}", _name, failure.Message);
+            log.Error(failure, "Read model {0} has taken a batch, and then failed {1}", _name, failure.Message);
             return true;
         }
-        catch (ProjectionFailedException failure) when (Before(failure) is { } before)
+        catch (ProjectionFailedException failure) when (failure.Change is not null && Before(failure) is { } before)
         {
             Commit(before);
             return false;

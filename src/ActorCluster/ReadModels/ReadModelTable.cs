@@ -26,7 +26,7 @@ internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, M
     public static ReadModelTable Create(ModelDatabase database, IReadModel model, long build, long cluster)
     {
         var table = new ReadModelTable(database, model, new(model.Name, Declaration.Of(model), build, model.Source, default, cluster));
-        database.Write(() =>
+        table._projector.Create(database, create => database.Write(() =>
         {
             database.Drop(model.Name);
             if (model is ReadModelSettings declared)
@@ -35,11 +35,11 @@ internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, M
             }
 
             var before = database.AllTables();
-            table._projector.Create(database);
+            create();
             table.Seen?.Create();
             table.Record = table.Record with { Tables = [.. database.AllTables().Except(before).Select(made => made.Name)] };
             table.Record.Insert(database);
-        });
+        }));
         return table;
     }
 

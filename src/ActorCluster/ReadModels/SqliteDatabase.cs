@@ -119,7 +119,10 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         Execute("SAVEPOINT creation");
         try
         {
-            _guard.Create(() => work(Tables));
+            if (_guard.Create(() => work(Tables)).Intersect(Names("SELECT name, '' FROM _tables")).FirstOrDefault() is { } other)
+            {
+                throw DropOfOther(other);
+            }
         }
         catch (Exception cause) when (
             LiveFile is not null && cause.GetBaseException() is SqliteException { SqliteErrorCode: raw.SQLITE_ERROR })

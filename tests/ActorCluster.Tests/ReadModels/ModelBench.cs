@@ -52,7 +52,7 @@ internal sealed class ModelBench(string? postgres) : IReplica, IDisposable
     {
         IModelStore store = postgres is null
             ? new SqliteStore(File, models)
-            : new PostgresStore(new PostgresSettings(postgres, Schema, TimeSpan.FromMinutes(1)), "n1");
+            : new PostgresStore(new PostgresSettings(postgres, Schema, TimeSpan.FromMinutes(1)), "n1", models);
         _nodes.Add(new SteppedNode(this, store, models));
         return _nodes[^1];
     }
