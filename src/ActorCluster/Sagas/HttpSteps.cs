@@ -82,7 +82,7 @@ internal sealed class HttpSteps(HttpClient client, ICallGuard guard)
         var url = SagaTemplate.FillUrl(request.Url, context);
         if (!SagaTemplate.IsHttpUrl(url, out var target))
         {
-            throw SagaStepFailedException.Uncallable($"'{url}' is not an http or https URL");
+            throw SagaStepFailedException.Uncallable($"'{SagaText.WithoutLogin(url)}' is not an http or https URL");
         }
 
         List<(string Name, string Value)> headers = [];

@@ -174,7 +174,7 @@ internal static partial class SagaCallCheck
         try
         {
             var filled = SagaTemplate.FillKnownUrl(url, input, "1");
-            return SagaTemplate.IsHttpUrl(filled, out _) ? null : $"'{filled}' is not an http or https URL";
+            return SagaTemplate.IsHttpUrl(filled, out _) ? null : $"'{SagaText.WithoutLogin(filled)}' is not an http or https URL";
         }
         catch (SagaStepFailedException cause)
         {

@@ -39,7 +39,7 @@ public sealed record SagaMend
         var (definition, problem) = registry.For(saga with { DefinitionJson = json });
         problem ??= definition!.ProblemWith(null) ?? definition.ProblemWith(Encoding.UTF8.GetString(input.Span))
             ?? LateKeyProblem(saga with { Input = input }, definition);
-        var url = FlowRules.IsBeingUndone(saga) ? $"URL {Url} for the compensation" : $"URL {Url}";
+        var url = $"URL {SagaText.WithoutLogin(Url ?? "")}{(FlowRules.IsBeingUndone(saga) ? " for the compensation" : "")}";
         var note = isSameUrl ? "new input" : SagaText.Short($"new {(isSameInput ? "" : "input and ")}{url}", SagaAttempt.MaxErrorText);
         return problem is null ? new(note, isSameInput ? default : input, isSameUrl ? default : json) : throw new FormatException(problem);
     }

@@ -112,13 +112,14 @@ internal static partial class SagaTemplate
 
         // No escape keeps these from being taken for the folder above.
         if (HasDotSegment(filled) && !HasDotSegment(url))
-            throw SagaStepFailedException.Uncallable($"'{filled}' has a value of '.' or '..', which would make it another path");
+            throw OtherPath("a value of '.' or '..'");
 
         // DELETE /payments/ may mean all of them.
         var withValues = Placeholder().Replace(url, match => match.Index == 0 ? TextOf(match) : "1");
-        return EmptySegments(filled) > EmptySegments(withValues)
-            ? throw SagaStepFailedException.Uncallable($"'{filled}' has an empty value, which would make it another path")
-            : filled;
+        return EmptySegments(filled) > EmptySegments(withValues) ? throw OtherPath("an empty value") : filled;
+
+        SagaStepFailedException OtherPath(string cause) =>
+            SagaStepFailedException.Uncallable($"'{SagaText.WithoutLogin(filled)}' has {cause}, which would make it another path");
 
         string TextOf(Match match) => match.Index < endOfPath ? Name(match, valueOf(match)) : Text(valueOf(match));
     }

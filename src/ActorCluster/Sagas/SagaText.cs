@@ -1,10 +1,11 @@
 using System.Buffers.Text;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace ActorCluster.Sagas;
 
 /// <summary>Brings text of services and programs into a form that can be stored and handed out again.</summary>
-internal static class SagaText
+internal static partial class SagaText
 {
     private const int EscapeLength = 6;
 
@@ -54,6 +55,13 @@ internal static class SagaText
 
         return mended ?? json;
     }
+
+    /// <summary>A URL, valid or not, for a message: without <c>user:password@</c>.</summary>
+    public static string WithoutLogin(string url) => Login().Replace(url, "$1");
+
+    /// <summary>The second form is a password with an unescaped '/', '?' or '#'. Digits after the colon are a port.</summary>
+    [GeneratedRegex(@"^([^/]*//)?(?:[^/?#]*@|[^/?#:\[]*:(?![0-9]*[/?#])[^@]*@)")]
+    private static partial Regex Login();
 
     /// <summary>The character that an escape such as <c>\u00e9</c> stands for; null where there is no such escape.</summary>
     private static char? Escaped(ReadOnlySpan<byte> json, int at) =>
