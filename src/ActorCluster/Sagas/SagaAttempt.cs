@@ -39,6 +39,10 @@ internal sealed class SagaAttempt(
     /// <summary>A call before this attempt may have taken effect.</summary>
     public bool IsInDoubt => isRepeated || MayHaveHappenedBefore();
 
+    /// <summary>As <see cref="IsInDoubt"/>, and the step's condition has held once, whatever it says of a mended input.</summary>
+    public bool IsRetryInDoubt =>
+        MayHaveHappenedBefore() || (isRepeated && saga.History.Any(entry => IsOwn(entry) && entry.Outcome == "refused"));
+
     public static TimeSpan TimeoutOf(SagaStep step, SagaDefinition definition, SagaSettings settings) =>
         step.Retries?.Timeout ?? definition.StepTimeout ?? settings.StepTimeout;
 

@@ -77,7 +77,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     private static string TextOf(ReadOnlySpan<byte> data) =>
         Utf8.IsValid(data) ? Encoding.UTF8.GetString(data) : $"\"{Convert.ToBase64String(data)}\"";
 
-    private bool IsPassedOver() => _step.Condition is { } condition && !attempt.MayHaveHappenedBefore() && !Evaluate(condition);
+    private bool IsPassedOver() => _step.Condition is { } condition && !attempt.IsRetryInDoubt && !Evaluate(condition);
 
     private bool LacksEventKey() =>
         saga.Flow!.Plan.Subscriptions.Any(each => each.Step == open.Step && each.Key == SagaDefinition.NoEventKey);

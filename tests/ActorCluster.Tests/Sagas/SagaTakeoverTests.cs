@@ -61,6 +61,18 @@ public sealed class SagaTakeoverTests
         Assert.True(Assert.IsType<SagaTask.Call>(run.Next()).Step.Compensating);
     }
 
+    [Fact]
+    public void A_retry_in_doubt_is_repeated_although_a_new_input_has_turned_its_condition()
+    {
+        _leader.Registry.Register(SagaDefinition.Named("maybe").Step("pay", (_, _) => Task.FromResult("")).When(_ => false));
+        var begun = Begun(hasPlan: true) with { Definition = "maybe" };
+
+        var run = TakeOver(Moved(begun, new StepOutcome.Retry("429", Start) { IsRefused = true }));
+
+        Assert.IsNotType<SagaTask.Commit>(run.Next());
+        Assert.IsType<SagaTask.Commit>(TakeOver(begun).Next());
+    }
+
     [Theory]
     [InlineData(21_000, true)]
     [InlineData(21_001, false)]
