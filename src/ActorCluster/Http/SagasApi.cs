@@ -89,13 +89,14 @@ internal sealed class SagasApi(ClusterNode node)
     {
         // A text is always a name, whatever it holds: a definition of the caller's own needs other permissions.
         var (registry, options) = (node.Sagas.Registry, SagaRequests.StartOptions(body, Now));
-        var definition = JsonBodies.Optional(body, "definition") switch
+        return JsonBodies.Optional(body, "definition") switch
         {
-            { ValueKind: JsonValueKind.String } name => registry.ForNew(JsonBodies.TextOf(name, "definition"), options.Version),
-            { ValueKind: JsonValueKind.Object } json => registry.ForNew(id, Encoding.UTF8.GetBytes(json.GetRawText())),
+            { ValueKind: JsonValueKind.String } name =>
+                node.Sagas.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
+            { ValueKind: JsonValueKind.Object } json => node.Sagas.StartAsync(
+                id, registry.ForNew(id, Encoding.UTF8.GetBytes(json.GetRawText())), input, options, context.RequestAborted),
             _ => throw new BadRequestException("the body needs \"definition\": the name of one, or one itself"),
         };
-        return node.Sagas.StartAsync(id, definition, input, options, context.RequestAborted);
     }
 
     /// <summary>A name for a saga that has none. Fields that are not known are ignored, but a mistyped id would start a new saga at each retry.</summary>

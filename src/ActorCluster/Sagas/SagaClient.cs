@@ -49,16 +49,15 @@ public sealed class SagaClient : ISagas
     /// <param name="input">JSON.</param>
     /// <param name="cancellationToken">Gives up waiting; the saga may start all the same.</param>
     public Task<Answer> StartAsync(string id, string definition, string input, CancellationToken cancellationToken = default) =>
-        StartAsync(id, Registry.ForNew(definition), input, null, cancellationToken);
+        StartNamedAsync(id, definition, input, null, cancellationToken);
 
     /// <inheritdoc/>
     public Task<Answer> StartWithAsync(
         string id, string definition, string input, SagaStartOptions options, CancellationToken cancellationToken = default)
     {
-        var found = definition.AsSpan().TrimStart().StartsWith('{')
-            ? Registry.ForNew(id, Encoding.UTF8.GetBytes(definition))
-            : Registry.ForNew(definition, options.Version);
-        return StartAsync(id, found, input, options, cancellationToken);
+        return definition.AsSpan().TrimStart().StartsWith('{')
+            ? StartAsync(id, Registry.ForNew(id, Encoding.UTF8.GetBytes(definition)), input, options, cancellationToken)
+            : StartNamedAsync(id, definition, input, options, cancellationToken);
     }
 
     /// <summary>Starts a saga by a definition of its own, which it carries with it.</summary>
@@ -167,10 +166,9 @@ public sealed class SagaClient : ISagas
         }
 
         input ??= Encoding.UTF8.GetString(saga.Input.Span);
-        var found = saga.DefinitionJson.IsEmpty
-            ? Registry.ForNew(saga.Definition, options?.Version)
-            : Registry.ForNew(id, saga.DefinitionJson);
-        return await StartAsync(id, found, input, options, cancellationToken);
+        return saga.DefinitionJson.IsEmpty
+            ? await StartNamedAsync(id, saga.Definition, input, options, cancellationToken)
+            : await StartAsync(id, Registry.ForNew(id, saga.DefinitionJson), input, options, cancellationToken);
     }
 
     /// <summary>A saga; null where there is none.</summary>
@@ -227,6 +225,16 @@ public sealed class SagaClient : ISagas
 
             await news.WaitAsync(Timeout.InfiniteTimeSpan, time, cancellationToken);
         }
+    }
+
+    /// <summary>A start that is repeated finds its saga, also at a node that does not have the definition.</summary>
+    internal async Task<Answer> StartNamedAsync(
+        string id, string definition, string input, SagaStartOptions? options, CancellationToken cancellationToken)
+    {
+        var found = Registry.ForNew(definition, options?.Version);
+        return found.Definition is null
+            ? await starter.AgainAsync(id, definition, input, cancellationToken) ?? found.Refusal!
+            : await StartAsync(id, found, input, options, cancellationToken);
     }
 
     internal async Task<Answer> StartAsync(

@@ -23,6 +23,20 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         return answer;
     }
 
+    /// <summary>Repeats the start of a saga without its definition; null if there is no such saga.</summary>
+    public async Task<Answer?> AgainAsync(string id, string definition, string input, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AgainAsync(new StartSaga(id, definition, default, Encoding.UTF8.GetBytes(input), []), cancellationToken);
+        }
+        catch (ReadUnavailableException cause)
+        {
+            var why = $"this node lacks that definition, and cannot tell whether the saga exists: {cause.Message}";
+            return Failures.Of(Failure.Types.Code.Unavailable, why);
+        }
+    }
+
     /// <summary>Executes operations, of which some start sagas, as one command.</summary>
     public async Task<Answer> ExecuteAsync(IReadOnlyList<Operation> operations, CancellationToken cancellationToken)
     {

@@ -74,6 +74,31 @@ public sealed class SagaStarterTests : TestKit
     }
 
     [Fact]
+    public async Task A_repeated_start_finds_its_saga_when_the_definition_is_gone()
+    {
+        Assert.Null((await _sagas.StartAsync("s", "refund", "{}")).Failure);
+        var registry = new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance));
+        var later = new SagaClient(_replica, registry, new Signals(), TimeProvider.System);
+
+        Assert.Null((await later.StartAsync("s", "refund", "{ }")).Failure);
+        Assert.Equal(Failure.Types.Code.NotFound, (await later.StartAsync("s", "refund", "{")).Failure.Code);
+        Assert.Equal(Failure.Types.Code.NotFound, (await later.StartAsync("other", "refund", "{}")).Failure.Code);
+    }
+
+    [Theory]
+    [InlineData("http://u:s3cret@h/pay/{input.who}", "")]
+    [InlineData("http://u:s3cret@h/pay/{input.who}", "..")]
+    [InlineData("http://u:s3cret@{input.who}/pay", "a b")]
+    [InlineData("http://u:a/s3cret@h/pay", "")]
+    public async Task The_refusal_of_a_URL_leaves_out_its_password(string url, string who)
+    {
+        var answer = await ExecuteAsync("s", "order", Order.Replace("http://h/{input.who}", url), $$"""{"who":"{{who}}"}""", "");
+
+        Assert.Contains("/pay", answer.Failure.Message);
+        Assert.DoesNotContain("s3cret", answer.Failure.Message);
+    }
+
+    [Fact]
     public async Task The_refusal_of_an_unknown_definition_stays_short_among_many()
     {
         for (var i = 0; i < 500; i++)
