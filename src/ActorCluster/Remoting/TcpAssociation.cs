@@ -35,6 +35,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     private Queue<ByteString> _batch = new();
     private long _waitingBytes;
     private bool _isSending;
+    private bool _hasWritten;
     private bool _isClosing;
 
     public TcpAssociation(
@@ -72,9 +73,11 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     {
         lock (_gate)
         {
+            (var isGreeting, _hasWritten) = (!_hasWritten, true);
             if (_isClosing || WaitingBytes >= _maxWaitingBytes)
             {
-                return false;
+                // Until its greeting is taken, remoting ignores the end of a connection, and for 15 s neither dials nor hears that peer.
+                return isGreeting;
             }
 
             _waiting.Enqueue(payload);

@@ -191,6 +191,17 @@ public sealed class TcpTransportTests()
     }
 
     [Fact]
+    public async Task A_connection_that_has_ended_at_once_takes_the_greeting_and_reports_its_end()
+    {
+        var (client, server) = await ConnectAsync();
+        server.Disassociate();
+        await client.Handle.WhenClosed.WaitAsync(Patience);
+
+        Assert.Equal((true, false), (client.Handle.Write(Payload(1)), client.Handle.Write(Payload(1))));
+        Assert.IsType<Disassociated>(await client.NextAsync());
+    }
+
+    [Fact]
     public async Task A_node_that_is_not_there_is_named_in_the_error()
     {
         var client = Transport("connection-timeout = 200ms");
