@@ -51,11 +51,38 @@ public sealed partial class ClusterNode
             : ChangeAsync(change, cancellationToken);
     }
 
-    /// <summary>Before a member may go, others must have what it holds beside the log: shared data, tables and registers.</summary>
+    /// <summary>
+    /// Two members that go at once must not rely on each other. So the leader refuses a removal that was prepared among other members, and
+    /// it is prepared again.
+    /// </summary>
     private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange.Remove change, CancellationToken cancellationToken)
     {
-        var id = Members.Find(change.Name)?.Id;
-        if (id is not null && await _features.PrepareRemovalAsync(System, change.Name) is { } problem)
+        ulong? id = null;
+        for (var attempt = 1; ; attempt++)
+        {
+            id ??= Members.Find(change.Name)?.Id;
+            var answer = await PrepareAndRemoveAsync(change with { Among = _view.CommittedMembers }, id, cancellationToken);
+            if (answer.Refusal != ChangeRefusal.MembersChanged || attempt == Configuration.MaxMembers)
+            {
+                return answer;
+            }
+
+            try
+            {
+                await CatchUpAsync(Consistency.Linearizable, cancellationToken);
+            }
+            catch (ReadUnavailableException cause)
+            {
+                return answer with { Text = $"{answer.Text}; {cause.Message}" };
+            }
+        }
+    }
+
+    /// <summary>Before a member may go, others must have what it holds beside the log: shared data, tables and registers.</summary>
+    private async Task<MembershipAnswer> PrepareAndRemoveAsync(
+        ConfigurationChange.Remove change, ulong? id, CancellationToken cancellationToken)
+    {
+        if (Members.Find(change.Name) is not null && await _features.PrepareRemovalAsync(System, change.Name) is { } problem)
         {
             // This refusal is UNAVAILABLE on the wire, so 'member repair' asks another member.
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);

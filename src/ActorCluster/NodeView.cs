@@ -22,7 +22,7 @@ internal sealed class NodeView(NodeId name)
     private volatile StalenessTracker? _staleness;
     private volatile Warning? _warning;
     private volatile IReadOnlyList<Era> _eras = [];
-    private Configuration? _lastShown;
+    private volatile Configuration? _lastShown;
     private ulong _clusterId;
     private ulong _memberId;
     private volatile MachinePart _machine = new(EntryId.Zero, 0, 0);
@@ -140,14 +140,18 @@ internal sealed class NodeView(NodeId name)
             return;
         }
 
-        _lastShown = log.Configuration;
         var later = Era.CommittedAfter(log, committed, _eras.Count == 0 ? LogIndex.Zero : _eras[^1].Index);
         if (later.Count > 0)
         {
             _eras = [.. _eras.Concat(later).TakeLast(MaxEras)];
             ErasChanged?.Invoke();
         }
+
+        _lastShown = log.Configuration;
     }
+
+    /// <summary>The last members that are known to be committed. <see cref="Eras"/> are at least as new.</summary>
+    public Configuration CommittedMembers => _lastShown ?? Configuration.None;
 
     /// <param name="now">By the scheduler's clock.</param>
     public NodeStatus Status(TimeSpan now)

@@ -29,6 +29,26 @@ public sealed class LargeTrafficTests
         Assert.NotNull(await cluster.Nodes.Single(node => node.Name == behind.Name).Keys.GetAsync("k11"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Registers_outlive_two_removals_that_are_asked_for_at_once(bool atLeavers)
+    {
+        await using var cluster = await LocalCluster.StartAsync(SmallFrames);
+        var leader = await cluster.LeaderAsync();
+        for (var i = 0; i < 8; i++)
+        {
+            await Task.WhenAll(Enumerable.Range(i * 250, 250).Select(each => leader.Registers.SetAsync($"r{each}", new byte[4096])));
+        }
+
+        var answers = await Task.WhenAll(cluster.Nodes.Where(node => node != leader)
+            .Select(node => (atLeavers ? node : leader).ChangeMembersAsync(new ConfigurationChange.Remove(node.Name), default)));
+
+        Assert.All(answers, answer => Assert.True(answer.Outcome == ChangeOutcome.Done, answer.Text));
+        await Task.WhenAll(cluster.Nodes.Where(node => node != leader).Select(cluster.KillAsync));
+        Assert.Null((await leader.Registers.SetAsync("r0", new byte[1])).Failure);
+    }
+
     [Fact]
     public async Task Large_registers_move_after_a_change_of_members()
     {

@@ -24,6 +24,9 @@ public abstract record ConfigurationChange
     /// <summary>A member goes: a voter, the leader itself too, or a learner; whether it is up or not.</summary>
     public sealed record Remove(NodeId Name) : ConfigurationChange
     {
+        /// <summary>Set by the node: the members that can do without it. Among others it is refused; null accepts any.</summary>
+        public Configuration? Among { get; init; }
+
         public override string ToString() => $"remove {Name}";
     }
 
@@ -67,6 +70,9 @@ public enum ChangeRefusal
 
     /// <summary>Of those that would vote then, too few are heard to make a quorum.</summary>
     QuorumAtRisk,
+
+    /// <summary>The members are no longer those of <see cref="ConfigurationChange.Remove.Among"/>.</summary>
+    MembersChanged,
 }
 
 /// <summary>How a change of the members stands.</summary>

@@ -15,6 +15,8 @@ internal static class MembershipRules
     {
         AddLearner add => Add(now, add.Member),
         Promote promote => Promoted(now, promote),
+        Remove { Among: { } seen } when !HasSameMembers(now, seen) =>
+            Refuse(ChangeRefusal.MembersChanged, $"nothing was removed: the members have changed meanwhile, to {now}"),
         Remove remove => Removed(now, remove.Name),
         ChangeAddress address => Moved(now, address),
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "a change that nobody knows"),
@@ -80,6 +82,9 @@ internal static class MembershipRules
             select $"{member.Name} is at {address} already";
         return taken.FirstOrDefault();
     }
+
+    private static bool HasSameMembers(Configuration now, Configuration seen) => !seen.IsJoint && now.Voters.SequenceEqual(seen.Voters)
+        && now.Members.Select(member => member.Id).SequenceEqual(seen.Members.Select(member => member.Id));
 
     private static List<MemberInfo> Of(Configuration configuration, IReadOnlyList<NodeId> names) => [.. names.Select(name => configuration.Find(name)!)];
 

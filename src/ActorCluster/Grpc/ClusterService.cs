@@ -109,7 +109,8 @@ internal sealed class ClusterService(ClusterNode node)
             (_, ChangeRefusal.NotALearner) => (GrpcStatusCode.FailedPrecondition, "etcdserver: can only promote a learner member"),
             (_, ChangeRefusal.NotCaughtUp) => (GrpcStatusCode.FailedPrecondition, "etcdserver: can only promote a learner member which is in sync with leader"),
             (_, ChangeRefusal.QuorumAtRisk or ChangeRefusal.LastVoter) => (GrpcStatusCode.FailedPrecondition, "etcdserver: re-configuration failed due to not enough started members"),
-            (_, ChangeRefusal.AnotherUnderWay or ChangeRefusal.TermNotOpen or ChangeRefusal.HandingOver) => (GrpcStatusCode.Unavailable, "etcdserver: unhealthy cluster"),
+            (_, ChangeRefusal.AnotherUnderWay or ChangeRefusal.TermNotOpen or ChangeRefusal.HandingOver or ChangeRefusal.MembersChanged) =>
+                (GrpcStatusCode.Unavailable, "etcdserver: unhealthy cluster"),
             _ => throw new ArgumentOutOfRangeException(nameof(answer), answer, "an answer that has no status"),
         };
         return new GrpcException(code, message) { Detail = answer.Text };

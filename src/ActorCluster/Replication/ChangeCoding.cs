@@ -34,6 +34,12 @@ internal static class ChangeCoding
             case Remove remove:
                 writer.Octet((byte)Kind.Remove);
                 writer.Text(remove.Name.Name);
+                if (remove.Among is { } among)
+                {
+                    // Last, where an earlier release overlooks it.
+                    writer.Bytes(among.Encode().Span);
+                }
+
                 break;
             case ChangeAddress address:
                 writer.Octet((byte)Kind.ChangeAddress);
@@ -55,7 +61,7 @@ internal static class ChangeCoding
         {
             Kind.Add => new AddLearner(Only(Configuration.Decode(reader.Bytes().Span))),
             Kind.Promote => new Promote(Node(ref reader), DataId(reader.Bytes().Span)),
-            Kind.Remove => new Remove(Node(ref reader)),
+            Kind.Remove => new Remove(Node(ref reader)) { Among = reader.IsAtEnd ? null : Configuration.Decode(reader.Bytes().Span) },
             Kind.ChangeAddress => new ChangeAddress(Node(ref reader), reader.Text(), reader.Text(), reader.Text()),
             var kind => throw new FormatException($"there is no change {kind} of the members"),
         });

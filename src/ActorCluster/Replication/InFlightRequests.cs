@@ -219,7 +219,7 @@ internal sealed class InFlightRequests
     /// <summary>This node's removal is committed. The leader's reply to a client that asked for it here may come too late.</summary>
     public void Removed(NodeId self, Configuration last)
     {
-        foreach (var change in _changes.Where(each => each.Change == new ConfigurationChange.Remove(self)))
+        foreach (var change in _changes.Where(each => (each.Change as ConfigurationChange.Remove)?.Name == self))
         {
             change.Complete(new MembershipAnswer(ChangeOutcome.Done, null, "", new(Others(last.Voters), null, Others(last.Learners))));
         }

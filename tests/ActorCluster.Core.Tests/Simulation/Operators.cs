@@ -112,7 +112,7 @@ internal sealed class Operators(World world, IMembership? membership)
             1 => new ChangeAddress(Any([.. now.Members.Select(member => member.Name)]), there.Remoting, "", ""),
             2 => new Promote(Any(now.Voters)),
             3 => new Promote(nobody),
-            _ => new Remove(nobody),
+            _ => new Remove(nobody) { Among = requests % 2 == 0 ? Configuration.None : null },
         };
     }
 
