@@ -54,9 +54,12 @@ internal static class RepairCommand
             ? $"{settings.Name} has no data now, and stays a learner."
             : $"{settings.Name} is a learner without data now, and votes again as soon as it has caught up.");
         Console.WriteLine(aside is null ? $"There was no old data in {settings.DataDirectory}." : $"Its old data is in {aside}; nothing needs it any more.");
-        Console.WriteLine("Start its node as always, for example:");
+        Console.WriteLine(endpoints is null
+            ? "Start its node as always, for example:"
+            : "Start its node; it needs --join once, unless its file names a present member:");
+        var join = endpoints is null ? "" : $" --join {ShellWord.Of(string.Join(',', others.Select(Endpoints.HostAndPort)))}";
         var data = ShellWord.Of(Path.GetDirectoryName(settings.DataDirectory)!);
-        Console.WriteLine($"  actorcluster node --config {ShellWord.Of(file)} --name {settings.Name} --data {data}");
+        Console.WriteLine($"  actorcluster node --config {ShellWord.Of(file)} --name {settings.Name} --data {data}{join}");
         return ExitCodes.Ok;
     }
 

@@ -95,8 +95,15 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
         if (_parts.Settings.Join.Count > 0)
         {
-            Ask(_parts.Settings);
+            Join();
             return;
+        }
+
+        if (_restore is not null && _parts.Settings.Members.Count == 1)
+        {
+            _log.Warning(
+                "{0} restores the backup as a cluster of its own. If other machines restore it too, each file must name all members",
+                _parts.Settings.Name);
         }
 
         Take(_bootstrap.Begin());
@@ -146,6 +153,21 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 Unhandled(message);
                 break;
         }
+    }
+
+    /// <summary>The members of the file are asked too: after a repair, those that this node once joined may be gone.</summary>
+    private void Join()
+    {
+        var settings = _parts.Settings;
+        if (_restore is not null)
+        {
+            _restoreAdvice = $"{settings.Name} has a backup to restore, but actorcluster.join tells it to ask a cluster that exists. "
+                + "To restore, take that setting out, and name all members in each file";
+            _log.Warning("{0}", _restoreAdvice);
+            _parts.ShowObstacle(_restoreAdvice);
+        }
+
+        Ask(settings with { Join = [.. settings.Join.Union(ClusterJoin.ToBeAsked(settings, Configuration.None))] });
     }
 
     private void Greet()

@@ -71,7 +71,7 @@ public sealed class RepairSpec
         await RemoveAsync("n3", others);
 
         await RepairAsync(cluster, 0, "n3", "--endpoints", others);
-        await RepairAsync(cluster, 0, "n3", "--endpoints", others);
+        Assert.Contains($" --join {others}", (await RepairAsync(cluster, 0, "n3", "--endpoints", others)).Output.Replace("'", ""));
         node.Start();
         await VotesAsync(others, "n3");
         await HasAllAsync(node);

@@ -160,6 +160,41 @@ public sealed class BootstrapActorSpec : TestKit
     }
 
     [Fact]
+    public async Task A_node_that_joins_also_asks_the_members_of_its_file()
+    {
+        Start(Given.Settings(N1, N2) with { Join = [new HostPort("gone", 1)] });
+
+        await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal(["gone:1", "127.0.0.1:1001"], Assert.Single(_asked).Join.Select(member => member.ToString()));
+    }
+
+    [Fact]
+    public async Task A_node_that_joins_says_that_it_does_not_restore_its_backup()
+    {
+        var folder = await FolderWithBackupAsync();
+
+        Start(Given.Settings(N1) with { DataDirectory = Path.Combine(folder, "n1"), Join = [new HostPort("gone", 1)] });
+
+        await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.Matches("^n1 has a backup to restore.*actorcluster.join", _fault.Failure!.What);
+        Directory.Delete(folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_node_that_restores_alone_warns_that_other_machines_would_be_other_clusters()
+    {
+        var folder = await FolderWithBackupAsync();
+
+        await EventFilter.Warning(contains: "a cluster of its own").ExpectOneAsync(async () =>
+        {
+            Start(Given.Settings(N1) with { DataDirectory = Path.Combine(folder, "n1") });
+            await _journal.ExpectMsgAsync<JournalBegun>(TimeSpan.FromSeconds(30));
+        });
+
+        Directory.Delete(folder, recursive: true);
+    }
+
+    [Fact]
     public async Task Where_the_settings_do_not_fit_together_the_node_stops_and_says_so()
     {
         Start(Given.Settings(N1, N2, N3)).Tell(new BootstrapMessage.Greeting(MemberInfo.Founder(N2), [N1, N2]));
