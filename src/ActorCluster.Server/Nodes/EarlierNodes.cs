@@ -80,7 +80,9 @@ internal sealed class EarlierNodes
             ? $"{name} is a member too; its node runs already"
             : $"{name} is a member too, but its data is not in {directory}: start its node by itself (actorcluster node --help)"),
         .. journals.Keys.Union(Names(recorded)).Where(name => IsRemoved(name) && Directory.Exists(FolderOf(name)))
-            .Select(name => $"{name} was removed from the cluster, and is not started; {FolderOf(name)} can be deleted"),
+            .Select(name => Names(recorded).Contains(name)
+                ? $"{name} was removed from the cluster, and is not started; {FolderOf(name)} can be deleted"
+                : $"{FolderOf(name)} is not named like a member, and is left alone"),
     ];
 
     /// <summary>What people are told of nodes that do not belong together.</summary>

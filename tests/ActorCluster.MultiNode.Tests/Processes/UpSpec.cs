@@ -82,8 +82,15 @@ public sealed class UpSpec : IDisposable
             await n4.StopAsync();
         }
 
+        var copy = Directory.CreateDirectory(Path.Combine(_data, "kept")).FullName;
+        foreach (var part in Directory.GetFiles(Path.Combine(_data, "n1"), "journal.db*"))
+        {
+            File.Copy(part, Path.Combine(copy, Path.GetFileName(part)));
+        }
+
         await using (var up = await UpProcess.ServingAsync(_data))
         {
+            Assert.Contains($"{copy} is not named like a member, and is left alone", up.Output);
             Assert.Contains($"n3 was removed from the cluster, and is not started; {Path.Combine(_data, "n3")} can be deleted", up.Output);
             Assert.Null(await TryGetAsync(n4.Client, "key"));
             await PutAsync(n4.Client, "key", "value");
