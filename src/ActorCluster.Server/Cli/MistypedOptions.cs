@@ -22,6 +22,6 @@ internal static partial class MistypedOptions
                 + $"and is taken as <{argument.Argument.Name}>; if that is meant, put -- before it";
     }
 
-    [GeneratedRegex("^--[A-Za-z][A-Za-z-]*(=|$)")]
+    [GeneratedRegex("^--?[A-Za-z][A-Za-z-]*(=|$)")]
     private static partial Regex LooksLikeOption();
 }

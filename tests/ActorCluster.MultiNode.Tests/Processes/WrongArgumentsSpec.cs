@@ -133,6 +133,7 @@ public sealed class WrongArgumentsSpec
     [InlineData("warning: '--kye=a' is not an option of 'publish', and is taken as <data>", "publish", "t", "--kye=a")]
     [InlineData("warning: '--prefx' is not an option of 'get', and is taken as <key>", "kv", "get", "--prefx")]
     [InlineData("warning: '--tll' is not an option of 'lock', and is taken as <command>", "lock", "a", "--tll", "5", "--", "true")]
+    [InlineData("warning: '-i' is not an option of 'put', and is taken as <value>", "kv", "put", "k", "-i")]
     [InlineData(null, "publish", "t", "--", "--kye=a")]
     [InlineData(null, "publish", "t", "-1")]
     [InlineData(null, "publish", "t", "1", "--type", "--odd")]
