@@ -186,7 +186,7 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
             throw new ReadUnavailableException($"read model {record.Name} is paused {where}; resume it, or ask with consistency local");
         }
 
-        return problem?.ChangeId is not null && !state!.IsRebuilding
+        return problem is { IsLasting: true } && !state!.IsRebuilding
             ? throw new ReadUnavailableException($"read model {record.Name} stands still at this node{cause}")
             : $"is {where}{cause}{(isLeft ? FailedRebuild(state) : "")}";
     }

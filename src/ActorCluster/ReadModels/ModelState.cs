@@ -100,5 +100,8 @@ internal sealed class LaneState
 /// <param name="Control">What was wanted then.</param>
 internal sealed record ProjectionProblem(string Text, string? ChangeId, ModelRecord? Record, ModelControl? Control)
 {
+    /// <summary>A change or the class has failed, not the database: it does not help a query to wait.</summary>
+    public bool IsLasting { get; init; } = ChangeId is not null;
+
     public bool IsAt(ModelRecord? now) => (Record?.Identity, Record?.At.Position) == (now?.Identity, now?.At.Position);
 }

@@ -326,7 +326,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         _failure = (_failure.Times + 1, _time.GetTimestamp(), (Second * seconds) - SharedInterval);
         Dispose();
         var ids = change is null ? null : string.Join(' ', suspects.Select(each => each.Id));
-        State.Problem = new ProjectionProblem(text, ids, State.Record, _control);
+        State.Problem = new ProjectionProblem(text, ids, State.Record, _control) { IsLasting = cause is ProjectionFailedException };
         if (cause is ProjectionException { InnerException: Microsoft.Data.Sqlite.SqliteException })
         {
             // The file was damaged and is gone, with the tables of all read models.

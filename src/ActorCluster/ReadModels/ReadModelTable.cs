@@ -119,7 +119,7 @@ internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, M
             }));
             return null;
         }
-        catch (ProjectionFailedException failure)
+        catch (ProjectionFailedException failure) when (failure.Change is not null)
         {
             return failure;
         }

@@ -101,6 +101,7 @@ public sealed class CarelessClassTests(PostgresServer server)
         bench.Publish("x", "1");
         await node.StepUntilAsync(() => node.State.Word == "failed");
 
+        Assert.Contains("stands still", await node.WhyUnavailableAsync(All));
         Assert.Contains("does not stand still at an event", await node.MoveAsync(ModelMove.Skip));
         isDown = false;
         Assert.Equal("1", await node.SettledAsync(All));
