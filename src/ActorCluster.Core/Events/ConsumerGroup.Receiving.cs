@@ -5,6 +5,7 @@ internal sealed partial class ConsumerGroup
 {
     /// <summary>Bounds the work of one entry of the log. A member that got nothing asks again.</summary>
     private const int MaxScannedAtOnce = 10_000;
+    private const int ShortScanBytes = 16 << 20;
     private const int MaxPeeked = 64;
     private const int HeartbeatsOfSession = 3;
 
@@ -12,6 +13,8 @@ internal sealed partial class ConsumerGroup
     public long DueUnixMs => Members.All.Select(SessionEndOf).Append(Backlog.NextDue?.DueUnixMs ?? long.MaxValue).Min();
 
     private bool CanScan => Backlog.Scanned < topic.Log.Last && Backlog.Count < GroupBacklog.MaxOpen;
+
+    private bool NeedsShortScan => CanScan && topic.Log.IsLargerThan(4 * ShortScanBytes, Backlog.Scanned + 1, MaxScannedAtOnce);
 
     public Rejection? CheckMember(string member) =>
         Options.Webhook is not null && member != Webhook.Member
@@ -52,7 +55,7 @@ internal sealed partial class ConsumerGroup
     {
         if (Members.Find(memberName) is not { } member)
         {
-            return new ReceiveDue(0, 0) { HasEventsOutOfOrder = Backlog.OutOfOrder > 0 };
+            return new ReceiveDue(0, 0) { HasEventsOutOfOrder = Backlog.OutOfOrder > 0, NeedsShortScan = NeedsShortScan };
         }
 
         var heartbeat = Options.Webhook is null ? member.HeardUnixMs + (Options.SessionTimeoutMs / HeartbeatsOfSession) : long.MaxValue;
@@ -64,6 +67,7 @@ internal sealed partial class ConsumerGroup
             HasOneAttempt = Options.MaxAttempts == 1,
             HasDefaultOptions = Options == GroupOptions.Default,
             HasEventsOutOfOrder = Backlog.OutOfOrder > 0,
+            NeedsShortScan = NeedsShortScan,
             ForAnyMember = mayHaveOwn ? 0 : withoutKey,
         };
     }
@@ -146,6 +150,7 @@ internal sealed partial class ConsumerGroup
         HashSet<OpenEvent> followed = [];
         PriorityQueue<OpenEvent, long> followers = new();
         var (bytes, scanEnd) = (0L, Backlog.Scanned + MaxScannedAtOnce);
+        var scanBytesLeft = receive.IsScanShort ? ShortScanBytes : long.MaxValue;
         while (events.Count < receive.MaxEvents && Next() is { } open)
         {
             if (EventOf(open.Offset, open.Copy) is not { } found)
@@ -183,9 +188,11 @@ internal sealed partial class ConsumerGroup
                 return followers.Dequeue();
             }
 
-            while (ready is null && CanScan && Backlog.Scanned < scanEnd)
+            while (ready is null && CanScan && Backlog.Scanned < scanEnd && scanBytesLeft > 0)
             {
-                var added = new OpenEvent(Backlog.Scanned + 1, GroupMembers.HashOf(topic.Log[Backlog.Scanned + 1].Key));
+                var scanned = topic.Log[Backlog.Scanned + 1];
+                scanBytesLeft -= EventChunk.SizeOf(scanned);
+                var added = new OpenEvent(Backlog.Scanned + 1, GroupMembers.HashOf(scanned.Key));
                 Backlog.Add(added);
                 ready = added.Previous is { } previous && followed.Contains(previous) ? added : Backlog.ReadyFor(member);
             }

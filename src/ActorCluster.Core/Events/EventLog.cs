@@ -49,6 +49,24 @@ internal sealed class EventLog(EventArchive archive)
 
     public Event? Find(long offset) => offset >= First && offset <= Last ? this[offset] : null;
 
+    /// <summary>Whether some events have more than so many bytes. It reads no file, and counts chunks and the tail whole.</summary>
+    public bool IsLargerThan(long bytes, long from, int count)
+    {
+        if (Bytes <= bytes)
+        {
+            return false;
+        }
+
+        bytes -= TailFirst < from + count ? _tailBytes : 0;
+        var at = FirstChunkWith(from, static chunk => chunk.Last);
+        for (; bytes >= 0 && at < _chunks.Count && _chunks[at].First < from + count; at++)
+        {
+            bytes -= _chunks[at].Bytes;
+        }
+
+        return bytes < 0;
+    }
+
     public void Append(Event next)
     {
         // Before the event is added: live readers find the newest one without decoding a chunk.

@@ -36,6 +36,9 @@ public sealed record ReceiveEvents(string Topic, string Group, string Member, in
     /// <summary>At most one event of each key, so that all can be processed at the same time.</summary>
     public bool OnePerKey { get; init; }
 
+    /// <summary>Limits the search for free events in bytes too. Entries of earlier releases limit only their number.</summary>
+    public bool IsScanShort { get; init; }
+
     /// <summary>The member has restarted or lost an answer: what it holds is handed out again, in a new generation.</summary>
     public bool Rejoin { get; init; }
 

@@ -87,6 +87,9 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
     /// <summary>A redriven event waits behind later events of its key.</summary>
     public bool HasEventsOutOfOrder { get; init; }
 
+    /// <summary>Without <see cref="ReceiveEvents.IsScanShort"/>, one entry might read so much that all other requests wait.</summary>
+    public bool NeedsShortScan { get; init; }
+
     /// <summary>If there are only events without a key for the member: how many. Any other member may take them first.</summary>
     public int ForAnyMember { get; init; }
 }

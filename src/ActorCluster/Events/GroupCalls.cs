@@ -12,7 +12,10 @@ internal sealed class GroupCalls(
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
+    private static readonly TimeSpan AskForUpgradeAfter = TimeSpan.FromSeconds(30);
+
     private readonly KeylessReceives _keyless = new();
+    private long _shortScanRefusedAt;
 
     public TimeProvider Time => time;
 
@@ -99,8 +102,8 @@ internal sealed class GroupCalls(
             {
                 // Never twice in a row: asking also keeps a member in its group.
                 var received = due.ForAnyMember > 0 && !mustAsk && !hasYielded
-                    ? await _keyless.AskAsync((receive.Topic, receive.Group), due.ForAnyMember, TakeAsync)
-                    : await TakeAsync();
+                    ? await _keyless.AskAsync((receive.Topic, receive.Group), due.ForAnyMember, () => TakeAsync(due))
+                    : await TakeAsync(due);
                 hasYielded = received is null;
                 if (received is not null && (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0)))
                 {
@@ -130,7 +133,11 @@ internal sealed class GroupCalls(
             receive = receive with { Rejoin = false, CreateAt = null };
         }
 
-        async Task<Received> TakeAsync() => TopicChangeTranslation.ToCore((await ExecuteAsync([receive], cancellationToken)).Received);
+        async Task<Received> TakeAsync(ReceiveDue due)
+        {
+            var result = due.NeedsShortScan ? await TryShortScanAsync(receive, cancellationToken) : null;
+            return TopicChangeTranslation.ToCore((result ?? await ExecuteAsync([receive], cancellationToken)).Received);
+        }
     }
 
     /// <summary>Repeats a call after passing failures. The call is told whether an earlier attempt may have taken effect.</summary>
@@ -148,6 +155,25 @@ internal sealed class GroupCalls(
                 await Task.Delay(RetryPause, time, cancellationToken);
             }
         }
+    }
+
+    /// <returns>Null while a member runs a release that cannot apply it.</returns>
+    private async Task<Machine.Wire.OperationResult?> TryShortScanAsync(ReceiveEvents receive, CancellationToken cancellationToken)
+    {
+        if (Volatile.Read(ref _shortScanRefusedAt) is not 0 and var at && time.GetElapsedTime(at) < AskForUpgradeAfter)
+        {
+            return null;
+        }
+
+        var operation = LogFormat.OperationOf(LogFormat.ShortScanKind, TopicChangeTranslation.ToWire(receive));
+        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operation), cancellationToken);
+        if (answer.Failure?.Message.StartsWith(LogFormat.Refusal, StringComparison.Ordinal) is true)
+        {
+            Volatile.Write(ref _shortScanRefusedAt, time.GetTimestamp());
+            return null;
+        }
+
+        return answer.EnsureSuccess().Results[0];
     }
 
     /// <summary>The rules do not know the node's setting, which counts for a group without options.</summary>

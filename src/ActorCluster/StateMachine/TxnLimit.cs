@@ -1,6 +1,7 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 
@@ -50,19 +51,6 @@ internal sealed class TxnLimit(int maxOperations, Func<ReadOnlyMemory<byte>, Can
         return false;
     }
 
-    /// <summary>The kind has no name in machine.proto, so that no client can send it. The parser keeps it as an unknown field.</summary>
-    private static Operation AsLong(TxnRequest txn)
-    {
-        using var bytes = new MemoryStream();
-        using (var writer = new CodedOutputStream(bytes, leaveOpen: true))
-        {
-            writer.WriteTag(LogFormat.LongTxnKind, WireFormat.WireType.LengthDelimited);
-            writer.WriteMessage(txn);
-        }
-
-        return Operation.Parser.ParseFrom(bytes.ToArray());
-    }
-
     private Failure? Admit(ref ReadOnlyMemory<byte> command)
     {
         var wire = Command.Parser.ParseFrom(command.Span);
@@ -85,7 +73,7 @@ internal sealed class TxnLimit(int maxOperations, Func<ReadOnlyMemory<byte>, Can
 
             if (KvRules.Check(txn) is not null)
             {
-                (wire.Operations[i], hasLong) = (AsLong(request), true);
+                (wire.Operations[i], hasLong) = (LogFormat.OperationOf(LogFormat.LongTxnKind, request), true);
             }
         }
 

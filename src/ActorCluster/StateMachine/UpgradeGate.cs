@@ -41,7 +41,7 @@ internal sealed class UpgradeGate(
             var older = (await asked.WaitAsync(token)).Where(member => member.Value < needed).Select(member => member.Key).ToList();
             if (older.Count > 0)
             {
-                var reason = $"this needs a later release at {string.Join(", ", older)}: upgrade first";
+                var reason = $"{LogFormat.Refusal} {string.Join(", ", older)}: upgrade first";
                 return Failures.Of(Failure.Types.Code.Unavailable, reason);
             }
         }

@@ -1,4 +1,6 @@
-namespace ActorCluster.StateMachine;
+using Google.Protobuf;
+
+namespace ActorCluster.Machine;
 
 /// <summary>
 /// Which release can apply a command. A release that adds a kind of operation raises <see cref="Known"/>. A new meaning always needs a new
@@ -15,11 +17,33 @@ internal static class LogFormat
     /// <summary>Adds <see cref="LongTxnKind"/>.</summary>
     public const int LongTxns = 3;
 
-    /// <summary>The latest format that this release can apply.</summary>
-    public const int Known = LongTxns;
+    /// <summary>Adds <see cref="ShortScanKind"/>.</summary>
+    public const int ShortScans = 4;
 
-    /// <summary>The kind of operation of a transaction that <see cref="TxnLimit"/> has admitted with more than 128 operations.</summary>
+    /// <summary>The latest format that this release can apply.</summary>
+    public const int Known = ShortScans;
+
+    /// <summary>The kind of operation of a transaction that was admitted with more than 128 operations.</summary>
     public const int LongTxnKind = 1500;
+
+    /// <summary>The kind of operation of a receive with <see cref="Core.Events.ReceiveEvents.IsScanShort"/>.</summary>
+    public const int ShortScanKind = 1501;
+
+    /// <summary>Begins the refusal of a command that a member could not apply.</summary>
+    public const string Refusal = "this needs a later release at";
+
+    /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
+    public static Wire.Operation OperationOf(int kind, IMessage content)
+    {
+        using var bytes = new MemoryStream();
+        using (var writer = new CodedOutputStream(bytes, leaveOpen: true))
+        {
+            writer.WriteTag(kind, WireFormat.WireType.LengthDelimited);
+            writer.WriteMessage(content);
+        }
+
+        return Wire.Operation.Parser.ParseFrom(bytes.ToArray());
+    }
 
     /// <summary>The lowest format that has all operations of a command; null if the bytes are cut off or no protobuf.</summary>
     public static int? NeededBy(ReadOnlyMemory<byte> command)
@@ -29,7 +53,7 @@ internal static class LogFormat
             var needed = First;
             for (var fields = new WireReader(command); fields.Next();)
             {
-                if (fields.Field != Machine.Wire.Command.OperationsFieldNumber)
+                if (fields.Field != Wire.Command.OperationsFieldNumber)
                 {
                     fields.Skip();
                     continue;
@@ -51,11 +75,12 @@ internal static class LogFormat
 
     private static int OfKind(int kind) => kind switch
     {
-        Machine.Wire.Operation.ActorsFieldNumber => Actors,
+        Wire.Operation.ActorsFieldNumber => Actors,
         LongTxnKind => LongTxns,
+        ShortScanKind => ShortScans,
 
         // Later releases number their kinds here, so that this one can tell them from a caller's mistake.
-        > LongTxnKind and < 2000 => Known + 1,
+        > ShortScanKind and < 2000 => Known + 1,
         _ => First,
     };
 }
