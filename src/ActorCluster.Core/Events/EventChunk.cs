@@ -13,6 +13,9 @@ public interface IEventFile
 
     /// <summary>Keeps the file readable until the result is disposed, even if it is deleted.</summary>
     IDisposable Hold();
+
+    /// <summary>Whether a read has thrown this because of the disk.</summary>
+    bool IsReadFailure(Exception cause) => false;
 }
 
 /// <summary>Where a chunk is on disk.</summary>

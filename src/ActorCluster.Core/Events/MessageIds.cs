@@ -9,6 +9,9 @@ internal sealed class MessageIds
     /// <summary>When the last one was seen; null if none is remembered.</summary>
     public long? NewestUnixMs { get; private set; }
 
+    /// <summary>Through when IDs are next worth an entry of the log that forgets them: a minute of them at a time.</summary>
+    public long? NextToForgetUnixMs => _byAge.TryPeek(out var oldest) ? Math.Min(NewestUnixMs!.Value, oldest.AtUnixMs + 60_000) : null;
+
     public SeenId[] ToArray() => [.. _byAge];
 
     /// <summary>The offset of the event with this ID, if it was published after a time.</summary>

@@ -49,7 +49,7 @@ internal sealed class Topic(string name, EventStore store)
     /// <summary>When <see cref="Maintain"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
     public long DueUnixMs => Math.Min(
         _groups.IsEmpty ? long.MaxValue : _groups.Values.Min(group => group.DueUnixMs),
-        Math.Min(ExpiresUnixMs, (Ids.NewestUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue));
+        Math.Min(ExpiresAtLatestUnixMs(), (Ids.NextToForgetUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue));
 
     private long ExpiresUnixMs => Options.MaxAgeMs > 0 && Log.First <= Log.Last ? Log.OldestUnixMs + Options.MaxAgeMs : long.MaxValue;
 
@@ -159,6 +159,19 @@ internal sealed class Topic(string name, EventStore store)
     }
 
     public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. _groups.Keys], Options);
+
+    /// <summary>One damaged file must not hide the duties of all topics. Retention meets the damage once the whole chunk is due.</summary>
+    private long ExpiresAtLatestUnixMs()
+    {
+        try
+        {
+            return ExpiresUnixMs;
+        }
+        catch (Exception cause) when (Log.Chunks is [{ Place.File: var file }, ..] && file.IsReadFailure(cause))
+        {
+            return Log.Chunks[0].LastAtUnixMs + Options.MaxAgeMs;
+        }
+    }
 
     /// <summary>The lowest position of all groups; 0 while it is known to be before the first event.</summary>
     private long ConsumedThrough()

@@ -48,6 +48,8 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
         return content.Length == length && SHA256.HashData(content).AsSpan().StartsWith(hash);
     }
 
+    public bool IsReadFailure(Exception cause) => cause is IOException or UnauthorizedAccessException;
+
     public IDisposable Hold()
     {
         lock (_gate)

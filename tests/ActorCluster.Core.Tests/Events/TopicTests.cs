@@ -104,6 +104,23 @@ public sealed class TopicTests
     }
 
     [Fact]
+    public void Expired_message_IDs_are_due_to_be_forgotten_while_later_ones_are_not()
+    {
+        const long Day = 86_400_000;
+        _bus.Do(new ConfigureTopic("t", new() { DuplicateWindowMs = 7 * Day }));
+        PublishIds("old");
+        _bus.Now += 5 * Day;
+        PublishIds("new");
+        _bus.Do(new ConfigureTopic("t", new() { DuplicateWindowMs = Day }));
+
+        Assert.InRange(Due(), 0, _bus.Now);
+        _bus.Do(new MaintainTopic("t"));
+        Assert.Equal(_bus.Now + Day, Due());
+
+        long Due() => Assert.Single(_bus.Ask<TopicDuties>(new TopicDutiesQuery()).Maintenance).AtUnixMs;
+    }
+
+    [Fact]
     public void A_deleted_topic_does_not_use_its_offsets_again()
     {
         PublishIds("a", "b");

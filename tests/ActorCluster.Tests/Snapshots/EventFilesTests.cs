@@ -135,6 +135,18 @@ public sealed class EventFilesTests
     }
 
     [Fact]
+    public void A_damaged_file_does_not_hide_the_duties_of_the_leader()
+    {
+        Apply(new ConfigureTopic("t", new() { MaxAgeMs = 1000 }));
+        Publish("t");
+        var published = _state.NowUnixMs;
+        var restarted = new SnapshotFiles(_folder).Load(Snapshot()).State;
+        _folder.Create(EventNames.Single()).Write([1]);
+
+        Assert.Equal([("t", published + 1000)], ((TopicDuties)restarted.Ask(new TopicDutiesQuery()).Result!).Maintenance);
+    }
+
+    [Fact]
     public void The_whole_state_can_be_streamed_while_its_files_are_deleted()
     {
         Publish("t");
