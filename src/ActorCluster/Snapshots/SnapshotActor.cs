@@ -18,6 +18,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     private readonly SnapshotFiles _files = new(folder);
     private readonly EventFiles _events = new(folder);
     private readonly List<SnapshotId> _whole = [];
+
+    // Since this member's own last snapshot. If each transfer read all files again, it might never catch up with a large store.
+    private readonly HashSet<string> _checked = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private (SnapshotId Id, Configuration At, long EventBytes, SnapshotPart Part)? _writing;
     private (SnapshotInfo Info, SnapshotReceiver Part)? _receiving;
@@ -185,6 +188,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         if (Try($"{writing.Id} cannot be written", () => written = writing.Part.Complete(writing.Id, writing.At)))
         {
             _writing = null;
+            _checked.Clear();
             NowWhole(written!.Id);
             Context.Parent.Tell(new SnapshotMessage.Written(written with { Size = written.Size + writing.EventBytes }));
         }
@@ -205,7 +209,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 GiveUpReceiving();
 
                 // An abandoned transfer from another leader has left other event files, which may fill the disk.
-                _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot) { OnManifest = PruneEvents });
+                _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot) { OnManifest = PruneEvents, Checked = _checked });
             }
 
             if (_receiving is { } receiving && receiving.Info.IsSameFile(chunk.Snapshot))
@@ -227,8 +231,12 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     private void PruneEvents(IReadOnlyList<EventFile> receiving) =>
         Try("files of removed events could not be deleted", () => _events.Prune(receiving));
 
-    private Input.SnapshotSkipped? SkippedAfter(StoreChunk chunk) =>
-        _receiving is var (info, part) && part.Length > chunk.Offset + chunk.Data.Length ? new(info, part.Length) : null;
+    /// <summary>A transfer that has failed skips to its last piece, which ends it.</summary>
+    private Input.SnapshotSkipped? SkippedAfter(StoreChunk chunk) => _receiving switch
+    {
+        null => chunk.IsLast ? null : new(chunk.Snapshot, chunk.Snapshot.Size),
+        var (info, part) => part.Length > chunk.Offset + chunk.Data.Length ? new(info, part.Length) : null,
+    };
 
     private bool CompleteReceived(SnapshotInfo info)
     {

@@ -26,6 +26,9 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
     /// <summary>Is told the event files once the manifest has come, before anything is written.</summary>
     public Action<IReadOnlyList<EventFile>>? OnManifest { get; init; }
 
+    /// <summary>The names of event files whose hashes earlier transfers have checked. This one adds to them.</summary>
+    public HashSet<string> Checked { get; init; } = [];
+
     /// <summary>Stores what is new of a piece, and skips the next event files if they are here. It ignores a piece after a gap.</summary>
     /// <exception cref="IOException">The disk fails, or the bytes are damaged.</exception>
     public void Take(long offset, ReadOnlySpan<byte> bytes)
@@ -98,7 +101,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
         try
         {
             using var content = folder.Open(file.Name);
-            return file.Matches(content);
+            return Checked.Contains(file.Name) ? content.Length == file.Length : file.Matches(content) && Checked.Add(file.Name);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
@@ -125,6 +128,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
                     throw new IOException($"{expected.Name} is damaged at the member that sends it");
                 }
 
+                Checked.Add(expected.Name);
                 _completed++;
             }
         }

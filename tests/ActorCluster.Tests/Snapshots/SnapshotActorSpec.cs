@@ -236,6 +236,41 @@ public sealed class SnapshotActorSpec : TestKit
     }
 
     [Fact]
+    public void The_rest_of_a_transfer_that_cannot_be_stored_is_not_asked_for()
+    {
+        var info = Write(State(3), 9);
+        var bytes = File.ReadAllBytes(Path.Combine(_path, "9-2.snapshot"));
+
+        Start(new SeededFolder("n2") { WritesUntilFailure = 0 })
+            .Tell(new SnapshotMessage.Store(new StoreChunk(info, 0, bytes.AsMemory(0, 100)), []), TestActor);
+
+        Assert.Equal(new Input.SnapshotSkipped(info, info.Size), ExpectMsg<SnapshotMessage.Stored>().Skipped);
+    }
+
+    [Fact]
+    public void A_member_that_catches_up_reads_each_of_its_event_files_once_until_its_own_next_snapshot()
+    {
+        var info = Write(State(3), 9);
+        using var part = new EventFilePart(new DiskFolder(_path), "received");
+        part.Append(new byte[100]);
+        var file = part.Complete();
+        var manifest = EventManifest.Encode([file]);
+        var piece = new StoreChunk(info with { Id = new SnapshotId(Id(2, 20)), Size = manifest.Length + file.Length }, 0, manifest);
+
+        Assert.True(IsSkipped());
+        File.WriteAllText(Path.Combine(_path, file.Name), new string('x', (int)file.Length));
+        Assert.True(IsSkipped());
+        Write(State(3), 10);
+        Assert.False(IsSkipped());
+
+        bool IsSkipped()
+        {
+            _files.Tell(new SnapshotMessage.Store(piece, []), TestActor);
+            return ExpectMsg<SnapshotMessage.Stored>().Skipped is not null;
+        }
+    }
+
+    [Fact]
     public void Where_the_disk_is_full_it_is_given_up_and_the_next_one_is_written()
     {
         var folder = new SeededFolder("n1") { WritesUntilFailure = 1 };
