@@ -19,13 +19,13 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
 {
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
 
+    private readonly SemaphoreSlim _turn = new(1);
+
     public override async Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context)
     {
-        var (state, _) = await ReadAsync(context);
-        RequireLoginOfRoot(state.Users.Values);
         var key = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(AuthRules.TokenKeyBytes));
         var change = new ChangeAuth { Kind = Kind.Enable, TokenKey = key };
-        await ChangeAsync(change, context);
+        await ChangeKeepingRootAsync(change, context);
 
         // An open node does not ask the leader. The second entry changes nothing, and tells the followers that the first is committed.
         return new() { Header = await ChangeAsync(change, context) };
@@ -75,11 +75,8 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         return new() { Header = header, Users = { state.Users.Keys } };
     }
 
-    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context)
-    {
-        await RequireOtherRootAsync(request.Name, context);
-        return new() { Header = await ChangeAsync(new() { Kind = Kind.DeleteUser, User = request.Name }, context) };
-    }
+    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeKeepingRootAsync(new() { Kind = Kind.DeleteUser, User = request.Name }, context) };
 
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
@@ -100,8 +97,9 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
 
     public override async Task<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, ServerCallContext context)
     {
-        await (request.Role == AuthState.Root ? RequireOtherRootAsync(request.Name, context) : Task.CompletedTask);
-        return new() { Header = await ChangeAsync(new() { Kind = Kind.RevokeRole, User = request.Name, Role = request.Role }, context) };
+        var change = new ChangeAuth { Kind = Kind.RevokeRole, User = request.Name, Role = request.Role };
+        var changing = request.Role == AuthState.Root ? ChangeKeepingRootAsync(change, context) : ChangeAsync(change, context);
+        return new() { Header = await changing };
     }
 
     public override async Task<AuthRoleAddResponse> RoleAdd(AuthRoleAddRequest request, ServerCallContext context) =>
@@ -152,13 +150,27 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         return (node.View.Auth.Current.State, node.Header(answer));
     }
 
-    /// <summary>The rules keep the user root, who may have no password.</summary>
-    private async Task RequireOtherRootAsync(string user, ServerCallContext context)
+    /// <summary>The rules keep only the user root, who may have no password. Each check must see the change before it.</summary>
+    private async Task<ResponseHeader> ChangeKeepingRootAsync(ChangeAuth change, ServerCallContext context)
     {
-        if (user != AuthState.Root && (await ReadAsync(context)).State is { IsEnabled: true } state
-            && state.Users.TryGetValue(user, out var leaving) && leaving.Roles.Contains(AuthState.Root))
+        await ReadAsync(context); // Without a majority all callers fail here together, and not one after the other.
+        await _turn.WaitAsync(context.CancellationToken);
+        try
         {
-            RequireLoginOfRoot(state.Users.Where(each => each.Key != user).Select(each => each.Value));
+            var (state, _) = await ReadAsync(context);
+            if (change.Kind == Kind.Enable || (state.IsEnabled && change.User != AuthState.Root
+                && state.Users.TryGetValue(change.User, out var leaving) && leaving.Roles.Contains(AuthState.Root)))
+            {
+                RequireLoginOfRoot(state.Users.Where(each => each.Key != change.User).Select(each => each.Value));
+            }
+
+            // A caller who gives up must not free the turn.
+            var answer = await node.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), CancellationToken.None);
+            return node.Header(answer.EnsureSuccess());
+        }
+        finally
+        {
+            _turn.Release();
         }
     }
 

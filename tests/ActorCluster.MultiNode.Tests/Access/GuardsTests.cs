@@ -272,6 +272,27 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     public async Task Other_spellings_of_a_request_need_a_login_too(string path, string contentType) =>
         Assert.Matches("user name is empty|unauthenticated", await guarded.CallAsync(path, new AuthUserListRequest(), null, contentType));
 
+    [Fact]
+    public async Task One_of_two_roots_with_a_password_stays_if_both_are_deleted_at_once()
+    {
+        await using var served = await ServedNode.AloneAsync("actorcluster.auth.bcrypt-cost = 4");
+        await served.Node.ChangeAsync(new() { Kind = Kind.AddUser, User = "root" });
+        string[] users = [await served.Node.AddUserAsync("ann"), await served.Node.AddUserAsync("bob")];
+        foreach (var user in users.Append("root"))
+        {
+            await served.Node.ChangeAsync(new() { Kind = Kind.GrantRole, User = user, Role = "root" });
+        }
+
+        await served.Node.EnableAuthAsync();
+        using var channel = GrpcChannel.ForAddress($"http://{served.Client}");
+        var auth = new Rpc.Auth.AuthClient(channel);
+
+        await Assert.ThrowsAsync<RpcException>(() => Task.WhenAll(users.Select(
+            user => auth.UserDeleteAsync(new() { Name = user }, new Metadata { { "token", served.Node.TokenOf(user) } }).ResponseAsync)));
+
+        Assert.Single(users, served.Node.View.Auth.Current.State.Users.ContainsKey);
+    }
+
     [Theory]
     [InlineData("cross-site", "https://other.example", true)]
     [InlineData("same-site", "http://127.0.0.1:1", true)]
