@@ -46,8 +46,10 @@ internal static class MemberRepair
                 (gone, staysLearner) = (member.ID, member is { IsLearner: true, IsToVote: false });
                 await client.RemoveMemberAsync(member.ID, cancellation);
             }
-            catch (GrpcException e) when (e.Code == GrpcStatusCode.Unavailable && !patience.IsCancellationRequested)
+            catch (GrpcException e) when (
+                e.Code is GrpcStatusCode.Unavailable or GrpcStatusCode.NotFound && !patience.IsCancellationRequested)
             {
+                // Not found: an earlier attempt, whose answer was lost, has removed it meanwhile.
                 await Task.Delay(Pause, cancellation);
             }
         }

@@ -61,7 +61,7 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
                     MemberAddResponse.Parser,
                     cancellation);
             }
-            catch (GrpcException e) when (e.Code == GrpcStatusCode.Unavailable)
+            catch (GrpcException e) when (e.Code is GrpcStatusCode.Unavailable or GrpcStatusCode.NotFound)
             {
                 log.Info("{0} waits for a member of {1} that knows who the members are: {2}", settings.Name, string.Join(", ", settings.Join), e.Detail ?? e.Message);
             }

@@ -33,6 +33,29 @@ public sealed class NamelessMemberTests
         Assert.Equal(2, cluster.Calls.Count(call => call.EndsWith("MemberAdd", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_is_added_although_an_earlier_request_has_removed_it_first(bool isRepair)
+    {
+        var settings = NodeSettings.Read(HoconFile.Parse(ServedNode.Member("n4")), new("n4"));
+        var voter = new Member { ID = 1, Name = "n1" };
+        var old = new Member { ID = 7, Name = isRepair ? "n4" : "", IsLearner = true, PeerURLs = { $"http://{settings.Self.Remoting}" } };
+        await using var cluster = await ScriptedNode.StartAsync(
+            Answer(new MemberListResponse { Members = { voter, old } }),
+            ScriptedNode.Refuse(5, "etcdserver: member not found"),
+            Answer(new MemberListResponse { Members = { voter } }),
+            Answer(new MemberAddResponse()),
+            Answer(new MemberListResponse { Members = { voter, new Member(old) { Name = "n4" } } }));
+        Assert.True(HostPort.TryParse(cluster.Address, out var address));
+
+        await (isRepair
+            ? (Task)Server.Nodes.MemberRepair.AdmitAgainAsync(settings, [cluster.Address], new(null), default)
+            : new ClusterLookup(Akka.Event.NoLogger.Instance).MembersAsync(settings with { Join = [address] }, default));
+
+        Assert.Single(cluster.Calls, call => call.EndsWith("MemberAdd", StringComparison.Ordinal));
+    }
+
     private static Func<HttpContext, Task> Answer(IMessage message) => async context =>
     {
         context.Response.ContentType = "application/grpc";
