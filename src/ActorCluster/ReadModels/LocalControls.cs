@@ -92,7 +92,7 @@ internal sealed class LocalControls(ReadModelParts parts)
         var refusal = move switch
         {
             ModelMove.Pause or ModelMove.Resume when known.Cluster != parts.Owner => ProjectionLane.Foreign,
-            ModelMove.Skip when failed is null => "it does not stand still at an event",
+            ModelMove.Skip when failed is null || changeId == "" => "it does not stand still at an event",
             ModelMove.Skip when changeId is not null && failed != changeId => "another member stands still at an earlier event",
             ModelMove.Rebuild when await SourceLoss.Of(state.Model).DescribeAsync(parts) is { } lost =>
                 $"{lost}, so new tables would lack what those have added; force the rebuild to go on",

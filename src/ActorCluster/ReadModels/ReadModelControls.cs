@@ -135,8 +135,11 @@ public sealed class ReadModelControls
     {
         var peers = AskPeersAsync(question, MoveWithin, cancellation);
         var own = await new LocalControls(_parts).AnswerAsync(question).WaitAsync(cancellation);
-        return (await peers).Select(peer => peer.Answer).Append(own).Select(answer => answer?.Failed).OfType<FailedChange>()
-            .MinBy(failed => failed.Position)?.Id;
+        var answers = (await peers).Select(peer => peer.Answer).Append(own).OfType<ModelAnswer>().ToList();
+
+        // An earlier release names no change. If none has failed at all, one that fails from now on is not meant.
+        return answers.Select(answer => answer.Failed).OfType<FailedChange>().MinBy(failed => failed.Position)?.Id
+            ?? (answers.Exists(answer => answer.Models.Any(model => model.Problem is not null)) ? null : "");
     }
 
     private async Task<ModelAnswer?> AskAsync(Address? member, ModelQuestion question, TimeSpan within, CancellationToken cancellation)
