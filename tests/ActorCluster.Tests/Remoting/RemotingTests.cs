@@ -192,6 +192,10 @@ public sealed class RemotingTests() : TransportTestKit("maximum-frame-size = 640
         await AwaitAssertAsync(async () => Assert.Equal("hello", await AskAsync(address, "hello", TimeSpan.FromSeconds(1))), Patience);
     }
 
+    [Fact]
+    public void Remoting_takes_years_of_silence_to_quarantine_a_peer() =>
+        Assert.InRange(new RemoteSettings(Sys.Settings.Config).QuarantineSilentSystemTimeout.TotalDays, 3000, 4000);
+
     /// <summary>Returns when this system has taken or refused the connection.</summary>
     private async Task CallAsync(ActorSystem caller)
     {
