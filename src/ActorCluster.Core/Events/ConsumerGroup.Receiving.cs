@@ -7,6 +7,7 @@ internal sealed partial class ConsumerGroup
     private const int MaxScannedAtOnce = 10_000;
     private const int ShortScanBytes = 16 << 20;
     private const int MaxPeeked = 64;
+    private const int MaxPeekedBytes = 4 << 20;
     private const int HeartbeatsOfSession = 3;
 
     /// <summary>When <see cref="Expire"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
@@ -15,6 +16,10 @@ internal sealed partial class ConsumerGroup
     private bool CanScan => Backlog.Scanned < topic.Log.Last && Backlog.Count < GroupBacklog.MaxOpen;
 
     private bool NeedsShortScan => CanScan && topic.Log.IsLargerThan(4 * ShortScanBytes, Backlog.Scanned + 1, MaxScannedAtOnce);
+
+    /// <summary>Each waiting member peeks at the new events. If they are many or large, one entry that scans them all costs less.</summary>
+    private bool IsTooMuchToPeek =>
+        topic.Log.Last - Backlog.Scanned > MaxPeeked || topic.Log.IsLargerThan(MaxPeekedBytes, Backlog.Scanned + 1, MaxPeeked);
 
     public Rejection? CheckMember(string member) =>
         Options.Webhook is not null && member != Webhook.Member
@@ -75,7 +80,7 @@ internal sealed partial class ConsumerGroup
     private bool MayHaveOwnEvents(GroupMember member, out int withoutKey)
     {
         withoutKey = Backlog.ReadyWithoutKey;
-        if (member.Ready.Count > 0 || (CanScan && topic.Log.Last - Backlog.Scanned > MaxPeeked))
+        if (member.Ready.Count > 0 || (CanScan && IsTooMuchToPeek))
         {
             return true;
         }

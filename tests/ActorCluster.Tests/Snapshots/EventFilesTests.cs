@@ -147,6 +147,17 @@ public sealed class EventFilesTests
     }
 
     [Fact]
+    public void Asking_whether_a_member_has_work_reads_no_large_events()
+    {
+        Apply(new ReceiveEvents("t", "g", "m", 1));
+        Apply(new Publish("t", [.. Enumerable.Repeat(new NewEvent("", "", new byte[1_000_000]), 6)]));
+        Snapshot();
+        _folder.Create(EventNames.Single()).Write([1]);
+
+        Assert.Equal(0, ((ReceiveDue)_state.Ask(new ReceiveDueQuery("t", "g", "m")).Result!).AtUnixMs);
+    }
+
+    [Fact]
     public void The_whole_state_can_be_streamed_while_its_files_are_deleted()
     {
         Publish("t");
