@@ -6,7 +6,8 @@ namespace ActorCluster.StateMachine;
 
 /// <summary>
 /// Keeps commands of a new <see cref="LogFormat"/> out of the log while a member runs a release that cannot apply them. The gate opens for
-/// a format once no member is known to be older. A silent member counts with its last answer, and not at all if it has never answered.
+/// a format once no member is known to be older. A silent member counts with its last answer. If it has never answered, it holds back only
+/// the commands that nodes write unasked: it may be an older member that is down in the middle of an upgrade.
 /// </summary>
 /// <param name="others">The other members, once this node is in touch with a majority.</param>
 /// <param name="formatOf">Asks a member; null if it does not answer.</param>
@@ -38,7 +39,9 @@ internal sealed class UpgradeGate(
 
         try
         {
-            var older = (await asked.WaitAsync(token)).Where(member => member.Value < needed).Select(member => member.Key).ToList();
+            var ifSilent = needed == LogFormat.ShortScans ? LogFormat.First : needed;
+            var formats = await asked.WaitAsync(token);
+            var older = formats.Where(member => (member.Value ?? ifSilent) < needed).Select(member => member.Key).ToList();
             if (older.Count > 0)
             {
                 var reason = $"{LogFormat.Refusal} {string.Join(", ", older)}: upgrade first";

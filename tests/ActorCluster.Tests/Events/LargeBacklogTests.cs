@@ -16,8 +16,9 @@ public sealed class LargeBacklogTests : TestKit
     [Theory]
     [InlineData(140, LogFormat.ShortScans, 6)]
     [InlineData(140, LogFormat.LongTxns, 1)]
+    [InlineData(140, null, 1)]
     [InlineData(40, LogFormat.ShortScans, 1)]
-    public async Task A_large_backlog_is_searched_in_short_entries_once_all_members_can(int megabytes, int formatOfPeer, int entries)
+    public async Task A_large_backlog_is_searched_in_short_entries_once_all_members_can(int megabytes, int? formatOfPeer, int entries)
     {
         var replica = new FakeReplica(Sys);
         var settings = new EventSettings(TimeSpan.FromMinutes(10), MaxFetchEvents: 100, MaxFetchBytes: 1000);
@@ -37,10 +38,10 @@ public sealed class LargeBacklogTests : TestKit
         Assert.Equal(("free", entries), (Assert.Single(received.Events).Event.Key, replica.Commands - before));
     }
 
-    private sealed class Gated(IReplica replica, int formatOfPeer) : IReplica
+    private sealed class Gated(IReplica replica, int? formatOfPeer) : IReplica
     {
         private readonly UpgradeGate _gate = new(
-            () => Task.FromResult<IEnumerable<NodeId>>([new("n2")]), _ => Task.FromResult<int?>(formatOfPeer), replica.ExecuteAsync);
+            () => Task.FromResult<IEnumerable<NodeId>>([new("n2")]), _ => Task.FromResult(formatOfPeer), replica.ExecuteAsync);
 
         public NodeId Name => replica.Name;
 
