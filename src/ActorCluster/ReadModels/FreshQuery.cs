@@ -29,7 +29,7 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
         _began = _progress.Time.GetTimestamp();
         foreach (var state in _progress.Models)
         {
-            await WaitAsync(new Obstacle(state.Model.Name, () => Task.FromResult(WhyStarting(state))));
+            await WaitAsync(new Obstacle(state.Model.Name, () => Task.FromResult(IsBlocked(state) ? null : WhyStarting(state))));
         }
 
         for (var attempt = 0; ; attempt++)
@@ -58,13 +58,16 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
     private static bool IsOutdated(ModelState state) => state is { Next.Problem: null, Control: { IsPaused: false } control }
         && state.Live.Record is { } live && live.Declaration.Hash != control.Declaration.Hash;
 
+    /// <summary>A class that does not return from a call holds up only the queries that name an unknown table.</summary>
+    private static bool IsBlocked(ModelState state) => state.Model is ProjectionClass { Progress.IsBlocked: true };
+
     private bool IsInItsWay(List<string> foreignTables, ModelState state) =>
         state.Model is Settings.ReadModelSettings declared && foreignTables.Contains(declared.Table.ToLowerInvariant(), TableNames);
 
     /// <summary>A read model that has reached its database, and cannot make its tables there, must not hold up queries of others.</summary>
     private string? WhyStarting(ModelState state) => state switch
     {
-        { Live.Record: not null } or { Model: ProjectionClass { Progress.IsBlocked: true } } => null,
+        { Live.Record: not null } => null,
 
         // A problem from before the database was reached, such as a damaged file, is about to be cleared.
         { Control: not null, Live.Problem.Control: not null } => null,
@@ -76,9 +79,17 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
     {
         IReadOnlySet<string> tables;
         var outdated = _progress.Models.FirstOrDefault(IsOutdated);
+        var starting = _progress.Models.FirstOrDefault(state => WhyStarting(state) is not null);
         try
         {
             tables = await session.TablesAsync();
+        }
+        catch (QueryRefusedException refusal) when (refusal.IsOfUnknownName && starting is not null)
+        {
+            // The names of a class's tables are known only once it has made them.
+            return new Obstacle(
+                starting.Model.Name,
+                () => Task.FromResult(WhyStarting(starting) is { } why ? $"{why}, and until then: {refusal.Message}" : null));
         }
         catch (QueryRefusedException refusal) when (refusal.IsOfUnknownName && outdated is not null)
         {

@@ -146,12 +146,16 @@ public sealed class CarelessClassTests(PostgresServer server)
             await Task.Run(() => node.Lanes[0].StepAsync(looks: true)).WaitAsync(LocalCluster.Patience);
 
             Assert.Equal("1", await node.RowsAsync(All));
+            Assert.Contains("read model slow has no table yet", await node.WhyUnavailableAsync("select n from late"));
         }
         finally
         {
             mayEnd.SetResult();
             await stepping;
         }
+
+        Assert.Equal("", await node.RowsAsync("select n from late"));
+        await Assert.ThrowsAsync<QueryRefusedException>(() => node.QueryAsync("select n from misspelled"));
     }
 
     private static ProjectionClass Model(string name, string create = Numbers) => new(new(name, "t"), work => work(new Listing(create)));
