@@ -22,7 +22,7 @@ internal enum ModelMove
 /// <param name="IsSharedDone">The asking node has made the move in PostgreSQL, which counts for all nodes.</param>
 internal sealed record ModelQuestion(ulong Cluster, ModelMove Move, string? Name, bool IsSharedDone)
 {
-    /// <summary>For a skip: only a member that stands at this change passes over it. An earlier release names none.</summary>
+    /// <summary>For a skip: only a member that stands at this change passes over it. Null or empty if no member stood at one.</summary>
     public string? ChangeId { get; init; }
 }
 
@@ -92,8 +92,9 @@ internal sealed class LocalControls(ReadModelParts parts)
         var refusal = move switch
         {
             ModelMove.Pause or ModelMove.Resume when known.Cluster != parts.Owner => ProjectionLane.Foreign,
-            ModelMove.Skip when failed is null || changeId == "" => "it does not stand still at an event",
-            ModelMove.Skip when changeId is not null && failed != changeId => "another member stands still at an earlier event",
+            ModelMove.Skip when failed is null => "it does not stand still at an event",
+            ModelMove.Skip when string.IsNullOrEmpty(changeId) => "no member reported a failed event when the skip began",
+            ModelMove.Skip when failed != changeId => "another member stands still at an earlier event",
             ModelMove.Rebuild when await SourceLoss.Of(state.Model).DescribeAsync(parts) is { } lost =>
                 $"{lost}, so new tables would lack what those have added; force the rebuild to go on",
             _ => null,

@@ -131,15 +131,14 @@ public sealed class ReadModelControls
         Task.WhenAll(_parts.Peers().Select(async peer => (peer.Name, await AskAsync(peer.Address, question, within, token))));
 
     /// <summary>A skip is repeated for a member that missed it. The others may stand at a later change by then, which must stay.</summary>
-    private async Task<string?> EarliestFailedAsync(ModelQuestion question, CancellationToken cancellation)
+    private async Task<string> EarliestFailedAsync(ModelQuestion question, CancellationToken cancellation)
     {
         var peers = AskPeersAsync(question, MoveWithin, cancellation);
         var own = await new LocalControls(_parts).AnswerAsync(question).WaitAsync(cancellation);
-        var answers = (await peers).Select(peer => peer.Answer).Append(own).OfType<ModelAnswer>().ToList();
 
-        // An earlier release names no change. If none has failed at all, one that fails from now on is not meant.
-        return answers.Select(answer => answer.Failed).OfType<FailedChange>().MinBy(failed => failed.Position)?.Id
-            ?? (answers.Exists(answer => answer.Models.Any(model => model.Problem is not null)) ? null : "");
+        // A change that fails from now on is not meant. The release before would take null for any change.
+        return (await peers).Select(peer => peer.Answer).Append(own).Select(answer => answer?.Failed).OfType<FailedChange>()
+            .MinBy(failed => failed.Position)?.Id ?? "";
     }
 
     private async Task<ModelAnswer?> AskAsync(Address? member, ModelQuestion question, TimeSpan within, CancellationToken cancellation)

@@ -69,7 +69,10 @@ public sealed class OperatorMistakesTests
         await node.Keys.PutAsync("k/2", """{"id": "a", "n": 1}""");
         await node.Keys.PutAsync("k/3", """{"id": "a", "n": 1}""");
         await AllFailAfterSkippingAsync(0, 0, 0);
-        var skip = JsonSerializer.SerializeToUtf8Bytes(new ModelQuestion(node.FoundedClusterId, ModelMove.Skip, "m", IsSharedDone: false));
+        var question = new ModelQuestion(node.FoundedClusterId, ModelMove.None, "m", IsSharedDone: false);
+        var report = await node.ReadModels.Controls.AnswerAsync(JsonSerializer.SerializeToUtf8Bytes(question));
+        var failed = JsonSerializer.Deserialize<ModelAnswer>(report)!.Failed!;
+        var skip = JsonSerializer.SerializeToUtf8Bytes(question with { Move = ModelMove.Skip, ChangeId = failed.Id });
         await Task.WhenAll(cluster.Nodes.Take(2).Select(reached => reached.ReadModels.Controls.AnswerAsync(skip)));
         await AllFailAfterSkippingAsync(1, 1, 0);
 

@@ -54,8 +54,12 @@ internal sealed class SteppedNode : IDisposable
         .Models.All(model => model is { Lag: 0, State: "running" or "standby" }));
 
     /// <returns>Null, or why it is refused.</returns>
-    public async Task<string?> MoveAsync(ModelMove move, string model = "m") =>
-        (await new LocalControls(Parts).AnswerAsync(new ModelQuestion(0, move, model, false))).Error;
+    public async Task<string?> MoveAsync(ModelMove move, string model = "m")
+    {
+        var (controls, question) = (new LocalControls(Parts), new ModelQuestion(0, ModelMove.None, model, false));
+        var failed = move == ModelMove.Skip ? (await controls.AnswerAsync(question)).Failed : null;
+        return (await controls.AnswerAsync(question with { Move = move, ChangeId = failed?.Id })).Error;
+    }
 
     public Task<QueryTable> QueryAsync(
         string sql, ReadDemand level = default, QueryRights rights = default, int maxRows = 1000,
