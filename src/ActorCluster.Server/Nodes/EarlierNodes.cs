@@ -82,7 +82,7 @@ internal sealed class EarlierNodes
         .. journals.Keys.Union(Names(recorded)).Where(name => IsRemoved(name) && Directory.Exists(FolderOf(name)))
             .Select(name => Names(recorded).Contains(name)
                 ? $"{name} was removed from the cluster, and is not started; {FolderOf(name)} can be deleted"
-                : $"{FolderOf(name)} is not named like a member, and is left alone"),
+                : $"{FolderOf(name)} is left alone: the cluster has no member called {name}"),
     ];
 
     /// <summary>What people are told of nodes that do not belong together.</summary>

@@ -90,12 +90,16 @@ public sealed class UpSpec : IDisposable
 
         await using (var up = await UpProcess.ServingAsync(_data))
         {
-            Assert.Contains($"{copy} is not named like a member, and is left alone", up.Output);
+            Assert.Contains($"{copy} is left alone: the cluster has no member called kept", up.Output);
             Assert.Contains($"n3 was removed from the cluster, and is not started; {Path.Combine(_data, "n3")} can be deleted", up.Output);
             Assert.Null(await TryGetAsync(n4.Client, "key"));
             await PutAsync(n4.Client, "key", "value");
             Assert.Equal(["n1", "n2", "n4"], NodesFile.Read(Path.Combine(_data, "nodes.json")).Select(node => node.Name));
         }
+
+        // The list of nodes has lost n3 now, so the next start cannot tell its folder from a copy.
+        var notes = ClusterLayout.Of(null, _data, null).Notes;
+        Assert.Contains($"{Path.Combine(_data, "n3")} is left alone: the cluster has no member called n3", notes);
 
         var refused = await ToolAsync(2, "up", "--data", _data, "--nodes", "2");
         Assert.StartsWith($"error: {_data} holds a cluster of n1, n2, n4, and not of n1, n2: start it without --nodes", refused.Error);
