@@ -166,6 +166,9 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
             SELECT c.oid::bigint, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
             WHERE nspname = ANY(current_schemas(false)) ORDER BY c.oid
             """;
+        const string Locked = """
+            SELECT relation::bigint FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'relation' AND mode = 'AccessExclusiveLock'
+            """;
         Execute("SET LOCAL client_min_messages = notice");
         var (before, existing) = (Rows(InReach), "");
         connection.Notice += Note;
@@ -178,7 +181,9 @@ internal sealed partial class PostgresDatabase(NpgsqlConnection connection, long
             connection.Notice -= Note;
         }
 
-        if (before.ExceptBy(Rows(InReach).Select(row => row[0]), row => row[0]).FirstOrDefault() is [_, string dropped])
+        // Other sessions may drop tables meanwhile. A drop of this session keeps its lock until the transaction ends.
+        var vanished = before.ExceptBy(Rows(InReach).Select(row => row[0]), row => row[0]);
+        if (vanished.IntersectBy(Rows(Locked).Select(row => row[0]), row => row[0]).FirstOrDefault() is [_, string dropped])
         {
             throw DropOfOther(dropped);
         }

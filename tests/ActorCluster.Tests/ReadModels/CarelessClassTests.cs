@@ -40,6 +40,19 @@ public sealed class CarelessClassTests(PostgresServer server)
     }
 
     [FactNeeding("postgres")]
+    public async Task A_class_is_not_blamed_for_a_table_that_another_session_drops_meanwhile()
+    {
+        using var bench = server.Bench();
+        var (other, table) = (bench.Start(Model("other")), $"public.orders_{Guid.NewGuid():N}");
+        other.Execute($"CREATE TABLE {table} (n BIGINT)");
+        var node = bench.Start(new ProjectionClass(new("m", "t"), work => work(new Overtaken(() => other.Execute($"DROP TABLE {table}")))));
+
+        await node.StepUntilAsync(() => node.State.Word is "failed" or "running", Lane.Live);
+
+        Assert.Null(node.State.Problem?.Text);
+    }
+
+    [FactNeeding("postgres")]
     public async Task A_renamed_class_does_not_add_all_events_to_its_old_table_again()
     {
         using var bench = server.Bench();
@@ -166,6 +179,15 @@ public sealed class CarelessClassTests(PostgresServer server)
 
         protected override void Apply(ProjectedEvent<long> next, ProjectionTables tables) => tables.Execute(
             "INSERT INTO numbers VALUES ($0)", next.Data >= least ? next.Data : throw new InvalidOperationException("too small"));
+    }
+
+    private sealed class Overtaken(Action meanwhile) : Listing(Numbers)
+    {
+        protected override void Create(ProjectionTables tables)
+        {
+            meanwhile();
+            base.Create(tables);
+        }
     }
 
     private sealed class Awaiting() : Listing(Numbers)
