@@ -122,6 +122,24 @@ public sealed class ConfigurationProperties
         Assert.NotNull(MembershipRules.Next(now, new ConfigurationChange.ChangeAddress(a, "", taken, "")).Next);
     }
 
+    [Fact]
+    public void A_removal_that_was_prepared_among_other_members_is_refused()
+    {
+        MemberInfo a = new(new NodeId("a"), 1), b = new(new NodeId("b"), 2), c = new(new NodeId("c"), 3), d = new(new NodeId("d"), 4);
+        var now = new Configuration([a, b, c]);
+        Configuration[] stale =
+        [
+            new([a, b, c, d]), new([a, b]), new([a, b, c], null, [d]), new([a, b], null, [c]),
+            new([a, b, c with { Id = 9 }]), new([a, b, c], [a, b]), Configuration.None,
+        ];
+
+        Assert.All(stale, among => Assert.Equal(ChangeRefusal.MembersChanged, RefusalAmong(among)));
+        Assert.All([null, now, new Configuration([a, b, c with { Remoting = "moved:1" }])], among => Assert.Null(RefusalAmong(among)));
+
+        ChangeRefusal? RefusalAmong(Configuration? among) =>
+            MembershipRules.Next(now, new ConfigurationChange.Remove(b.Name) { Among = among }).Refusal;
+    }
+
     private static IEnumerable<MemberInfo> Members(int bits) =>
         Names.Where((_, at) => ((bits >> at) & 1) == 1).Select((name, at) => MemberInfo.Founder(name) with { Remoting = $"{name}:47{at}", DataId = new Guid(at, 0, 7, new byte[8]), IsToVote = at % 2 == 0 });
 

@@ -167,6 +167,20 @@ public sealed class SerializersSpec : TestKit
     }
 
     [Fact]
+    public void A_removal_keeps_the_members_among_which_it_was_prepared()
+    {
+        var among = new Configuration([MemberInfo.Founder(N1)], null, [new MemberInfo(N2, 7, "host:1")]);
+        var request = new ConfigurationRequest(N1, 5, new ConfigurationChange.Remove(N2) { Among = among });
+
+        var remove = Assert.IsType<ConfigurationChange.Remove>(RoundTrip(new RaftSerializer((ExtendedActorSystem)Sys), request).Change);
+
+        Assert.Equal(N2, remove.Name);
+        Assert.NotNull(remove.Among);
+        Assert.Equal(among.Voters, remove.Among.Voters);
+        Assert.Equal(among.Members, remove.Among.Members);
+    }
+
+    [Fact]
     public void A_damaged_event_is_refused_with_its_place()
     {
         var serializer = new JournalSerializer((ExtendedActorSystem)Sys);
