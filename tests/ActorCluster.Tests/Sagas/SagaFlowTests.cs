@@ -125,6 +125,20 @@ public class SagaFlowTests(SagaHost host)
     }
 
     [Fact]
+    public async Task The_history_leaves_out_the_password_of_a_mended_url()
+    {
+        var id = await host.StartAsync($"{Go},{Reserve}");
+        await host.WaitsAsync(id, "signal");
+
+        await Sagas.MendAsync(id, "reserve", $"{host.Service.Url}/debit".Replace("http://", "http://u:s3cret@"));
+        await Sagas.SignalAsync(id, "go");
+
+        var history = (await host.EndAsync(id)).History;
+        Assert.DoesNotContain("s3cret", string.Join('\n', history.Select(entry => entry.Error)));
+        Assert.Equal($"new URL {host.Service.Url}/debit", Assert.Single(history, entry => entry.Outcome == "mended").Error);
+    }
+
+    [Fact]
     public async Task A_repeated_mend_does_not_make_an_action_its_own_compensation()
     {
         var id = await host.StartAsync($"{Go},{Reserve.Replace("release", "release?code=503")},{Refused}");
