@@ -118,6 +118,9 @@ public sealed partial class ClusterNode
         }
     }
 
+    /// <inheritdoc cref="StateMachine.UpgradeGate.HasConsentAsync"/>
+    internal Task<bool> HasConsentAsync(int logFormat) => _upgrades.HasConsentAsync(logFormat);
+
     private async Task<IEnumerable<NodeId>> OtherMembersAsync()
     {
         await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);

@@ -68,6 +68,7 @@ internal sealed class NodeFeatures
     {
         var time = new SchedulerTime(system.Scheduler);
         topics = new Topics(replica, topicNews, settings.Events, time, settings.Memory.TransferBytes);
+        topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
         var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
         {
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,

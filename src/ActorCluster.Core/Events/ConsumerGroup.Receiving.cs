@@ -42,7 +42,8 @@ internal sealed partial class ConsumerGroup
         }
 
         Exclusive = null;
-        var events = HandOut(member, receive, nowUnixMs + holdMs);
+        GroupMember[] silent = receive.IsRevised ? [.. Members.All.Where(other => SilentFrom(other) <= nowUnixMs)] : [];
+        var events = HandOut(member, silent, receive, nowUnixMs + holdMs);
         WakeMembers();
         return new Received(member.Generation, events, holdMs);
     }
@@ -60,7 +61,12 @@ internal sealed partial class ConsumerGroup
     {
         if (Members.Find(memberName) is not { } member)
         {
-            return new ReceiveDue(0, 0) { HasEventsOutOfOrder = Backlog.OutOfOrder > 0, NeedsShortScan = NeedsShortScan };
+            return new ReceiveDue(0, 0)
+            {
+                HasEventsOutOfOrder = Backlog.OutOfOrder > 0,
+                NeedsShortScan = NeedsShortScan,
+                HasOtherMembers = Members.All.Count > 0,
+            };
         }
 
         var heartbeat = Options.Webhook is null ? member.HeardUnixMs + (Options.SessionTimeoutMs / HeartbeatsOfSession) : long.MaxValue;
@@ -73,6 +79,9 @@ internal sealed partial class ConsumerGroup
             HasDefaultOptions = Options == GroupOptions.Default,
             HasEventsOutOfOrder = Backlog.OutOfOrder > 0,
             NeedsShortScan = NeedsShortScan,
+            HasOtherMembers = Members.All.Count > 1,
+            StandInAtUnixMs = Members.All.Where(other => other != member && other.Held.Count > 0 && (CanScan || other.Ready.Count > 0))
+                .Select(SilentFrom).Append(long.MaxValue).Min(),
             ForAnyMember = mayHaveOwn ? 0 : withoutKey,
         };
     }
@@ -101,8 +110,11 @@ internal sealed partial class ConsumerGroup
         return false;
     }
 
+    private long SilentFrom(GroupMember member) => member.HeardUnixMs + Options.SessionTimeoutMs;
+
+    /// <summary>A silent member that holds events may be at work on them, so it stays. Others stand in for it at its free keys.</summary>
     private long SessionEndOf(GroupMember member) =>
-        member.Held.Count > 0 || Options.Webhook is not null ? long.MaxValue : member.HeardUnixMs + Options.SessionTimeoutMs;
+        member.Held.Count > 0 || Options.Webhook is not null ? long.MaxValue : SilentFrom(member);
 
     private GroupMember Join(ReceiveEvents receive, long nowUnixMs)
     {
@@ -149,13 +161,13 @@ internal sealed partial class ConsumerGroup
     /// <summary>
     /// Later events of a key come only in the same answer as its first open one: if an answer is lost, none overtakes what it held.
     /// </summary>
-    private List<DeliveredEvent> HandOut(GroupMember member, ReceiveEvents receive, long untilUnixMs)
+    private List<DeliveredEvent> HandOut(GroupMember member, GroupMember[] silent, ReceiveEvents receive, long untilUnixMs)
     {
         List<DeliveredEvent> events = [];
         HashSet<OpenEvent> followed = [];
         PriorityQueue<OpenEvent, long> followers = new();
         var (bytes, scanEnd) = (0L, Backlog.Scanned + MaxScannedAtOnce);
-        var scanBytesLeft = receive.IsScanShort ? ShortScanBytes : long.MaxValue;
+        var scanBytesLeft = receive.IsRevised ? ShortScanBytes : long.MaxValue;
         while (events.Count < receive.MaxEvents && Next() is { } open)
         {
             if (EventOf(open.Offset, open.Copy) is not { } found)
@@ -187,7 +199,7 @@ internal sealed partial class ConsumerGroup
 
         OpenEvent? Next()
         {
-            var ready = Backlog.ReadyFor(member);
+            var ready = Backlog.ReadyFor(member, silent);
             if (followers.TryPeek(out _, out var offset) && (ready is null || offset < ready.Offset))
             {
                 return followers.Dequeue();
@@ -199,7 +211,7 @@ internal sealed partial class ConsumerGroup
                 scanBytesLeft -= EventChunk.SizeOf(scanned);
                 var added = new OpenEvent(Backlog.Scanned + 1, GroupMembers.HashOf(scanned.Key));
                 Backlog.Add(added);
-                ready = added.Previous is { } previous && followed.Contains(previous) ? added : Backlog.ReadyFor(member);
+                ready = added.Previous is { } previous && followed.Contains(previous) ? added : Backlog.ReadyFor(member, silent);
             }
 
             return ready;

@@ -58,8 +58,17 @@ internal sealed class GroupBacklog(long position, long scanned)
         }
     }
 
-    /// <summary>The ready event with the lowest offset that a member may have.</summary>
-    public OpenEvent? ReadyFor(GroupMember member) => Find(Math.Min(LowestOf(member.Ready), LowestOf(_readyForAll)));
+    /// <summary>The ready event with the lowest offset that a member may have, for itself or in place of some others.</summary>
+    public OpenEvent? ReadyFor(GroupMember member, ReadOnlySpan<GroupMember> standsInFor)
+    {
+        var lowest = Math.Min(LowestOf(member.Ready), LowestOf(_readyForAll));
+        foreach (var other in standsInFor)
+        {
+            lowest = Math.Min(lowest, LowestOf(other.Ready));
+        }
+
+        return Find(lowest);
+    }
 
     /// <summary>Adds an event to the end of its key's chain.</summary>
     public void Add(OpenEvent open)

@@ -12,12 +12,12 @@ internal sealed class GroupCalls(
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
-    private static readonly TimeSpan AskForUpgradeAfter = TimeSpan.FromSeconds(30);
-
     private readonly KeylessReceives _keyless = new();
-    private long _shortScanRefusedAt;
 
     public TimeProvider Time => time;
+
+    /// <summary>Whether <see cref="LogFormat.RevisedReceives"/> may be used; null: never.</summary>
+    public MemberConsent? RevisedReceives { get; set; }
 
     public WebhookSecrets Secrets { get; } = new(settings.Secrets);
 
@@ -96,14 +96,16 @@ internal sealed class GroupCalls(
 
             // In an answer with 2, 3 and a redriven 1 of one key, completing "up to 2" would cover 1 before it is done.
             receive = receive with { OnePerKey = wantsOnePerKey || (guardsUpTo && due.HasEventsOutOfOrder) };
-            var dueInMs = due.AtUnixMs - time.GetUtcNow().ToUnixTimeMilliseconds();
+            var isRevised = RevisedReceives is { } consent && (due.NeedsShortScan || due.HasOtherMembers)
+                && await consent.IsGivenAsync(awaitsFirstAnswer: due.NeedsShortScan, cancellationToken);
+            var dueInMs = Math.Min(due.AtUnixMs, isRevised ? due.StandInAtUnixMs : long.MaxValue) - time.GetUtcNow().ToUnixTimeMilliseconds();
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;
             if (mustAsk || dueInMs <= 0)
             {
                 // Never twice in a row: asking also keeps a member in its group.
                 var received = due.ForAnyMember > 0 && !mustAsk && !hasYielded
-                    ? await _keyless.AskAsync((receive.Topic, receive.Group), due.ForAnyMember, () => TakeAsync(due))
-                    : await TakeAsync(due);
+                    ? await _keyless.AskAsync((receive.Topic, receive.Group), due.ForAnyMember, () => TakeAsync(isRevised))
+                    : await TakeAsync(isRevised);
                 hasYielded = received is null;
                 if (received is not null && (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0)))
                 {
@@ -133,10 +135,12 @@ internal sealed class GroupCalls(
             receive = receive with { Rejoin = false, CreateAt = null };
         }
 
-        async Task<Received> TakeAsync(ReceiveDue due)
+        async Task<Received> TakeAsync(bool isRevised)
         {
-            var result = due.NeedsShortScan ? await TryShortScanAsync(receive, cancellationToken) : null;
-            return TopicChangeTranslation.ToCore((result ?? await ExecuteAsync([receive], cancellationToken)).Received);
+            var change = TopicChangeTranslation.ToWire(receive);
+            var operation = isRevised ? LogFormat.OperationOf(LogFormat.RevisedReceiveKind, change) : new() { TopicChange = change };
+            var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operation), cancellationToken);
+            return TopicChangeTranslation.ToCore(answer.EnsureSuccess().Results[0].Received);
         }
     }
 
@@ -155,25 +159,6 @@ internal sealed class GroupCalls(
                 await Task.Delay(RetryPause, time, cancellationToken);
             }
         }
-    }
-
-    /// <returns>Null while a member runs a release that cannot apply it.</returns>
-    private async Task<Machine.Wire.OperationResult?> TryShortScanAsync(ReceiveEvents receive, CancellationToken cancellationToken)
-    {
-        if (Volatile.Read(ref _shortScanRefusedAt) is not 0 and var at && time.GetElapsedTime(at) < AskForUpgradeAfter)
-        {
-            return null;
-        }
-
-        var operation = LogFormat.OperationOf(LogFormat.ShortScanKind, TopicChangeTranslation.ToWire(receive));
-        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operation), cancellationToken);
-        if (answer.Failure?.Message.StartsWith(LogFormat.Refusal, StringComparison.Ordinal) is true)
-        {
-            Volatile.Write(ref _shortScanRefusedAt, time.GetTimestamp());
-            return null;
-        }
-
-        return answer.EnsureSuccess().Results[0];
     }
 
     /// <summary>The rules do not know the node's setting, which counts for a group without options.</summary>

@@ -17,20 +17,17 @@ internal static class LogFormat
     /// <summary>Adds <see cref="LongTxnKind"/>.</summary>
     public const int LongTxns = 3;
 
-    /// <summary>Adds <see cref="ShortScanKind"/>.</summary>
-    public const int ShortScans = 4;
+    /// <summary>Adds <see cref="RevisedReceiveKind"/>.</summary>
+    public const int RevisedReceives = 4;
 
     /// <summary>The latest format that this release can apply.</summary>
-    public const int Known = ShortScans;
+    public const int Known = RevisedReceives;
 
     /// <summary>The kind of operation of a transaction that was admitted with more than 128 operations.</summary>
     public const int LongTxnKind = 1500;
 
-    /// <summary>The kind of operation of a receive with <see cref="Core.Events.ReceiveEvents.IsScanShort"/>.</summary>
-    public const int ShortScanKind = 1501;
-
-    /// <summary>Begins the refusal of a command that a member could not apply.</summary>
-    public const string Refusal = "this needs a later release at";
+    /// <summary>The kind of operation of a receive with <see cref="Core.Events.ReceiveEvents.IsRevised"/>.</summary>
+    public const int RevisedReceiveKind = 1501;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
     public static Wire.Operation OperationOf(int kind, IMessage content)
@@ -77,10 +74,10 @@ internal static class LogFormat
     {
         Wire.Operation.ActorsFieldNumber => Actors,
         LongTxnKind => LongTxns,
-        ShortScanKind => ShortScans,
+        RevisedReceiveKind => RevisedReceives,
 
         // Later releases number their kinds here, so that this one can tell them from a caller's mistake.
-        > ShortScanKind and < 2000 => Known + 1,
+        > RevisedReceiveKind and < 2000 => Known + 1,
         _ => First,
     };
 }

@@ -105,8 +105,8 @@ public static class CommandCodec
         Wire.Operation.CompactFieldNumber => KvTranslation.ToCore(Kv.Wire.CompactionRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.PublishFieldNumber => EventsTranslation.ToCore(Events.Wire.Publish.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.TopicChangeFieldNumber => TopicChangeTranslation.ToCore(Events.Wire.TopicChange.Parser.ParseFrom(bytes.Span)),
-        LogFormat.ShortScanKind when DecodeKind(Wire.Operation.TopicChangeFieldNumber, bytes) is Core.Events.ReceiveEvents receive =>
-            receive with { IsScanShort = true },
+        LogFormat.RevisedReceiveKind when DecodeKind(Wire.Operation.TopicChangeFieldNumber, bytes) is Core.Events.ReceiveEvents receive =>
+            receive with { IsRevised = true },
         Wire.Operation.FetchFieldNumber => EventsTranslation.ToCore(Events.Wire.FetchGroup.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AcknowledgeFieldNumber => EventsTranslation.ToCore(Events.Wire.AcknowledgeGroup.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.StartSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.StartSaga.Parser.ParseFrom(bytes.Span)),

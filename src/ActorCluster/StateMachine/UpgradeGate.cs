@@ -6,8 +6,7 @@ namespace ActorCluster.StateMachine;
 
 /// <summary>
 /// Keeps commands of a new <see cref="LogFormat"/> out of the log while a member runs a release that cannot apply them. The gate opens for
-/// a format once no member is known to be older. A silent member counts with its last answer. If it has never answered, it holds back only
-/// the commands that nodes write unasked: it may be an older member that is down in the middle of an upgrade.
+/// a format once no member is known to be older. A silent member counts with its last answer, and not at all if it has never answered.
 /// </summary>
 /// <param name="others">The other members, once this node is in touch with a majority.</param>
 /// <param name="formatOf">Asks a member; null if it does not answer.</param>
@@ -29,22 +28,37 @@ internal sealed class UpgradeGate(
         _ => execute(command, token),
     };
 
-    private async Task<Answer> AskFirstAsync(ReadOnlyMemory<byte> command, int needed, CancellationToken token)
+    /// <summary>
+    /// Whether every member has answered that it can apply a format. A node needs this to use the format unasked: a silent member may be
+    /// an older one that is down in the middle of an upgrade.
+    /// </summary>
+    public async Task<bool> HasConsentAsync(int format)
     {
-        Task<Dictionary<NodeId, int?>> asked;
-        lock (_gate)
-        {
-            asked = _formats = _formats is { IsCompleted: false } ? _formats : AskAllAsync();
-        }
-
         try
         {
-            var ifSilent = needed == LogFormat.ShortScans ? LogFormat.First : needed;
-            var formats = await asked.WaitAsync(token);
-            var older = formats.Where(member => (member.Value ?? ifSilent) < needed).Select(member => member.Key).ToList();
+            if (!(await FormatsAsync()).Values.All(answer => answer >= format))
+            {
+                return false;
+            }
+        }
+        catch (ReadUnavailableException)
+        {
+            return false; // A node that is cut off does not know who the members are.
+        }
+
+        OpenFor(format);
+        return true;
+    }
+
+    private async Task<Answer> AskFirstAsync(ReadOnlyMemory<byte> command, int needed, CancellationToken token)
+    {
+        try
+        {
+            var formats = await FormatsAsync().WaitAsync(token);
+            var older = formats.Where(member => member.Value < needed).Select(member => member.Key).ToList();
             if (older.Count > 0)
             {
-                var reason = $"{LogFormat.Refusal} {string.Join(", ", older)}: upgrade first";
+                var reason = $"this needs a later release at {string.Join(", ", older)}: upgrade first";
                 return Failures.Of(Failure.Types.Code.Unavailable, reason);
             }
         }
@@ -53,12 +67,24 @@ internal sealed class UpgradeGate(
             return Failures.Of(Failure.Types.Code.Unavailable, alone.Message);
         }
 
+        OpenFor(needed);
+        return await execute(command, token);
+    }
+
+    private void OpenFor(int format)
+    {
         lock (_gate)
         {
-            _openFor = Math.Max(_openFor, needed);
+            _openFor = Math.Max(_openFor, format);
         }
+    }
 
-        return await execute(command, token);
+    private Task<Dictionary<NodeId, int?>> FormatsAsync()
+    {
+        lock (_gate)
+        {
+            return _formats = _formats is { IsCompleted: false } ? _formats : AskAllAsync();
+        }
     }
 
     private async Task<Dictionary<NodeId, int?>> AskAllAsync()

@@ -13,6 +13,9 @@ internal sealed class EventBus
 
     public long Now { get; set; } = 1000;
 
+    /// <summary>Whether receives have <see cref="ReceiveEvents.IsRevised"/>.</summary>
+    public bool IsRevised { get; set; }
+
     public GroupStatus Group => Ask<GroupStatuses>(new GroupStatusQuery("t", "g")).Groups[0];
 
     public TopicStatus Topic => Ask<TopicStatuses>(new TopicStatusQuery("t")).Topics[0];
@@ -40,7 +43,7 @@ internal sealed class EventBus
 
     public IReadOnlyList<DeliveredEvent> Take(string member, int max = 10_000, bool rejoin = false)
     {
-        var received = (Received)Do(new ReceiveEvents("t", "g", member, max) { Rejoin = rejoin });
+        var received = (Received)Do(new ReceiveEvents("t", "g", member, max) { Rejoin = rejoin, IsRevised = IsRevised });
         _generations[member] = received.Generation;
         return received.Events;
     }

@@ -96,7 +96,13 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             13 => new FetchGroup("t", EventChecks.MixedGroup, member, 3, 200),
             14 when OneIn(3) =>
                 new SeekGroup("t", EventChecks.MixedGroup, StartAt.Time(DateTimeOffset.UnixEpoch.AddMilliseconds(_now / 2))),
-            _ => new ReceiveEvents("t", group, member, _rng.Between(1, 6)) { Rejoin = OneIn(8), OnePerKey = OneIn(5) },
+            _ => new ReceiveEvents("t", group, member, _rng.Between(1, 6))
+            {
+                Rejoin = OneIn(8),
+                OnePerKey = OneIn(5),
+                IsRevised = OneIn(2),
+                RedeliverAfterMs = OneIn(10) ? 5000 : 0, // Longer than a session, so that others stand in.
+            },
         };
     }
 
@@ -132,7 +138,8 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             : null;
         var result = RestartingReplica.Apply(_store, operation, _now, bug);
         _checks.Observe(_store, operation, result, _now);
-        EventChecks.Require(!(due?.AtUnixMs > _now && result is Received { Events.Count: > 0 }), EventChecks.MembersAreWoken);
+        var waits = due?.AtUnixMs > _now && (operation is ReceiveEvents { IsRevised: false } || due.StandInAtUnixMs > _now);
+        EventChecks.Require(!(waits && result is Received { Events.Count: > 0 }), EventChecks.MembersAreWoken);
         var other = _replica.Append(operation, _now);
         EventChecks.Require(Show(_store, result) == Show(_replica.Store, other), EventChecks.ReplicasAgree);
         return result;
