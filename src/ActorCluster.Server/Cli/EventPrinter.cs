@@ -17,11 +17,14 @@ internal sealed class EventPrinter(OutputPipe output, long limit, long from)
 
     public int Left => limit > 0 ? (int)Math.Min(Batch, limit - _printed) : Batch;
 
+    /// <summary>Whether an event counts only once the output's reader has taken it, as one must that is acknowledged next.</summary>
+    public required bool AwaitsReader { get; init; }
+
     /// <summary>Prints an event.</summary>
     /// <returns>False: the output's reader has gone without reading it.</returns>
     public async Task<bool> PrintAsync(string json, long offset, CancellationToken cancellation)
     {
-        if (!output.WriteLine(json) || !await output.IsReadAsync(cancellation))
+        if (!output.WriteLine(json) || (AwaitsReader && !await output.IsReadAsync(cancellation)))
         {
             _isClosed = true;
             return false;

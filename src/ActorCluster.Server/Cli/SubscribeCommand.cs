@@ -53,7 +53,7 @@ internal static class SubscribeCommand
             using var output = new OutputPipe();
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             var watch = EndWithReaderAsync(output, ending);
-            var printer = new EventPrinter(output, parsed.GetValue(count), first);
+            var printer = new EventPrinter(output, parsed.GetValue(count), first) { AwaitsReader = path is not null };
             var nodes = new Reconnection(client);
             var self = Member(parsed.GetValue(member));
             var exitCode = ExitCodes.Ok;

@@ -31,6 +31,24 @@ public sealed class EventCommandsTests
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
     }
 
+    [Fact]
+    public async Task A_subscriber_without_a_group_ends_before_its_output_is_read()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Stream("id: 1\ndata: 1\n\nid: 2\ndata: 2\n\n"));
+        var start = OwnProcess.Command("subscribe", "t", "--count", "2", "-e", node.Address);
+        start.RedirectStandardOutput = true;
+        using var subscriber = System.Diagnostics.Process.Start(start)!;
+        try
+        {
+            await subscriber.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal("1\n2\n", (await subscriber.StandardOutput.ReadToEndAsync()).ReplaceLineEndings("\n"));
+        }
+        finally
+        {
+            subscriber.Kill();
+        }
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData(" --group g --shared")]
