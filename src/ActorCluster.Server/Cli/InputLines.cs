@@ -11,14 +11,6 @@ internal static class InputLines
     private const int LongestMark = 4;
     private const int BufferSize = 64 << 10;
 
-    /// <param name="input">UTF-8, or what its byte order mark says.</param>
-    /// <param name="cancellation">Ends the reading.</param>
-    /// <exception cref="FormatException">A line is not in the encoding; says which line. Those before it were given.</exception>
-    public static async IAsyncEnumerable<string> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        await foreach (var (_, text) in NumberedAsync(input, cancellation, "; the lines before it are published")) yield return text;
-    }
-
     /// <summary>The lines with their numbers, which count from 1, blank lines too.</summary>
     /// <param name="input">UTF-8, or what its byte order mark says.</param>
     /// <param name="cancellation">Ends the reading.</param>

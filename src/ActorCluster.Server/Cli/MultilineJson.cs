@@ -19,13 +19,13 @@ internal static class MultilineJson
     private const int LongestShown = 40;
 
     /// <exception cref="FormatException">JSON that is spread over lines is broken or ends too early; says which, and why.</exception>
-    public static async IAsyncEnumerable<string> JoinAsync(IAsyncEnumerable<string> lines, [EnumeratorCancellation] CancellationToken cancellation)
+    public static async IAsyncEnumerable<string> JoinAsync(Stream input, [EnumeratorCancellation] CancellationToken cancellation)
     {
         OpenJson? open = null;
-        await foreach (var line in lines.WithCancellation(cancellation))
+        await foreach (var (number, line) in InputLines.NumberedAsync(input, cancellation, "; the lines before it are published"))
         {
             open ??= new OpenJson();
-            if (open.Add(line))
+            if (open.Add(number, line))
             {
                 yield return open.Text;
                 open = null;
@@ -34,7 +34,7 @@ internal static class MultilineJson
 
         if (open is not null)
         {
-            throw new FormatException($"the input ends inside the JSON that begins with {Shown(open.Text)}");
+            throw new FormatException($"the input ends inside the JSON that begins with {Shown(open.Text)}{open.Before}");
         }
     }
 
@@ -43,16 +43,21 @@ internal static class MultilineJson
     private sealed class OpenJson
     {
         private readonly StringBuilder _text = new();
+        private readonly List<int> _numbers = [];
         private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = JsonText.MaxDepth });
         private byte[] _unread = [];
         private int _depth;
 
         public string Text => _text.ToString();
 
+        /// <summary>Tells where to go on after an error.</summary>
+        public string Before => _numbers[0] > 1 ? $"; the lines before line {_numbers[0]} are published" : "";
+
         /// <summary>Adds a line.</summary>
         /// <returns>The text is complete.</returns>
-        public bool Add(string line)
+        public bool Add(int number, string line)
         {
+            _numbers.Add(number);
             var isFirst = _text.Length == 0;
             _text.Append(isFirst ? "" : "\n").Append(line);
             if (isFirst && line.TrimStart('\uFEFF', ' ', '\t') is not ['{' or '[', ..])
@@ -71,9 +76,14 @@ internal static class MultilineJson
             }
             catch (JsonException e)
             {
-                throw new FormatException($"the JSON that begins with {Shown(Text)} is broken: {JsonText.ProblemIn(Encoding.UTF8.GetBytes(Text), JsonText.MaxDepth) ?? JsonText.ProblemOf(e)}", e);
+                var problem = JsonText.ProblemIn(Encoding.UTF8.GetBytes(InPlace()), JsonText.MaxDepth) ?? JsonText.ProblemOf(e);
+                throw new FormatException($"the JSON that begins with {Shown(Text)} is broken: {problem}{Before}", e);
             }
         }
+
+        /// <summary>The text with as many empty lines as put each of its lines where it stands in the input.</summary>
+        private string InPlace() => string.Concat(
+            Text.Split('\n').Select((line, i) => new string('\n', _numbers[i] - (i == 0 ? 1 : _numbers[i - 1])) + line));
 
         private void Read(byte[] bytes)
         {

@@ -85,7 +85,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             yield break;
         }
 
-        await foreach (var text in MultilineJson.JoinAsync(InputLines.ReadAsync(StandardInput.Open(), cancellation), cancellation))
+        await foreach (var text in MultilineJson.JoinAsync(StandardInput.Open(), cancellation))
         {
             yield return text;
         }

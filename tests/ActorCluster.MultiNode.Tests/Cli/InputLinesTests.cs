@@ -47,6 +47,14 @@ public sealed class InputLinesTests
         Assert.StartsWith(message, (await Assert.ThrowsAsync<FormatException>(() => ReadAsync(Encoding.UTF8.GetBytes(text)))).Message);
 
     [Fact]
+    public async Task Broken_JSON_is_placed_by_the_lines_of_the_whole_input()
+    {
+        var error = await Assert.ThrowsAsync<FormatException>(() => ReadAsync("1\n\n2\n{\"a\":51\n\n{\"a\":52}\n"u8.ToArray()));
+        Assert.Contains("a comma is missing (line 6, position 1, field a)", error.Message);
+        Assert.EndsWith("; the lines before line 4 are published", error.Message);
+    }
+
+    [Fact]
     public async Task AnotherEncodingIsRefusedWithTheLine()
     {
         var error = await Assert.ThrowsAsync<FormatException>(() => ReadAsync([.. "1\n\n"u8, 0xFC]));
@@ -59,7 +67,7 @@ public sealed class InputLinesTests
     {
         var lines = Enumerable.Range(1, 1200).Select(number => $"{number}\n");
         await using var batches = TextBatches.ReadAsync(
-            InputLines.ReadAsync(new MemoryStream([.. Encoding.UTF8.GetBytes(string.Concat(lines)), 0xFC]), default), default).GetAsyncEnumerator();
+            MultilineJson.JoinAsync(new MemoryStream([.. Encoding.UTF8.GetBytes(string.Concat(lines)), 0xFC]), default), default).GetAsyncEnumerator();
         List<int> counts = [];
         await Assert.ThrowsAsync<FormatException>(async () =>
         {
@@ -97,7 +105,7 @@ public sealed class InputLinesTests
     private static async Task<List<string>> ReadAsync(byte[] input)
     {
         List<string> lines = [];
-        await foreach (var line in MultilineJson.JoinAsync(InputLines.ReadAsync(new MemoryStream(input), default), default))
+        await foreach (var line in MultilineJson.JoinAsync(new MemoryStream(input), default))
         {
             lines.Add(line);
         }
