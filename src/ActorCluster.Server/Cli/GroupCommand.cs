@@ -41,7 +41,7 @@ internal static class GroupCommand
         var session = Text("--session-timeout", "A silent member loses its keys after this time; default: 10s");
         var attempts = new Option<long?>("--max-attempts") { Description = "Failures that make a dead letter; 0: never; default: 10" };
         var backoff = Text("--backoff", "The pause after an event's first failure, which then doubles; default: 1s");
-        var longest = Text("--max-backoff", "The longest such pause; default: 1m");
+        var longest = Text("--max-backoff", "The longest such pause; default: 1m, or --backoff if that is longer");
         var dead = Text("--dead-letter-topic", "Default: TOPIC.GROUP.dead");
         var block = new Option<bool>("--block-key") { Description = "Later events of a dead letter's key wait for it" };
         var url = Text("--webhook", "Push the events to this URL");

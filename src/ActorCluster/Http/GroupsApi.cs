@@ -131,6 +131,11 @@ internal sealed class GroupsApi(ClusterNode node)
     {
         var body = await context.JsonOrEmptyAsync();
         var options = TypedBodies.Read<GroupOptions>(body);
+        if (JsonBodies.Optional(body, "maxBackoffMs") is null)
+        {
+            options = options with { MaxBackoffMs = Math.Max(options.MaxBackoffMs, options.BackoffMs) };
+        }
+
         return JsonBodies.Optional(body, "redeliverAfterMs") is null && options.Webhook is null && options != new GroupOptions()
             ? options with { RedeliverAfterMs = (long)node.Settings.Events.RedeliverAfter.TotalMilliseconds }
             : options;

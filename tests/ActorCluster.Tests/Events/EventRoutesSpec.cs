@@ -24,6 +24,15 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
             "\"data\":1,\"messageId\":\"a\",\"headers\":{\"Größe\":\"ä\\n\"}}", $"{Assert.Single(await PageAsync("ids/events"))}");
     }
 
+    [Fact]
+    public async Task A_long_back_off_raises_the_longest_one_unless_that_is_given()
+    {
+        await node.CallAsync(201, "PUT patient/groups/g", """{"backoffMs": 300000}""");
+        var options = (await node.CallAsync(200, "GET patient/groups/g")).GetProperty("options");
+        Assert.Equal(300_000, options.GetProperty("maxBackoffMs").GetInt64());
+        await node.CallAsync(400, "PUT patient/groups/g", """{"backoffMs": 300000, "maxBackoffMs": 60000}""");
+    }
+
     [Theory]
     [InlineData("paged-", "/v1/topics?prefix=paged-", "topics", "topic")]
     [InlineData("with-groups/groups/paged-", "with-groups/groups?prefix=paged-", "groups", "group")]
