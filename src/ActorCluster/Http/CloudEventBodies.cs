@@ -13,10 +13,16 @@ namespace ActorCluster.Http;
 /// <summary>Reads CloudEvents 1.0 in the three modes of their HTTP binding: binary, structured and batched.</summary>
 internal static class CloudEventBodies
 {
-    private const string BatchType = "application/cloudevents-batch+json";
+    public const string BatchType = "application/cloudevents-batch+json";
 
     private static readonly string[] Required = ["specversion", "id", "source", "type"];
     private static readonly string[] AsciiLookalikes = ["utf-16", "utf16", "ucs-2", "utf-7", "iso-2022"];
+
+    /// <summary>The headers that the binary mode needs.</summary>
+    public static IEnumerable<QueryParameter> Headers => Required.Select(name => new QueryParameter($"ce-{name}", typeof(string))
+    {
+        Description = "For a CloudEvent in binary mode: the body is its data, and each attribute is a header ce-NAME",
+    });
 
     /// <summary>
     /// How the server is to read a header; null: as always. Attributes should be percent-encoded, but the SDK for JavaScript sends

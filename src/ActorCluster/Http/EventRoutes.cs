@@ -72,7 +72,12 @@ internal static class EventRoutes
             new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
             {
                 Query = [Envelope, new(EventBodies.Expected, typeof(long))],
-                Headers = [IdempotencyKey],
+                Headers = [IdempotencyKey, .. CloudEventBodies.Headers],
+                OtherBodies =
+                [
+                    (Events.CloudEventJson.MediaType, typeof(RouteShapes.NewCloudEvent)),
+                    (CloudEventBodies.BatchType, typeof(RouteShapes.NewCloudEvent[])),
+                ],
                 Statuses = [201],
             });
         web.Route("GET", Topic + "/events", api.ReadAsync,

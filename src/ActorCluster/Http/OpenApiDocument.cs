@@ -55,8 +55,8 @@ internal sealed class OpenApiDocument
             .ToDictionary(form => form.MediaType!, form => new { schema = form.Schema }),
     };
 
-    private static object Request(string mediaType, JsonNode schema, bool required) =>
-        new { required, content = new Dictionary<string, object> { [mediaType] = new { schema } } };
+    private static object Request(bool required, params IEnumerable<(string MediaType, JsonObject Schema)> forms) =>
+        new { required, content = forms.ToDictionary(form => form.MediaType, form => new { schema = form.Schema }) };
 
     private object Of(IEnumerable<RouteEndpoint> endpoints, string prefix, bool hasGateway)
     {
@@ -103,7 +103,10 @@ internal sealed class OpenApiDocument
             .. about.Query.Select(each => ParameterOf(each, "query")),
             .. about.Headers.Concat(about.IsRead ? LevelHeaders : []).Select(each => ParameterOf(each, "header")),
         ];
-        var requestBody = about.Body is { } body ? Request(MediaTypeOf(body), _schemas.Of(body), !about.IsBodyOptional) : null;
+        var others = about.OtherBodies.Select(other => (other.MediaType, _schemas.Of(other.Body)));
+        var requestBody = about.Body is { } body
+            ? Request(!about.IsBodyOptional, others.Prepend((MediaTypeOf(body), _schemas.Of(body))))
+            : null;
         return new { operationId = about.Id, summary = about.Summary, parameters, requestBody, responses };
     }
 
@@ -116,7 +119,7 @@ internal sealed class OpenApiDocument
             summary = $"Calls {route.Method}",
             tags = new[] { "etcd" },
             parameters = Array.Empty<object>(),
-            requestBody = Request(Json, _schemas.Of(route.Request, isGateway: true), required: false),
+            requestBody = Request(required: false, (Json, _schemas.Of(route.Request, isGateway: true))),
             responses = new Dictionary<string, object>
             {
                 ["200"] = route.GivesMany

@@ -15,6 +15,9 @@ internal sealed record RouteDescription(string Id, string Summary, Type Reply, T
     /// <summary>A request may leave out its <see cref="Body"/>.</summary>
     public bool IsBodyOptional { get; init; }
 
+    /// <summary>What it takes instead of <see cref="Body"/> under other media types.</summary>
+    public IReadOnlyList<(string MediaType, Type Body)> OtherBodies { get; init; } = [];
+
     /// <summary>The statuses with which it answers <see cref="Reply"/>.</summary>
     public IReadOnlyList<int> Statuses { get; init; } = [200];
 

@@ -104,4 +104,11 @@ internal static class RouteShapes
         [JsonExtensionData]
         public Dictionary<string, JsonElement> Attributes { get; set; } = [];
     }
+
+    /// <summary>A CloudEvent that is published needs no time.</summary>
+    internal sealed record NewCloudEvent(string Specversion, string Id, string Source, string Type, JsonElement? Data = null)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement> Attributes { get; set; } = [];
+    }
 }

@@ -99,9 +99,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
     [Fact]
     public async Task Every_route_is_described_as_it_answers()
     {
-        var text = await node.Http.GetStringAsync("/v1/openapi.json");
-        var document = JsonNode.Parse(text.Replace("#/components/schemas/", "#/$defs/", StringComparison.Ordinal))!;
-        _schemas = document["components"]!["schemas"]!.AsObject();
+        var document = await DocumentAsync();
         var routes = document["paths"]!.AsObject()
             .SelectMany(path => path.Value!.AsObject(), (path, method) => ($"{method.Key.ToUpperInvariant()} {path.Key}", method.Value!))
             .ToDictionary();
@@ -151,16 +149,39 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
 
     [Theory]
     [InlineData("post", "Idempotency-Key")]
+    [InlineData("post", "ce-specversion")]
     [InlineData("get", "Last-Event-ID")]
     [InlineData("get", "hasleader")]
     public async Task The_headers_of_events_are_described(string method, string name) =>
         Assert.Equal("header", $"{(await ParameterAsync("/v1/topics/{topic}/events", method, name))["in"]}");
+
+    [Theory]
+    [InlineData("application/cloudevents+json", "EVENT")]
+    [InlineData("application/cloudevents-batch+json", "[EVENT]")]
+    public async Task CloudEvents_are_described_as_they_are_published(string mediaType, string form)
+    {
+        var operation = (await DocumentAsync())["paths"]!["/v1/topics/{topic}/events"]!["post"]!;
+        var body = form.Replace("EVENT", """{"specversion": "1.0", "id": "1", "source": "/", "type": "t", "data": 1, "tenant": "a"}""");
+        await node.CallAsync(201, "POST cloud/events", body, $"Content-Type: {mediaType}");
+
+        Check(form, operation["requestBody"], mediaType, body);
+        Assert.Empty(_mistakes);
+    }
 
     [Fact]
     public async Task A_stream_of_the_gateway_can_end_with_an_error()
     {
         var line = (await PathsAsync())["/v3/watch"]!["post"]!["responses"]!["200"]!["content"]!["application/json"]!["schema"]!;
         Assert.Equal(["result", "error"], line["properties"]!.AsObject().Select(field => field.Key));
+    }
+
+    /// <summary>Also keeps its schemas for <see cref="Check"/>.</summary>
+    private async Task<JsonNode> DocumentAsync()
+    {
+        var text = await node.Http.GetStringAsync("/v1/openapi.json");
+        var document = JsonNode.Parse(text.Replace("#/components/schemas/", "#/$defs/", StringComparison.Ordinal))!;
+        _schemas = document["components"]!["schemas"]!.AsObject();
+        return document;
     }
 
     private async Task<JsonObject> PathsAsync() => JsonNode.Parse(await node.Http.GetStringAsync("/v1/openapi.json"))!["paths"]!.AsObject();
