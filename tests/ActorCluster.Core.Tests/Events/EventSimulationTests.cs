@@ -31,6 +31,13 @@ public sealed class EventSimulationTests
             EventChecks.StoredOnce, (topic, _) => topic.Ids.Forget(long.MaxValue)),
         ["a redrive rewinds the group"] = Before<RedriveGroup>(
             EventChecks.PositionsAdvance, (topic, redrive) => topic.Groups[redrive.Group].Seek(topic.Log.First)),
+        ["a receive ends every back-off"] = Before<ReceiveEvents>(EventChecks.MembersAreWoken, (topic, receive) =>
+        {
+            var backlog = topic.Groups[receive.Group].Backlog;
+            backlog.InOrder().Where(open => open.Holder is null).ToList().ForEach(open => backlog.Set(open, null, 0));
+        }),
+        ["an acknowledgement only releases"] = new(EventChecks.DoneStaysDone, (_, operation) =>
+            operation is SettleEvents { Outcome: Settlement.Acknowledge } settle ? settle with { Outcome = Settlement.Release } : null),
         ["a snapshot loses message IDs"] = new(EventChecks.ReplicasAgree, null, topic => topic.Ids.Forget(long.MaxValue)),
         ["a snapshot loses failures"] = new(EventChecks.ReplicasAgree, null, topic =>
             topic.Groups.Values.SelectMany(group => group.Backlog.InOrder()).ToList().ForEach(open => open.Failures = 0)),

@@ -69,7 +69,6 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
         });
         using var leader = shared.Cluster.Client(name);
         hook.IsAway = false;
-        await leader.CallAsync(HttpMethod.Post, "/v1/breakers/webhook:away:hook/reset", null, default);
         await WhenAsync("away", group => group is { Lag: 0, DeadLetters: 0, Options.Webhook.Secret: "" });
         Assert.Equal([1, 2], hook.DataOf("k"));
 
@@ -107,6 +106,40 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
         await using var other = _client.Topics.ReceiveAsync("killed", "g", null, _patience.Token).GetAsyncEnumerator();
         Assert.True(await other.MoveNextAsync());
         Assert.Equal((1, 2), (other.Current.Offset, other.Current.Delivery));
+    }
+
+    [Fact]
+    public async Task Only_the_held_key_waits_for_a_member_that_has_died_with_a_long_hold()
+    {
+        await _client.Topics.ConfigureGroupAsync("silent", "g", new() { RedeliverAfterMs = 3_600_000, SessionTimeoutMs = 1000 });
+        await _client.Topics.PublishAsync("silent", new NewEvent("", "held", "1"));
+        using var dead = shared.Cluster.Client();
+        await dead.CallAsync(HttpMethod.Post, "/v1/topics/silent/groups/g/receive", """{"member": "dead"}""", default);
+        string[] free = [.. Enumerable.Range(0, 30).Select(key => $"{key}")];
+        await _client.Topics.PublishAsync("silent", [.. free.Prepend("held").Select(key => new NewEvent("", key, "2"))]);
+
+        var keys = await _client.Topics.ReceiveAsync("silent", "g", null, _patience.Token)
+            .Select(async (each, token) =>
+            {
+                await each.AcknowledgeAsync(token);
+                return each.Key;
+            })
+            .Take(free.Length).ToListAsync();
+
+        Assert.Equal(free.Order(), keys.Order());
+    }
+
+    [Fact]
+    public async Task A_subscription_from_now_leaves_out_what_was_there()
+    {
+        await _client.Topics.PublishAsync("now", new NewEvent("old", "", "1"));
+        var subscription = RunAsync("subscribe", "now", "--from", "now", "--count", "1");
+        await Eventually.HoldsAsync("the subscriber has started and got an event", async () =>
+        {
+            await _client.Topics.PublishAsync("now", new NewEvent("new", "", "2"));
+            return subscription.IsCompleted;
+        });
+        Assert.Contains("\"type\":\"new\"", await subscription);
     }
 
     [Fact]
@@ -150,6 +183,8 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
         Assert.Contains("{\"h\":\"a=b\"}", await RunAsync("subscribe", "cli", "--group", "g", "--exclusive", "--count", "1"));
         Assert.Equal("the next offset is 1", await RunAsync("group", "seek", "cli", "g", "first"));
         Assert.Matches("cli +g +0 +1 ", await RunAsync("group", "list"));
+        await RunAsync("group", "delete", "cli", "g");
+        Assert.Empty(await _client.Topics.ListGroupsAsync("cli"));
         Assert.Contains("cli ", await RunAsync("topic", "list", "--prefix", "cl"));
         Assert.DoesNotContain("cli ", await RunAsync("topic", "list", "--prefix", "cl&"));
         Assert.Equal("deleted", await RunAsync("topic", "delete", "cli"));

@@ -85,6 +85,37 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_event_that_the_service_refuses_becomes_a_dead_letter_with_the_status()
+    {
+        await using var hook = await HookAsync(ScriptedNode.Json(422, "{}"));
+        await PushOneAsync(hook);
+
+        Assert.Equal(1, (await DoneAsync()).DeadLetters);
+        var dead = await Topics.SubscribeFromAsync("t.g.dead", StartAt.First).FirstAsync();
+        Assert.Contains("422", dead.Headers["dead-letter-reason"]);
+    }
+
+    [Fact]
+    public async Task Retry_After_replaces_a_back_off_of_an_hour_and_the_event_is_a_CloudEvent_on_request()
+    {
+        string? mediaType = null;
+        await using var hook = await ScriptedNode.StartAsync(
+            HttpProtocols.Http1,
+            context =>
+            {
+                (context.Response.StatusCode, context.Response.Headers.RetryAfter) = (429, "1");
+                return Task.CompletedTask;
+            },
+            context => Task.FromResult(mediaType = context.Request.ContentType));
+        var webhook = new Webhook($"http://{hook.Address}", "s", CloudEvents: true);
+        await Topics.ConfigureGroupAsync("t", "g", new() { BackoffMs = 3_600_000, MaxBackoffMs = 3_600_000, Webhook = webhook });
+        await PublishAsync("a");
+
+        Assert.Equal((0, 2), ((await DoneAsync()).DeadLetters, hook.Calls.Count));
+        Assert.StartsWith("application/cloudevents+json", mediaType);
+    }
+
+    [Fact]
     public async Task A_web_hook_that_hangs_gets_no_more_large_events_and_another_gets_all()
     {
         await using var hanging = await HookAsync(_ => _mayAnswer.Task);
