@@ -106,6 +106,7 @@ public sealed partial class ClusterNode
             _ = node.Checkup.RunAsync(system.WhenTerminated);
             _ = node.WarmUpAsync();
             _ = node.PublishMetricsAsync();
+            _ = node.AskForConsentAsync();
             return node;
         }
         catch
@@ -170,6 +171,20 @@ public sealed partial class ClusterNode
         catch (InvariantViolation broken)
         {
             _fault.Report("the rules contradict themselves, in a rehearsal that touches no data", broken);
+        }
+    }
+
+    /// <summary>Asks as soon as the cluster has a group. When another node dies and its consumers come here, it is too late.</summary>
+    private async Task AskForConsentAsync()
+    {
+        var consent = Topics.Calls.RevisedReceives!;
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        while (await timer.WaitForNextTickAsync() && !System.WhenTerminated.IsCompleted)
+        {
+            if (_view.Counts?.Groups > 0 && await consent.IsGivenAsync(awaitsFirstAnswer: false, CancellationToken.None))
+            {
+                return;
+            }
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed partial class ConsumerGroup
         }
 
         Exclusive = null;
-        GroupMember[] silent = receive.IsRevised ? [.. Members.All.Where(other => SilentFrom(other) <= nowUnixMs)] : [];
+        GroupMember[] silent = receive.StandsIn ? [.. Members.All.Where(other => SilentFrom(other) <= nowUnixMs)] : [];
         var events = HandOut(member, silent, receive, nowUnixMs + holdMs);
         WakeMembers();
         return new Received(member.Generation, events, holdMs);
@@ -167,7 +167,7 @@ internal sealed partial class ConsumerGroup
         HashSet<OpenEvent> followed = [];
         PriorityQueue<OpenEvent, long> followers = new();
         var (bytes, scanEnd) = (0L, Backlog.Scanned + MaxScannedAtOnce);
-        var scanBytesLeft = receive.IsRevised ? ShortScanBytes : long.MaxValue;
+        var scanBytesLeft = receive.IsScanShort ? ShortScanBytes : long.MaxValue;
         while (events.Count < receive.MaxEvents && Next() is { } open)
         {
             if (EventOf(open.Offset, open.Copy) is not { } found)

@@ -36,11 +36,11 @@ public sealed record ReceiveEvents(string Topic, string Group, string Member, in
     /// <summary>At most one event of each key, so that all can be processed at the same time.</summary>
     public bool OnePerKey { get; init; }
 
-    /// <summary>
-    /// Adds two rules that entries of earlier releases are applied without: the search for free events is limited in bytes too, and the
-    /// member stands in for silent ones.
-    /// </summary>
-    public bool IsRevised { get; init; }
+    /// <summary>Limits the search for free events in bytes too. Entries of earlier releases limit only their number.</summary>
+    public bool IsScanShort { get; init; }
+
+    /// <summary>The member also gets the free keys of silent members. Entries of earlier releases leave those alone.</summary>
+    public bool StandsIn { get; init; }
 
     /// <summary>The member has restarted or lost an answer: what it holds is handed out again, in a new generation.</summary>
     public bool Rejoin { get; init; }

@@ -87,13 +87,13 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
     /// <summary>A redriven event waits behind later events of its key.</summary>
     public bool HasEventsOutOfOrder { get; init; }
 
-    /// <summary>Without <see cref="ReceiveEvents.IsRevised"/>, one entry might read so much that all other requests wait.</summary>
+    /// <summary>Without <see cref="ReceiveEvents.IsScanShort"/>, one entry might read so much that all other requests wait.</summary>
     public bool NeedsShortScan { get; init; }
 
     /// <summary>Whether the group has a member besides this one.</summary>
     public bool HasOtherMembers { get; init; }
 
-    /// <summary>When a receive with <see cref="ReceiveEvents.IsRevised"/> may find events of a silent member's keys.</summary>
+    /// <summary>When a receive with <see cref="ReceiveEvents.StandsIn"/> may find events of a silent member's keys.</summary>
     public long StandInAtUnixMs { get; init; } = long.MaxValue;
 
     /// <summary>If there are only events without a key for the member: how many. Any other member may take them first.</summary>

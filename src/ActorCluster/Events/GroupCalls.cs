@@ -98,13 +98,15 @@ internal sealed class GroupCalls(
             receive = receive with { OnePerKey = wantsOnePerKey || (guardsUpTo && due.HasEventsOutOfOrder) };
             var isRevised = RevisedReceives is { } consent && (due.NeedsShortScan || due.HasOtherMembers)
                 && await consent.IsGivenAsync(awaitsFirstAnswer: due.NeedsShortScan, cancellationToken);
-            var dueInMs = Math.Min(due.AtUnixMs, isRevised ? due.StandInAtUnixMs : long.MaxValue) - time.GetUtcNow().ToUnixTimeMilliseconds();
+            var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var dueInMs = Math.Min(due.AtUnixMs, isRevised ? due.StandInAtUnixMs : long.MaxValue) - nowMs;
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;
             if (mustAsk || dueInMs <= 0)
             {
-                // Never twice in a row: asking also keeps a member in its group.
-                var received = due.ForAnyMember > 0 && !mustAsk && !hasYielded
-                    ? await _keyless.AskAsync((receive.Topic, receive.Group), due.ForAnyMember, () => TakeAsync(isRevised))
+                // Any member can stand in, so one tries for all. None yields twice in a row: asking also keeps a member in its group.
+                var forAnyMember = due.AtUnixMs > nowMs ? 1 : due.ForAnyMember;
+                var received = forAnyMember > 0 && !mustAsk && !hasYielded
+                    ? await _keyless.AskAsync((receive.Topic, receive.Group), forAnyMember, () => TakeAsync(isRevised))
                     : await TakeAsync(isRevised);
                 hasYielded = received is null;
                 if (received is not null && (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0)))

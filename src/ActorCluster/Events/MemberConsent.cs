@@ -13,7 +13,8 @@ internal sealed class MemberConsent(Func<Task<bool>> ask, TimeProvider time)
     private Task<bool>? _latest;
     private long _askedAt;
 
-    private bool IsGiven => _latest is { IsCompletedSuccessfully: true, Result: true };
+    /// <summary>The answer so far, without asking.</summary>
+    public bool IsGiven => _latest is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>The answer so far. With <paramref name="awaitsFirstAnswer"/>, it is false only after the members were asked once.</summary>
     public async ValueTask<bool> IsGivenAsync(bool awaitsFirstAnswer, CancellationToken cancellationToken)

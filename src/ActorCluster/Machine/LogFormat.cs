@@ -17,8 +17,11 @@ internal static class LogFormat
     /// <summary>Adds <see cref="LongTxnKind"/>.</summary>
     public const int LongTxns = 3;
 
+    /// <summary>Adds <see cref="ShortScanKind"/>.</summary>
+    public const int ShortScans = 4;
+
     /// <summary>Adds <see cref="RevisedReceiveKind"/>.</summary>
-    public const int RevisedReceives = 4;
+    public const int RevisedReceives = 5;
 
     /// <summary>The latest format that this release can apply.</summary>
     public const int Known = RevisedReceives;
@@ -26,8 +29,11 @@ internal static class LogFormat
     /// <summary>The kind of operation of a transaction that was admitted with more than 128 operations.</summary>
     public const int LongTxnKind = 1500;
 
-    /// <summary>The kind of operation of a receive with <see cref="Core.Events.ReceiveEvents.IsRevised"/>.</summary>
-    public const int RevisedReceiveKind = 1501;
+    /// <summary>The kind of operation of a receive with <see cref="Core.Events.ReceiveEvents.IsScanShort"/>. No longer written.</summary>
+    public const int ShortScanKind = 1501;
+
+    /// <summary>The same with <see cref="Core.Events.ReceiveEvents.StandsIn"/>.</summary>
+    public const int RevisedReceiveKind = 1502;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
     public static Wire.Operation OperationOf(int kind, IMessage content)
@@ -74,6 +80,7 @@ internal static class LogFormat
     {
         Wire.Operation.ActorsFieldNumber => Actors,
         LongTxnKind => LongTxns,
+        ShortScanKind => ShortScans,
         RevisedReceiveKind => RevisedReceives,
 
         // Later releases number their kinds here, so that this one can tell them from a caller's mistake.

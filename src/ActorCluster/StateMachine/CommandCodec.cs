@@ -105,8 +105,9 @@ public static class CommandCodec
         Wire.Operation.CompactFieldNumber => KvTranslation.ToCore(Kv.Wire.CompactionRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.PublishFieldNumber => EventsTranslation.ToCore(Events.Wire.Publish.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.TopicChangeFieldNumber => TopicChangeTranslation.ToCore(Events.Wire.TopicChange.Parser.ParseFrom(bytes.Span)),
-        LogFormat.RevisedReceiveKind when DecodeKind(Wire.Operation.TopicChangeFieldNumber, bytes) is Core.Events.ReceiveEvents receive =>
-            receive with { IsRevised = true },
+        LogFormat.ShortScanKind or LogFormat.RevisedReceiveKind
+            when DecodeKind(Wire.Operation.TopicChangeFieldNumber, bytes) is Core.Events.ReceiveEvents receive =>
+            receive with { IsScanShort = true, StandsIn = kind == LogFormat.RevisedReceiveKind },
         Wire.Operation.FetchFieldNumber => EventsTranslation.ToCore(Events.Wire.FetchGroup.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AcknowledgeFieldNumber => EventsTranslation.ToCore(Events.Wire.AcknowledgeGroup.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.StartSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.StartSaga.Parser.ParseFrom(bytes.Span)),

@@ -13,8 +13,8 @@ internal sealed class EventBus
 
     public long Now { get; set; } = 1000;
 
-    /// <summary>Whether receives have <see cref="ReceiveEvents.IsRevised"/>.</summary>
-    public bool IsRevised { get; set; }
+    /// <summary>Whether receives have <see cref="ReceiveEvents.StandsIn"/>.</summary>
+    public bool StandsIn { get; set; }
 
     public GroupStatus Group => Ask<GroupStatuses>(new GroupStatusQuery("t", "g")).Groups[0];
 
@@ -43,7 +43,7 @@ internal sealed class EventBus
 
     public IReadOnlyList<DeliveredEvent> Take(string member, int max = 10_000, bool rejoin = false)
     {
-        var received = (Received)Do(new ReceiveEvents("t", "g", member, max) { Rejoin = rejoin, IsRevised = IsRevised });
+        var received = (Received)Do(new ReceiveEvents("t", "g", member, max) { Rejoin = rejoin, StandsIn = StandsIn });
         _generations[member] = received.Generation;
         return received.Events;
     }

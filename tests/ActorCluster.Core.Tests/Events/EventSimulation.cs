@@ -100,7 +100,7 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             {
                 Rejoin = OneIn(8),
                 OnePerKey = OneIn(5),
-                IsRevised = OneIn(2),
+                StandsIn = OneIn(2),
                 RedeliverAfterMs = OneIn(10) ? 5000 : 0, // Longer than a session, so that others stand in.
             },
         };
@@ -138,7 +138,7 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             : null;
         var result = RestartingReplica.Apply(_store, operation, _now, bug);
         _checks.Observe(_store, operation, result, _now);
-        var waits = due?.AtUnixMs > _now && (operation is ReceiveEvents { IsRevised: false } || due.StandInAtUnixMs > _now);
+        var waits = due?.AtUnixMs > _now && (operation is ReceiveEvents { StandsIn: false } || due.StandInAtUnixMs > _now);
         EventChecks.Require(!(waits && result is Received { Events.Count: > 0 }), EventChecks.MembersAreWoken);
         var other = _replica.Append(operation, _now);
         EventChecks.Require(Show(_store, result) == Show(_replica.Store, other), EventChecks.ReplicasAgree);

@@ -10,7 +10,7 @@ public sealed class SilentMemberTests
 
     private static readonly string[] Keys = [.. Enumerable.Range(0, 40).Select(i => $"k{i}")];
 
-    private readonly EventBus _bus = new() { IsRevised = true };
+    private readonly EventBus _bus = new() { StandsIn = true };
     private readonly long _silentFrom;
     private readonly int _keysOfA;
 
@@ -52,7 +52,7 @@ public sealed class SilentMemberTests
     [Fact]
     public void Entries_of_earlier_releases_leave_its_keys_alone()
     {
-        (_bus.Now, _bus.IsRevised) = (_silentFrom, false);
+        (_bus.Now, _bus.StandsIn) = (_silentFrom, false);
         Assert.Empty(_bus.Take("b"));
     }
 

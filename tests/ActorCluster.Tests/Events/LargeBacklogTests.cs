@@ -14,7 +14,7 @@ public sealed class LargeBacklogTests : TestKit
 {
     [Theory]
     [InlineData(140, LogFormat.RevisedReceives, 6)]
-    [InlineData(140, LogFormat.LongTxns, 1)]
+    [InlineData(140, LogFormat.ShortScans, 1)]
     [InlineData(140, null, 1)]
     [InlineData(40, LogFormat.RevisedReceives, 1)]
     public async Task A_large_backlog_is_searched_in_short_entries_once_all_members_can(int megabytes, int? formatOfPeer, int entries)
@@ -38,5 +38,17 @@ public sealed class LargeBacklogTests : TestKit
         var received = await topics.Calls.ReceiveAsync(receive, TimeSpan.Zero, default);
 
         Assert.Equal(("free", entries), (Assert.Single(received.Events).Event.Key, replica.Commands - before));
+    }
+
+    [Theory]
+    [InlineData(LogFormat.ShortScanKind, false)]
+    [InlineData(LogFormat.RevisedReceiveKind, true)]
+    public void Each_kind_of_receive_in_the_log_keeps_its_meaning(int kind, bool standsIn)
+    {
+        var receive = new ReceiveEvents("t", "g", "m", 1);
+        var bytes = CommandBytes.Of(LogFormat.OperationOf(kind, TopicChangeTranslation.ToWire(receive)));
+
+        Assert.True(CommandCodec.TryDecode(bytes, out var command, out _));
+        Assert.Equal(receive with { IsScanShort = true, StandsIn = standsIn }, Assert.Single(command.Operations));
     }
 }
