@@ -6,25 +6,27 @@ namespace ActorCluster.Core;
 /// <exception cref="FormatException">From every method: the bytes end too early.</exception>
 public struct CompactReader(ReadOnlyMemory<byte> bytes)
 {
-    private int at;
+    private int _at;
 
     /// <summary>Whether all bytes are read.</summary>
-    public readonly bool IsAtEnd => at == bytes.Length;
+    public readonly bool IsAtEnd => _at == bytes.Length;
 
     /// <summary>One byte.</summary>
-    public byte Octet() => at < bytes.Length ? bytes.Span[at++] : throw TooShort();
+    public byte Octet() => _at < bytes.Length ? bytes.Span[_at++] : throw TooShort();
 
     /// <summary>A varint; a negative number takes ten bytes.</summary>
     public long Number()
     {
         var span = bytes.Span;
         ulong value = 0;
-        for (var shift = 0; shift < 70 && at < span.Length; shift += 7)
+        for (var shift = 0; shift < 70 && _at < span.Length; shift += 7)
         {
-            var octet = span[at++];
+            var octet = span[_at++];
             value |= (ulong)(octet & 0x7f) << shift;
             if (octet < 0x80)
+            {
                 return (long)value;
+            }
         }
 
         throw TooShort();
@@ -34,7 +36,7 @@ public struct CompactReader(ReadOnlyMemory<byte> bytes)
     public int Count()
     {
         var count = Number();
-        return count >= 0 && count <= bytes.Length - at ? (int)count : throw TooShort();
+        return count >= 0 && count <= bytes.Length - _at ? (int)count : throw TooShort();
     }
 
     /// <summary>A byte that is 0 or not.</summary>
@@ -47,10 +49,13 @@ public struct CompactReader(ReadOnlyMemory<byte> bytes)
     public ReadOnlyMemory<byte> Bytes()
     {
         var length = Number();
-        if (length < 0 || length > bytes.Length - at)
+        if (length < 0 || length > bytes.Length - _at)
+        {
             throw TooShort();
-        var found = bytes.Slice(at, (int)length);
-        at += (int)length;
+        }
+
+        var found = bytes.Slice(_at, (int)length);
+        _at += (int)length;
         return found;
     }
 

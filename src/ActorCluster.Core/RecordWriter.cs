@@ -5,36 +5,38 @@ namespace ActorCluster.Core;
 /// <summary>Writes what <see cref="CompactReader"/> reads, one block after another. A block that was taken is its taker's own.</summary>
 internal sealed class RecordWriter
 {
-    private byte[] bytes = [];
+    private byte[] _bytes = [];
 
     /// <summary>The bytes of the block so far.</summary>
     public int Length { get; private set; }
 
     /// <summary>The block so far. Later writes do not change these bytes.</summary>
-    public ReadOnlyMemory<byte> Written => bytes.AsMemory(0, Length);
+    public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, Length);
 
     /// <summary>Begins a block.</summary>
     /// <param name="capacity">Bytes that it will probably have.</param>
     /// <param name="reserve">Bytes at its start that are left as they are, for a header.</param>
     public void Begin(int capacity, int reserve)
     {
-        bytes = GC.AllocateUninitializedArray<byte>(capacity);
+        _bytes = GC.AllocateUninitializedArray<byte>(capacity);
         Length = reserve;
     }
 
     /// <summary>Ends the block.</summary>
     public Memory<byte> Take()
     {
-        var taken = bytes.AsMemory(0, Length);
-        (bytes, Length) = ([], 0);
+        var taken = _bytes.AsMemory(0, Length);
+        (_bytes, Length) = ([], 0);
         return taken;
     }
 
     /// <summary>Makes room for the block's last bytes, so that its buffer need not double.</summary>
     public void Expect(int size)
     {
-        if (bytes.Length - Length < size)
-            Array.Resize(ref bytes, Length + size);
+        if (_bytes.Length - Length < size)
+        {
+            Array.Resize(ref _bytes, Length + size);
+        }
     }
 
     public void Octet(byte value) => Room(1)[0] = value;
@@ -48,7 +50,10 @@ internal sealed class RecordWriter
         var size = 0;
         var rest = (ulong)value;
         for (; rest >= 0x80; rest >>= 7)
+        {
             room[size++] = (byte)(rest | 0x80);
+        }
+
         room[size++] = (byte)rest;
         Length -= 10 - size;
     }
@@ -68,9 +73,12 @@ internal sealed class RecordWriter
 
     private Span<byte> Room(int size)
     {
-        if (bytes.Length - Length < size)
-            Array.Resize(ref bytes, Math.Max((int)Math.Min(2L * bytes.Length, Array.MaxLength), Length + size));
+        if (_bytes.Length - Length < size)
+        {
+            Array.Resize(ref _bytes, Math.Max((int)Math.Min(2L * _bytes.Length, Array.MaxLength), Length + size));
+        }
+
         Length += size;
-        return bytes.AsSpan(Length - size, size);
+        return _bytes.AsSpan(Length - size, size);
     }
 }

@@ -17,7 +17,11 @@ public static class StableId
         var hash = Offset;
 
         // A border between the names, so that "ab","c" is not "a","bc".
-        foreach (var name in names) hash = (With(hash, Encoding.UTF8.GetBytes(name)) ^ 0xff) * Prime;
+        foreach (var name in names)
+        {
+            hash = (With(hash, Encoding.UTF8.GetBytes(name)) ^ 0xff) * Prime;
+        }
+
         return hash == 0 ? 1 : hash;
     }
 
@@ -26,7 +30,11 @@ public static class StableId
 
     private static ulong With(ulong hash, ReadOnlySpan<byte> bytes)
     {
-        foreach (var octet in bytes) hash = (hash ^ octet) * Prime;
+        foreach (var octet in bytes)
+        {
+            hash = (hash ^ octet) * Prime;
+        }
+
         return hash;
     }
 }

@@ -7,27 +7,30 @@ namespace ActorCluster;
 /// <summary>A way into a JSON document, such as <c>a.b</c>, <c>items[0].x</c> or <c>['a.b']</c>. Empty: the document itself.</summary>
 internal sealed partial class JsonPath
 {
-    private readonly object[] steps;
+    private readonly object[] _steps;
 
     private JsonPath(object[] steps)
     {
-        this.steps = steps;
+        _steps = steps;
     }
 
     /// <summary>The name, if the path has nothing else.</summary>
-    public string? OnlyName => steps is [string name] ? name : null;
+    public string? OnlyName => _steps is [string name] ? name : null;
 
     public static JsonPath Parse(string text) => new([.. StepPattern().Matches(text).Select(step => StepOf(step.Value))]);
 
     /// <summary>What stands there; null where nothing does.</summary>
     public JsonElement? Find(JsonElement json)
     {
-        foreach (var step in steps)
+        foreach (var step in _steps)
         {
             if (step is int at)
             {
                 if (json.ValueKind != JsonValueKind.Array || at >= json.GetArrayLength())
+                {
                     return null;
+                }
+
                 json = json[at];
             }
             else if (json.ValueKind != JsonValueKind.Object || !json.TryGetProperty((string)step, out json))

@@ -135,26 +135,26 @@ internal static class JsonProblem
     /// <summary>How far a reader has come.</summary>
     private sealed class Place
     {
-        private readonly List<Level> levels = [];
+        private readonly List<Level> _levels = [];
 
         public JsonTokenType Last { get; private set; }
 
-        public bool IsAtEnd => levels.Count == 0 && Last != JsonTokenType.None;
+        public bool IsAtEnd => _levels.Count == 0 && Last != JsonTokenType.None;
 
         /// <summary>Whether a comma or the end of an object or a list must follow.</summary>
-        public bool IsBehindValue => levels.Count > 0 && Last is not (JsonTokenType.PropertyName or JsonTokenType.StartObject or JsonTokenType.StartArray);
+        public bool IsBehindValue => _levels.Count > 0 && Last is not (JsonTokenType.PropertyName or JsonTokenType.StartObject or JsonTokenType.StartArray);
 
-        public bool IsBeforeName => levels.Count > 0 && levels[^1].IsObject && Last != JsonTokenType.PropertyName;
+        public bool IsBeforeName => _levels.Count > 0 && _levels[^1].IsObject && Last != JsonTokenType.PropertyName;
 
         /// <summary>What must be closed next.</summary>
-        public string? Opened => levels.Count == 0 ? null : levels[^1].IsObject ? "object" : "list";
+        public string? Opened => _levels.Count == 0 ? null : _levels[^1].IsObject ? "object" : "list";
 
         /// <summary>The field that was read last, as an addition to a place.</summary>
         public string Field
         {
             get
             {
-                var path = string.Concat(levels.Select(level => level.IsObject ? level.Name is null ? "" : $".{level.Name}" : $"[{level.Index}]")).TrimStart('.');
+                var path = string.Concat(_levels.Select(level => level.IsObject ? level.Name is null ? "" : $".{level.Name}" : $"[{level.Index}]")).TrimStart('.');
                 return path.Length == 0 ? "" : $", field {PlainText.OneLine(path)}";
             }
         }
@@ -165,19 +165,19 @@ internal static class JsonProblem
             switch (Last)
             {
                 case JsonTokenType.StartObject or JsonTokenType.StartArray:
-                    levels.Add(new Level(Last == JsonTokenType.StartObject));
+                    _levels.Add(new Level(Last == JsonTokenType.StartObject));
                     return;
                 case JsonTokenType.PropertyName:
-                    levels[^1].Name = Encoding.UTF8.GetString(reader.ValueSpan);
+                    _levels[^1].Name = Encoding.UTF8.GetString(reader.ValueSpan);
                     return;
                 case JsonTokenType.EndObject or JsonTokenType.EndArray:
-                    levels.RemoveAt(levels.Count - 1);
+                    _levels.RemoveAt(_levels.Count - 1);
                     break;
             }
 
-            if (levels.Count > 0)
+            if (_levels.Count > 0)
             {
-                levels[^1].Index++;
+                _levels[^1].Index++;
             }
         }
 

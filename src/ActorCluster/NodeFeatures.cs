@@ -17,17 +17,17 @@ namespace ActorCluster;
 /// <summary>What stands on a node's replicated state, and beside it: topics, sagas, circuit breakers, read models, shared data. Put together here, and nowhere else.</summary>
 internal sealed class NodeFeatures
 {
-    private readonly NodeSettings settings;
-    private readonly HttpClient http;
-    private readonly SagaRegistry registry;
-    private readonly IReadOnlyList<IReadModel> models;
-    private readonly Signals topicNews = new();
+    private readonly NodeSettings _settings;
+    private readonly HttpClient _http;
+    private readonly SagaRegistry _registry;
+    private readonly IReadOnlyList<IReadModel> _models;
+    private readonly Signals _topicNews = new();
     private BlockedProjections? _blocked;
-    private readonly Signals sagaNews = new();
-    private Topics? topics;
-    private SagaClient? sagas;
-    private ReadModelQueries? readModels;
-    private SharedData? shared;
+    private readonly Signals _sagaNews = new();
+    private Topics? _topics;
+    private SagaClient? _sagas;
+    private ReadModelQueries? _readModels;
+    private SharedData? _shared;
     private SharedParts? _sharedParts;
 
     /// <summary>Reads all that can be wrong before anything is started.</summary>
@@ -35,22 +35,27 @@ internal sealed class NodeFeatures
     /// <exception cref="ArgumentException">Two definitions or two read models have one name, or a definition has no steps.</exception>
     public NodeFeatures(NodeSettings settings, IEnumerable<SagaDefinition> definitions, IEnumerable<ProjectionClass>? projections = null)
     {
-        this.settings = settings;
-        models = [.. settings.ReadModels, .. ProjectionClass.Newest(projections ?? [])];
-        if (models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } twice)
+        _settings = settings;
+        _models = [.. settings.ReadModels, .. ProjectionClass.Newest(projections ?? [])];
+        if (_models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } twice)
+        {
             throw new ArgumentException($"there are two read models named '{twice.Key}'");
+        }
 
         Registers = new NodeRegisters(settings.Requests);
-        http = ServiceClient.Create();
-        registry = new SagaRegistry(new HttpSteps(http, Breakers) { Secrets = new SagaSecrets(settings.Sagas.Secrets) });
+        _http = ServiceClient.Create();
+        _registry = new SagaRegistry(new HttpSteps(_http, Breakers) { Secrets = new SagaSecrets(settings.Sagas.Secrets) });
         foreach (var definition in definitions)
-            registry.Register(definition);
-        registry.AddFiles(settings.Sagas);
+        {
+            _registry.Register(definition);
+        }
+
+        _registry.AddFiles(settings.Sagas);
     }
 
-    public Topics Topics => topics ?? throw NotStarted();
+    public Topics Topics => _topics ?? throw NotStarted();
 
-    public SagaClient Sagas => sagas ?? throw NotStarted();
+    public SagaClient Sagas => _sagas ?? throw NotStarted();
 
     public CircuitBreakers Breakers { get; } = new();
 
@@ -59,52 +64,55 @@ internal sealed class NodeFeatures
     /// <summary>How far the read models are; null before the start.</summary>
     public ProjectionProgress? Projections { get; private set; }
 
-    public ReadModelQueries ReadModels => readModels ?? throw NotStarted();
+    public ReadModelQueries ReadModels => _readModels ?? throw NotStarted();
 
-    public SharedData Shared => shared ?? throw NotStarted();
+    public SharedData Shared => _shared ?? throw NotStarted();
 
     /// <summary>Starts the features' actors; before the log's, so that they hear of everything.</summary>
     public void Start(ActorSystem system, ClusterNode replica)
     {
         var time = new SchedulerTime(system.Scheduler);
-        topics = new Topics(replica, topicNews, settings.Events, time, settings.Memory.TransferBytes);
-        topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
+        _topics = new Topics(replica, _topicNews, _settings.Events, time, _settings.Memory.TransferBytes);
+        _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
         var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
         {
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };
-        sagas = new SagaClient(replica, registry, sagaNews, time)
+        _sagas = new SagaClient(replica, _registry, _sagaNews, time)
         {
             Calls = calls,
-            Memory = new MemoryBudget(settings.Memory.TransferBytes, time),
+            Memory = new MemoryBudget(_settings.Memory.TransferBytes, time),
             Connections = new MemoryBudget(OpenFiles.ForCalls, time),
             CapacityProblem = () => replica.SagasProblem,
         };
         Registers.HeapProblem = () => replica.Checkup.Heap?.Problem;
-        shared?.HeapProblem = Registers.HeapProblem;
-        system.RegisterOnTermination(topicNews.Close);
-        system.RegisterOnTermination(sagaNews.Close);
-        system.RegisterOnTermination(http.Dispose);
-        Breakers.Start(system, settings.Breakers);
-        Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(topicNews), EventsActor.Name));
-        Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(topics, http, Breakers), TopicDutiesActor.Name));
-        var running = system.ActorOf(SagasActor.Props(replica, registry, settings.Sagas, sagaNews, sagas, Breakers), SagasActor.Name);
+        _shared?.HeapProblem = Registers.HeapProblem;
+        system.RegisterOnTermination(_topicNews.Close);
+        system.RegisterOnTermination(_sagaNews.Close);
+        system.RegisterOnTermination(_http.Dispose);
+        Breakers.Start(system, _settings.Breakers);
+        Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(_topicNews), EventsActor.Name));
+        Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(_topics, _http, Breakers), TopicDutiesActor.Name));
+        var running = system.ActorOf(SagasActor.Props(replica, _registry, _settings.Sagas, _sagaNews, _sagas, Breakers), SagasActor.Name);
         Subscribe<LeadershipChanged>(running);
         Subscribe<SagaTouched>(running);
-        if (settings.Keys.KeepRevisions > 0)
-            Subscribe<LeadershipChanged>(system.ActorOf(Props.Create(() => new CompactionActor(replica, settings.Keys.KeepRevisions, null)), CompactionActor.Name));
-        var databaseFile = DataDirectory.ReadModelsFile(settings);
-        if (settings.ReadModelStore is null)
+        if (_settings.Keys.KeepRevisions > 0)
         {
-            TablesFile.Prepare(databaseFile, isAnyDeclared: models.Count > 0, system.Log);
-            TablesFile.KeepUndeclared(databaseFile, [.. models.Select(model => model.Name)], system.Log);
+            Subscribe<LeadershipChanged>(system.ActorOf(Props.Create(() => new CompactionActor(replica, _settings.Keys.KeepRevisions, null)), CompactionActor.Name));
         }
 
-        var progress = new ProjectionProgress(models, settings.Requests.Timeout, time);
+        var databaseFile = DataDirectory.ReadModelsFile(_settings);
+        if (_settings.ReadModelStore is null)
+        {
+            TablesFile.Prepare(databaseFile, isAnyDeclared: _models.Count > 0, system.Log);
+            TablesFile.KeepUndeclared(databaseFile, [.. _models.Select(model => model.Name)], system.Log);
+        }
+
+        var progress = new ProjectionProgress(_models, _settings.Requests.Timeout, time);
         Projections = progress;
-        _blocked = new BlockedProjections(models);
-        var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)
+        _blocked = new BlockedProjections(_models);
+        var parts = new ReadModelParts(replica, IModelStore.Of(_settings, _models), progress)
         {
             WatchKeys = replica.View.KeyFeed.WakeOnce,
             JsonOfSaga = SagaJson.Of,
@@ -112,9 +120,9 @@ internal sealed class NodeFeatures
             Peers = () => replica.Members.Members.Where(member => member.Name != replica.Name)
                 .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
         };
-        readModels = new ReadModelQueries(databaseFile, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, system)
+        _readModels = new ReadModelQueries(databaseFile, _settings.Queries.Timeout ?? _settings.Requests.Timeout, parts, system)
         {
-            MaxBytes = settings.Memory.RowBytes,
+            MaxBytes = _settings.Memory.RowBytes,
         };
         system.ActorOf(ReadModelsActor.Props(parts, databaseFile), ReadModelsActor.Name);
 
@@ -123,7 +131,7 @@ internal sealed class NodeFeatures
     }
 
     /// <summary>For the node's regular checkup.</summary>
-    public IEnumerable<string> Check() => (_blocked?.Check() ?? []).Concat(sagas?.Connections is { IsAwaited: true }
+    public IEnumerable<string> Check() => (_blocked?.Check() ?? []).Concat(_sagas?.Connections is { IsAwaited: true }
         ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
         : []);
 
@@ -145,11 +153,11 @@ internal sealed class NodeFeatures
         }
 
         // Asking a dead member takes time. An added member's settings may only lack the read models of the others.
-        var mayHaveTables = models.Count > 0 || !_sharedParts.IsFounder;
+        var mayHaveTables = _models.Count > 0 || !_sharedParts.IsFounder;
         var problems = await Task.WhenAll(
             new SharedTransfer(_sharedParts, system).HandOverAsync(leaving),
             mayHaveTables
-                ? ReadModels.Controls.ObjectionToRemovalAsync(leaving, settings.Requests.Timeout / 2)
+                ? ReadModels.Controls.ObjectionToRemovalAsync(leaving, _settings.Requests.Timeout / 2)
                 : Task.FromResult<string?>(null));
         return problems.FirstOrDefault(problem => problem is not null);
     }
@@ -159,15 +167,15 @@ internal sealed class NodeFeatures
     /// <param name="members">The members as its log has them now.</param>
     public void StartShared(ActorSystem system, Func<Configuration> members, Func<ulong> ownId)
     {
-        _sharedParts = new SharedParts(settings, members, ownId);
+        _sharedParts = new SharedParts(_settings, members, ownId);
         var gate = system.ActorOf(SharedGate.Props(_sharedParts), SharedGate.Name);
-        shared = new SharedData(settings, system, gate);
+        _shared = new SharedData(_settings, system, gate);
     }
 
     /// <summary>Starts the actor of registers; they stand beside the log, and follow the members that it names.</summary>
     public void StartRegisters(ActorSystem system, NodeView view, NodeFault fault, PeerDirectory peers, PeerAccess access, Func<bool> isServing, Random random)
     {
-        var parts = new RegisterParts(settings, view, fault, peers, access.Resolve, isServing, Registers.Take, random);
+        var parts = new RegisterParts(_settings, view, fault, peers, access.Resolve, isServing, Registers.Take, random);
         var actor = system.ActorOf(Props.Create(() => new RegistersActor(parts)), RegistersActor.Name);
         Registers.Connect(actor);
         view.ErasChanged = () => actor.Tell(RegisterNews.MembersChanged.Instance, ActorRefs.NoSender);

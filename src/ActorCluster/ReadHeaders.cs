@@ -35,7 +35,11 @@ public static class ReadHeaders
     internal static ReadDemand Read(IHeaderDictionary headers, Consistency otherwise)
     {
         var (level, age, revision) = (headers[Consistency].ToString(), headers[MaxAge].ToString(), headers[MinRevision].ToString());
-        if (level.Length + age.Length + revision.Length == 0) return otherwise;
+        if (level.Length + age.Length + revision.Length == 0)
+        {
+            return otherwise;
+        }
+
         var consistency = level.Length > 0 ? Level(level) : age.Length > 0 ? ActorCluster.Consistency.Bounded : otherwise;
         var asked = new ReadDemand(consistency, age.Length > 0 ? Age(age) : TimeSpan.Zero, revision.Length > 0 ? Revision(revision) : 0);
         return asked.Error is { } error ? throw new FormatException(error) : asked;
@@ -54,8 +58,15 @@ public static class ReadHeaders
         headers["actorcluster-term"] = answer.Term.ToString();
         headers["actorcluster-revision"] = answer.Revision.ToString(CultureInfo.InvariantCulture);
         headers["actorcluster-applied"] = answer.Applied.ToString();
-        if (answer.Leader is { } leader) headers["actorcluster-leader"] = leader.Name;
-        if (answer.Age is { } age) headers[ProvedAge] = string.Create(CultureInfo.InvariantCulture, $"{(long)Math.Ceiling(age.TotalMilliseconds)}ms");
+        if (answer.Leader is { } leader)
+        {
+            headers["actorcluster-leader"] = leader.Name;
+        }
+
+        if (answer.Age is { } age)
+        {
+            headers[ProvedAge] = string.Create(CultureInfo.InvariantCulture, $"{(long)Math.Ceiling(age.TotalMilliseconds)}ms");
+        }
     }
 
     private static Consistency Level(string word) =>

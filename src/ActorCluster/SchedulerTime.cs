@@ -25,43 +25,58 @@ internal sealed class SchedulerTime(IScheduler scheduler) : TimeProvider
         void Fire()
         {
             if (context is null)
+            {
                 ThreadPool.QueueUserWorkItem(callback.Invoke, state);
+            }
             else
+            {
                 context.Post(callback.Invoke, state);
+            }
         }
     }
 
     private sealed class ScheduledTimer(IActionScheduler scheduler, Action fire) : ITimer
     {
-        private readonly Lock gate = new();
-        private Cancelable? scheduled;
-        private bool isDisposed;
+        private readonly Lock _gate = new();
+        private Cancelable? _scheduled;
+        private bool _isDisposed;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            lock (gate)
+            lock (_gate)
             {
-                scheduled?.Cancel();
-                scheduled = null;
-                if (isDisposed)
+                _scheduled?.Cancel();
+                _scheduled = null;
+                if (_isDisposed)
+                {
                     return false;
+                }
+
                 if (dueTime == Timeout.InfiniteTimeSpan)
+                {
                     return true;
-                scheduled = new Cancelable(scheduler);
+                }
+
+                _scheduled = new Cancelable(scheduler);
                 if (period > TimeSpan.Zero)
-                    scheduler.ScheduleRepeatedly(dueTime, period, fire, scheduled);
+                {
+                    scheduler.ScheduleRepeatedly(dueTime, period, fire, _scheduled);
+                }
                 else
-                    scheduler.ScheduleOnce(dueTime, fire, scheduled);
+                {
+                    scheduler.ScheduleOnce(dueTime, fire, _scheduled);
+                }
+
                 return true;
             }
         }
 
         public void Dispose()
         {
-            lock (gate)
+            lock (_gate)
             {
-                isDisposed = true;
-                scheduled?.Cancel();
+                _isDisposed = true;
+                _scheduled?.Cancel();
             }
         }
 

@@ -16,18 +16,32 @@ public static class CommandRules
     public static Rejection? Check(IReadOnlyList<Operation> operations)
     {
         if (operations.Count == 0)
+        {
             return new(RejectionReason.Invalid, "a command needs at least one operation");
+        }
+
         if (operations.Count == 1)
+        {
             return null;
+        }
+
         if (operations.Any(operation => operation is ChangeActors))
+        {
             return new(RejectionReason.Invalid, "changes of persistent actors are refused one by one, so they need a command of their own");
+        }
+
         if (KvRules.CheckTogether([.. operations.OfType<KvOperation>()]) is { } duplicate)
+        {
             return duplicate;
+        }
+
         var subjects = new HashSet<string>();
         foreach (var operation in operations)
         {
             if (SubjectOf(operation) is { } subject && !subjects.Add(subject))
+            {
                 return new(RejectionReason.Invalid, $"one command cannot do two things to {subject}: send two commands");
+            }
         }
 
         return null;

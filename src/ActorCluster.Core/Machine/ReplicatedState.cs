@@ -19,25 +19,25 @@ namespace ActorCluster.Core.Machine;
 /// </summary>
 public sealed class ReplicatedState
 {
-    private readonly KvStore kv;
-    private readonly EventStore events;
-    private readonly SagaStore sagas;
-    private readonly ActorState actors;
+    private readonly KvStore _kv;
+    private readonly EventStore _events;
+    private readonly SagaStore _sagas;
+    private readonly ActorState _actors;
 
     /// <summary>The state that no entry was applied to.</summary>
     public ReplicatedState()
     {
-        (kv, events, sagas) = (new KvStore(), new EventStore(), new SagaStore());
-        actors = new ActorState(events.Archive);
-        Counts = new StateCounts(events, sagas);
+        (_kv, _events, _sagas) = (new KvStore(), new EventStore(), new SagaStore());
+        _actors = new ActorState(_events.Archive);
+        Counts = new StateCounts(_events, _sagas);
     }
 
     /// <summary>A state as a <see cref="StateLoader"/> has read it.</summary>
     internal ReplicatedState(StateHead head, KvStore kv, EventStore events, SagaStore sagas, ActorState? actors = null)
     {
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
-        (this.kv, this.events, this.sagas) = (kv, events, sagas);
-        this.actors = actors ?? new ActorState(events.Archive);
+        (_kv, _events, _sagas) = (kv, events, sagas);
+        _actors = actors ?? new ActorState(events.Archive);
         Counts = new StateCounts(events, sagas);
     }
 
@@ -48,10 +48,10 @@ public sealed class ReplicatedState
     public Configuration Configuration { get; private set; } = Configuration.None;
 
     /// <summary>The key-value store's newest revision.</summary>
-    public Revision Revision => kv.Revision;
+    public Revision Revision => _kv.Revision;
 
     /// <summary>The key-value store, to be read. Only <see cref="Apply(EntryId, Command)"/> may change it.</summary>
-    public KvStore Keys => kv;
+    public KvStore Keys => _kv;
 
     /// <summary>Users and roles.</summary>
     public AuthState Auth { get; internal set; } = AuthState.Empty;
@@ -60,23 +60,26 @@ public sealed class ReplicatedState
     public StateCounts Counts { get; }
 
     /// <summary>How many sagas are stuck.</summary>
-    public int StuckSagas => sagas.Stuck;
+    public int StuckSagas => _sagas.Stuck;
 
     /// <summary>The clock: the latest time stamped on any command applied, in milliseconds since 1970 (UTC).</summary>
     public long NowUnixMs { get; private set; }
 
     /// <summary>Whether a saga exists, and is running or compensating.</summary>
-    public bool IsSagaUnderWay(string id) => sagas.IsUnderWay(id);
+    public bool IsSagaUnderWay(string id) => _sagas.IsUnderWay(id);
 
     /// <summary>Keeps ended sagas in an archive instead of the memory. It changes no answer.</summary>
-    public void Use(ISagaArchive archive) => sagas.Use(archive);
+    public void Use(ISagaArchive archive) => _sagas.Use(archive);
 
     /// <summary>Applies an entry that says nothing to the state: a leader's first one.</summary>
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
     public void ApplyNothing(EntryId id)
     {
         if (id.Index != Applied.Index.Next || id.Term < Applied.Term)
+        {
             throw new InvalidOperationException($"invariant 1 of the state machine: entry {id} cannot follow {Applied}");
+        }
+
         Applied = id;
     }
 
@@ -94,7 +97,7 @@ public sealed class ReplicatedState
     public StateCursor BeginSnapshot() => BeginSnapshot(StateFormat.BlockSize);
 
     /// <summary>Which of the events are on disk.</summary>
-    public EventArchive EventArchive => events.Archive;
+    public EventArchive EventArchive => _events.Archive;
 
     /// <summary>As <see cref="BeginSnapshot()"/>, but the stream refers to the archive's files instead of copying their events.</summary>
     public StateCursor BeginSnapshotBeside(IReadOnlyList<IEventFile> eventFiles) => BeginSnapshot(StateFormat.BlockSize, eventFiles);
@@ -104,19 +107,19 @@ public sealed class ReplicatedState
         var traces = new TraceRecords();
 
         // First, because it opens files: if that fails, no other cursor is left open.
-        var eventCursor = events.BeginSnapshot(traces, eventFiles);
+        var eventCursor = _events.BeginSnapshot(traces, eventFiles);
         return new(
-            new StateHead(Applied, NowUnixMs, Configuration, kv.Revision, kv.CompactedRevision),
+            new StateHead(Applied, NowUnixMs, Configuration, _kv.Revision, _kv.CompactedRevision),
             blockSize,
             traces,
-            (StateFormat.Block.Keys, kv.BeginSnapshot()),
+            (StateFormat.Block.Keys, _kv.BeginSnapshot()),
             (StateFormat.Block.Events, eventCursor),
-            (StateFormat.Block.Sagas, sagas.BeginSnapshot(traces)),
-            (StateFormat.Block.Leases, new LeaseCursor(kv.Leases, kv.Alarms)),
+            (StateFormat.Block.Sagas, _sagas.BeginSnapshot(traces)),
+            (StateFormat.Block.Leases, new LeaseCursor(_kv.Leases, _kv.Alarms)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
-            (StateFormat.Block.Actors, new ActorCursor(actors, events.Archive, eventFiles)))
+            (StateFormat.Block.Actors, new ActorCursor(_actors, _events.Archive, eventFiles)))
         {
-            ChangeOrder = kv.ChangeOrder,
+            ChangeOrder = _kv.ChangeOrder,
         };
     }
 
@@ -138,10 +141,10 @@ public sealed class ReplicatedState
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
     public ApplyResult Apply(EntryId id, Command command, long maxAnswerBytes, out bool isWhole)
     {
-        kv.AnswerRoom.Reset(maxAnswerBytes);
+        _kv.AnswerRoom.Reset(maxAnswerBytes);
         var result = Apply(id, command);
-        isWhole = !kv.AnswerRoom.IsExceeded;
-        kv.AnswerRoom.Reset();
+        isWhole = !_kv.AnswerRoom.IsExceeded;
+        _kv.AnswerRoom.Reset();
         return result;
     }
 
@@ -149,15 +152,15 @@ public sealed class ReplicatedState
     /// <returns>The answer, or why there is none.</returns>
     public (QueryResult? Result, Rejection? Rejection) Ask(TxnQuery query, long maxAnswerBytes)
     {
-        kv.AnswerRoom.Reset(maxAnswerBytes);
+        _kv.AnswerRoom.Reset(maxAnswerBytes);
         try
         {
             var answer = Ask(query);
-            return kv.AnswerRoom.IsExceeded ? (null, KvRules.AnswerTooLarge(maxAnswerBytes)) : answer;
+            return _kv.AnswerRoom.IsExceeded ? (null, KvRules.AnswerTooLarge(maxAnswerBytes)) : answer;
         }
         finally
         {
-            kv.AnswerRoom.Reset();
+            _kv.AnswerRoom.Reset();
         }
     }
 
@@ -168,53 +171,64 @@ public sealed class ReplicatedState
         switch (query)
         {
             case RangeQuery range:
-                var (read, refused) = kv.Read(range.Read);
+                var (read, refused) = _kv.Read(range.Read);
                 return (read is null ? null : new RangeQueryResult(read), refused);
             case ActorQuery ofActors:
-                return (actors.Ask(ofActors), null);
+                return (_actors.Ask(ofActors), null);
             case StateCopy copy:
                 return (copy.Next(this), null);
             case KvQuery ofKeys:
-                return kv.Ask(ofKeys);
+                return _kv.Ask(ofKeys);
             case TxnQuery reading:
-                var (txn, why) = kv.Read(reading.Txn);
+                var (txn, why) = _kv.Read(reading.Txn);
                 return (txn is null ? null : new TxnQueryResult(txn), why);
             case EventsQuery ofTopic:
-                return events.Ask(ofTopic);
+                return _events.Ask(ofTopic);
             case EventQuery ofEvents:
-                return events.Ask(ofEvents);
+                return _events.Ask(ofEvents);
             case TopicsQuery topics:
-                return (events.Ask(topics), null);
+                return (_events.Ask(topics), null);
             case GroupQuery group:
-                return (events.Ask(group), null);
+                return (_events.Ask(group), null);
             case SagaQuery saga:
-                return sagas.Ask(saga);
+                return _sagas.Ask(saga);
             case SagaFeedQuery feed:
-                return (sagas.Ask(feed, Applied.Index), null);
+                return (_sagas.Ask(feed, Applied.Index), null);
             case SagasQuery some:
-                return sagas.Ask(some);
+                return _sagas.Ask(some);
             default:
                 throw new ArgumentOutOfRangeException(nameof(query), query, "no part of the state answers it");
         }
     }
 
     /// <summary>What readers of an earlier state, or of an empty one, may want to hear of.</summary>
-    public Changes ChangesSince(ReplicatedState earlier) => new([.. events.AdvancedSince(earlier.events)], [.. sagas.ChangedSince(earlier.sagas)]);
+    public Changes ChangesSince(ReplicatedState earlier) => new([.. _events.AdvancedSince(earlier._events)], [.. _sagas.ChangedSince(earlier._sagas)]);
 
     private (Operation[] Prepared, Rejection? Rejection) Prepare(IReadOnlyList<Operation> operations)
     {
         var prepared = new Operation[operations.Count];
         if (CommandRules.Check(operations) is { } rejection)
+        {
             return (prepared, rejection);
+        }
+
         EventCommandRules before = default;
         for (var i = 0; i < prepared.Length; i++)
         {
             if (i > 0)
+            {
                 before.Note(prepared[i - 1]);
+            }
+
             if (Prepare(operations[i], before, out prepared[i]) is { } refused)
+            {
                 return (prepared, refused);
+            }
+
             if (i > 0 && prepared[i - 1] is AdvanceSaga { NeedsTxn: true } && prepared[i] is DecidedTxn { Succeeded: false })
+            {
                 return (prepared, SagaRules.TxnFailed);
+            }
         }
 
         return (prepared, null);
@@ -228,15 +242,15 @@ public sealed class ReplicatedState
             case AuthOperation ofAuth:
                 return AuthRules.Check(Auth, ofAuth);
             case KvOperation keys:
-                var rejection = kv.Prepare(keys, out var decided);
+                var rejection = _kv.Prepare(keys, out var decided);
                 prepared = decided;
                 return rejection;
             case EventOperation ofEvents:
                 var wrong = before.Decide(ofEvents, out var taken);
                 prepared = taken;
-                return wrong ?? events.Check(taken, NowUnixMs);
+                return wrong ?? _events.Check(taken, NowUnixMs);
             case SagaOperation ofSagas:
-                return sagas.Check(ofSagas, Applied.Term);
+                return _sagas.Check(ofSagas, Applied.Term);
             case ChangeActors ofActors:
                 return Names.Check("store", ofActors.Store);
             default:
@@ -257,26 +271,32 @@ public sealed class ReplicatedState
                     results[i] = new AuthChanged(Auth.Revision);
                     break;
                 case KvOperation keys:
-                    results[i] = kv.Apply(keys);
+                    results[i] = _kv.Apply(keys);
                     break;
                 case EventOperation ofEvents:
-                    results[i] = events.Apply(ofEvents, NowUnixMs);
-                    foreach (var topic in events.Touched)
+                    results[i] = _events.Apply(ofEvents, NowUnixMs);
+                    foreach (var topic in _events.Touched)
+                    {
                         (topics ??= []).Add(new TopicInfo(topic.Name, new(topic.Log.Last)));
+                    }
+
                     if (ofEvents is Publish heard)
-                        sagas.Hear(events.WithoutDuplicates(heard, (Published)results[i]));
+                    {
+                        _sagas.Hear(_events.WithoutDuplicates(heard, (Published)results[i]));
+                    }
+
                     break;
                 case SagaOperation ofSagas:
-                    results[i] = sagas.Apply(ofSagas, NowUnixMs, Applied.Index);
+                    results[i] = _sagas.Apply(ofSagas, NowUnixMs, Applied.Index);
                     break;
                 case ChangeActors ofActors:
-                    results[i] = actors.Apply(ofActors);
+                    results[i] = _actors.Apply(ofActors);
                     break;
             }
         }
 
-        kv.Seal();
-        var touched = sagas.Seal(NowUnixMs, Applied.Index);
+        _kv.Seal();
+        var touched = _sagas.Seal(NowUnixMs, Applied.Index);
         var changes = topics is null && touched is null ? Changes.None : new Changes(LastOfEach(topics ?? []), touched ?? []);
         return new ApplyResult(results, null, changes);
     }

@@ -6,35 +6,35 @@ namespace ActorCluster.Core.Machine;
 /// <summary>What any thread may read of a <see cref="ReplicatedState"/> while entries are applied to it. Each number is right by itself.</summary>
 public sealed class StateCounts
 {
-    private readonly EventStore events;
-    private readonly SagaStore sagas;
+    private readonly EventStore _events;
+    private readonly SagaStore _sagas;
 
-    internal StateCounts(EventStore events, SagaStore sagas) => (this.events, this.sagas) = (events, sagas);
+    internal StateCounts(EventStore events, SagaStore sagas) => (_events, _sagas) = (events, sagas);
 
     /// <summary>How many topics there are.</summary>
-    public int Topics => events.TopicCount;
+    public int Topics => _events.TopicCount;
 
     /// <summary>How many consumer groups all topics have together.</summary>
-    public int Groups => events.GroupCount;
+    public int Groups => _events.GroupCount;
 
     /// <summary>How many sagas are neither completed nor compensated.</summary>
     public int UnfinishedSagas => SagasOf(SagaStatus.Running) + SagasOf(SagaStatus.Compensating) + SagasOf(SagaStatus.Stuck);
 
     /// <summary>Whether a topic exists.</summary>
-    public bool HasTopic(string topic) => events.TopicOf(topic).Exists;
+    public bool HasTopic(string topic) => _events.TopicOf(topic).Exists;
 
     /// <summary>Whether a consumer group exists.</summary>
-    public bool HasGroup(string topic, string group) => events.TopicOf(topic).Groups.ContainsKey(group);
+    public bool HasGroup(string topic, string group) => _events.TopicOf(topic).Groups.ContainsKey(group);
 
     /// <summary>The last offset of each topic.</summary>
-    public IReadOnlyDictionary<string, Offset> LastOffsets() => events.LastOffsets();
+    public IReadOnlyDictionary<string, Offset> LastOffsets() => _events.LastOffsets();
 
     /// <summary>The last offset of a topic; 0 if it does not exist.</summary>
-    public Offset LastOffsetOf(string topic) => events.LastOf(topic);
+    public Offset LastOffsetOf(string topic) => _events.LastOf(topic);
 
     /// <summary>Where each consumer group stands.</summary>
-    public IEnumerable<GroupPosition> GroupPositions() => events.GroupPositions();
+    public IEnumerable<GroupPosition> GroupPositions() => _events.GroupPositions();
 
     /// <summary>How many sagas have a status.</summary>
-    public int SagasOf(SagaStatus status) => sagas.CountOf(status);
+    public int SagasOf(SagaStatus status) => _sagas.CountOf(status);
 }

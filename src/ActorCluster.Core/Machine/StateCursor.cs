@@ -10,25 +10,25 @@ namespace ActorCluster.Core.Machine;
 /// </summary>
 public sealed class StateCursor : IDisposable
 {
-    private readonly RecordWriter block = new();
-    private readonly StateHead head;
-    private readonly int blockSize;
-    private readonly TraceRecords traces;
-    private readonly Queue<(Block Kind, IRecordSource Source)> parts;
-    private long blocks;
-    private bool isEnded;
+    private readonly RecordWriter _block = new();
+    private readonly StateHead _head;
+    private readonly int _blockSize;
+    private readonly TraceRecords _traces;
+    private readonly Queue<(Block Kind, IRecordSource Source)> _parts;
+    private long _blocks;
+    private bool _isEnded;
 
     internal StateCursor(StateHead head, int blockSize, TraceRecords traces, params IEnumerable<(Block Kind, IRecordSource Source)> parts)
     {
-        (this.head, this.blockSize, this.traces) = (head, blockSize, traces);
-        this.parts = new(parts.Where(part => !part.Source.IsUnused));
+        (_head, _blockSize, _traces) = (head, blockSize, traces);
+        _parts = new(parts.Where(part => !part.Source.IsUnused));
     }
 
     /// <summary>The last entry that the written state has applied.</summary>
-    public EntryId Applied => head.Applied;
+    public EntryId Applied => _head.Applied;
 
     /// <summary>The configuration there.</summary>
-    public Configuration Configuration => head.Configuration;
+    public Configuration Configuration => _head.Configuration;
 
     /// <summary>The records of <see cref="Kv.ChangeOrder"/>.</summary>
     internal ReadOnlyMemory<byte> ChangeOrder { get; init; }
@@ -36,21 +36,30 @@ public sealed class StateCursor : IDisposable
     /// <summary>The next bytes of the stream, the caller's own from now on; null after the last.</summary>
     public ReadOnlyMemory<byte>? Next()
     {
-        if (isEnded)
-            return null;
-        if (blocks == 0)
-            return First();
-        block.Begin(blockSize + (blockSize / 2) + BlockHeaderSize, BlockHeaderSize);
-        if (parts.TryPeek(out var part))
+        if (_isEnded)
         {
-            if (!part.Source.Write(block, BlockHeaderSize + blockSize))
-                parts.Dequeue().Source.Dispose();
+            return null;
+        }
+
+        if (_blocks == 0)
+        {
+            return First();
+        }
+
+        _block.Begin(_blockSize + (_blockSize / 2) + BlockHeaderSize, BlockHeaderSize);
+        if (_parts.TryPeek(out var part))
+        {
+            if (!part.Source.Write(_block, BlockHeaderSize + _blockSize))
+            {
+                _parts.Dequeue().Source.Dispose();
+            }
+
             return End(part.Kind);
         }
 
-        isEnded = true;
-        block.Number(blocks);
-        Add(Addition.Traces, traces.Take());
+        _isEnded = true;
+        _block.Number(_blocks);
+        Add(Addition.Traces, _traces.Take());
         Add(Addition.ChangeOrder, ChangeOrder);
         return End(Block.End);
     }
@@ -58,24 +67,26 @@ public sealed class StateCursor : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        isEnded = true;
-        while (parts.TryDequeue(out var part))
+        _isEnded = true;
+        while (_parts.TryDequeue(out var part))
+        {
             part.Source.Dispose();
+        }
     }
 
     private void Add(Addition kind, ReadOnlyMemory<byte> content)
     {
         if (!content.IsEmpty)
         {
-            block.Octet((byte)kind);
-            block.Bytes(content.Span);
+            _block.Octet((byte)kind);
+            _block.Bytes(content.Span);
         }
     }
 
     private ReadOnlyMemory<byte> First()
     {
-        block.Begin(256, PreambleSize + BlockHeaderSize);
-        head.Write(block);
+        _block.Begin(256, PreambleSize + BlockHeaderSize);
+        _head.Write(_block);
         var bytes = End(Block.Head, PreambleSize);
         Magic.CopyTo(bytes.Span);
         bytes.Span[PreambleSize - 1] = StateFormat.Version;
@@ -84,8 +95,8 @@ public sealed class StateCursor : IDisposable
 
     private Memory<byte> End(Block kind, int at = 0)
     {
-        blocks++;
-        var bytes = block.Take();
+        _blocks++;
+        var bytes = _block.Take();
         var whole = bytes.Span[at..];
         whole[0] = (byte)kind;
         BinaryPrimitives.WriteInt32LittleEndian(whole[1..], whole.Length - BlockHeaderSize);

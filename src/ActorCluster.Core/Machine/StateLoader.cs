@@ -18,20 +18,20 @@ namespace ActorCluster.Core.Machine;
 /// </summary>
 public sealed class StateLoader
 {
-    private readonly LeaseTable leases = new();
-    private readonly List<KeyAlarm> alarms = [];
-    private readonly KeyTree.Builder keys = new();
-    private readonly EventStore events = new();
-    private readonly SagaStore sagas = new();
-    private StateHead? head;
-    private ActorLoader? actors;
-    private KeyHistory? lastKey;
-    private Topic? lastTopic;
-    private Block last = Block.None;
-    private AuthState auth = AuthState.Empty;
-    private long blocks;
-    private ReadOnlyMemory<byte> changeOrder;
-    private Reading reading = Reading.Preamble;
+    private readonly LeaseTable _leases = new();
+    private readonly List<KeyAlarm> _alarms = [];
+    private readonly KeyTree.Builder _keys = new();
+    private readonly EventStore _events = new();
+    private readonly SagaStore _sagas = new();
+    private StateHead? _head;
+    private ActorLoader? _actors;
+    private KeyHistory? _lastKey;
+    private Topic? _lastTopic;
+    private Block _last = Block.None;
+    private AuthState _auth = AuthState.Empty;
+    private long _blocks;
+    private ReadOnlyMemory<byte> _changeOrder;
+    private Reading _reading = Reading.Preamble;
 
     private enum Reading
     {
@@ -47,7 +47,7 @@ public sealed class StateLoader
     public IReadOnlyList<IEventFile> EventFiles { get; init; } = [];
 
     /// <summary>The events that were read so far.</summary>
-    public EventArchive EventArchive => events.Archive;
+    public EventArchive EventArchive => _events.Archive;
 
     /// <summary>Whether the whole state is read.</summary>
     [MemberNotNullWhen(true, nameof(State))]
@@ -57,25 +57,31 @@ public sealed class StateLoader
     public ReplicatedState? State { get; private set; }
 
     /// <summary>Moves ended sagas to an archive as they are read. The state goes on using it.</summary>
-    public void Use(ISagaArchive archive) => sagas.Use(archive);
+    public void Use(ISagaArchive archive) => _sagas.Use(archive);
 
     /// <summary>Takes the next <see cref="Needed"/> bytes; they must not change afterwards.</summary>
     /// <exception cref="FormatException">They are no state of a version that is known here.</exception>
     public void Take(ReadOnlyMemory<byte> bytes)
     {
         if (IsComplete || bytes.Length != Needed)
+        {
             throw new ArgumentException($"{bytes.Length} bytes, where {Needed} are wanted", nameof(bytes));
-        switch (reading)
+        }
+
+        switch (_reading)
         {
             case Reading.Preamble:
                 CheckPreamble(bytes.Span);
-                (reading, Needed) = (Reading.Header, BlockHeaderSize);
+                (_reading, Needed) = (Reading.Header, BlockHeaderSize);
                 break;
             case Reading.Header:
-                (last, Needed) = ReadHeader(bytes.Span);
-                reading = Reading.Content;
+                (_last, Needed) = ReadHeader(bytes.Span);
+                _reading = Reading.Content;
                 if (Needed == 0)
+                {
                     TakeContent(default);
+                }
+
                 break;
             default:
                 TakeContent(bytes);
@@ -86,10 +92,15 @@ public sealed class StateLoader
     private static void CheckPreamble(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
+        {
             throw new FormatException("these bytes are not a state of ActorCluster's");
+        }
+
         if (bytes[^1] != StateFormat.Version)
+        {
             throw new FormatException(
                 $"the state is written in version {bytes[^1]}; this program knows {StateFormat.Version}: start one that is not older than the one that wrote it");
+        }
     }
 
     private (Block Kind, int Length) ReadHeader(ReadOnlySpan<byte> bytes)
@@ -97,74 +108,97 @@ public sealed class StateLoader
         var kind = (Block)bytes[0];
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes[1..]);
         if (kind == Block.None || !Enum.IsDefined(kind))
+        {
             throw new FormatException($"the state has a block of kind {bytes[0]}, which this program does not know");
-        var isInOrder = last == Block.None ? kind == Block.Head : (kind >= last || kind == Block.End) && kind != Block.Head;
+        }
+
+        var isInOrder = _last == Block.None ? kind == Block.Head : (kind >= _last || kind == Block.End) && kind != Block.Head;
         if (!isInOrder || length < 0)
-            throw new FormatException($"the state has a block {kind} of length {length} after a block {last}");
+        {
+            throw new FormatException($"the state has a block {kind} of length {length} after a block {_last}");
+        }
+
         return (kind, length);
     }
 
     private void TakeContent(ReadOnlyMemory<byte> bytes)
     {
         var reader = new CompactReader(bytes);
-        if (last == Block.End)
+        if (_last == Block.End)
         {
             var expected = reader.Number();
             while (!reader.IsAtEnd)
+            {
                 ReadAddition((Addition)reader.Octet(), reader.Bytes());
+            }
+
             Complete(expected);
             return;
         }
 
-        if (last == Block.Head)
-            head = StateHead.Read(ref reader);
+        if (_last == Block.Head)
+        {
+            _head = StateHead.Read(ref reader);
+        }
+
         while (!reader.IsAtEnd)
+        {
             ReadRecord(ref reader);
-        blocks++;
-        (reading, Needed) = (Reading.Header, BlockHeaderSize);
+        }
+
+        _blocks++;
+        (_reading, Needed) = (Reading.Header, BlockHeaderSize);
     }
 
     private void ReadRecord(ref CompactReader reader)
     {
-        switch (last)
+        switch (_last)
         {
             case Block.Leases:
-                LeaseCursor.Read(ref reader, leases, alarms);
+                LeaseCursor.Read(ref reader, _leases, _alarms);
                 break;
             case Block.Auth:
-                auth = AuthCursor.Read(ref reader, auth);
+                _auth = AuthCursor.Read(ref reader, _auth);
                 break;
             case Block.Actors:
-                (actors ??= new ActorLoader(events.Archive)).Read(ref reader, EventFiles);
+                (_actors ??= new ActorLoader(_events.Archive)).Read(ref reader, EventFiles);
                 break;
             case Block.Keys:
-                KvCursor.Read(ref reader, keys, ref lastKey);
+                KvCursor.Read(ref reader, _keys, ref _lastKey);
                 break;
             case Block.Events:
-                EventCursor.Read(ref reader, events, EventFiles, ref lastTopic);
+                EventCursor.Read(ref reader, _events, EventFiles, ref _lastTopic);
                 break;
             case Block.Sagas:
-                sagas.Restore(SagaCursor.Read(ref reader));
+                _sagas.Restore(SagaCursor.Read(ref reader));
                 break;
             default:
-                throw new FormatException($"the state's block {last} is longer than it should be");
+                throw new FormatException($"the state's block {_last} is longer than it should be");
         }
     }
 
     private void ReadAddition(Addition kind, ReadOnlyMemory<byte> content)
     {
         if (kind == Addition.ChangeOrder)
-            changeOrder = content;
+        {
+            _changeOrder = content;
+        }
+
         if (kind == Addition.Traces)
-            TraceRecords.Read(content, events.Restore, sagas.Restore);
+        {
+            TraceRecords.Read(content, _events.Restore, _sagas.Restore);
+        }
     }
 
     private void Complete(long expected)
     {
-        if (expected != blocks)
-            throw new FormatException($"the state has {blocks} blocks of {expected}");
+        if (expected != _blocks)
+        {
+            throw new FormatException($"the state has {_blocks} blocks of {expected}");
+        }
+
         Needed = 0;
-        var kv = new KvStore(head!.Revision, head.Compacted, keys.Build(), leases, alarms, new ChangeOrder(changeOrder));
-        State = new ReplicatedState(head, kv, events, sagas, actors?.State) { Auth = auth };
+        var kv = new KvStore(_head!.Revision, _head.Compacted, _keys.Build(), _leases, _alarms, new ChangeOrder(_changeOrder));
+        State = new ReplicatedState(_head, kv, _events, _sagas, _actors?.State) { Auth = _auth };
     }
 }

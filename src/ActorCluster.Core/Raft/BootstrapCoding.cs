@@ -19,7 +19,11 @@ public static class BootstrapCoding
                 writer.Octet((byte)Kind.Greeting);
                 writer.Bytes(new Configuration([greeting.Self]).Encode().Span);
                 writer.Number(greeting.Founders.Count);
-                foreach (var founder in greeting.Founders) writer.Text(founder.Name);
+                foreach (var founder in greeting.Founders)
+                {
+                    writer.Text(founder.Name);
+                }
+
                 if (greeting.Backup.Length > 0)
                 {
                     // Earlier releases stop reading before it.
@@ -48,7 +52,11 @@ public static class BootstrapCoding
             case Kind.Greeting:
                 var self = Configuration.Decode(reader.Bytes().Span).Members;
                 var founders = new NodeId[reader.Count()];
-                for (var i = 0; i < founders.Length; i++) founders[i] = new NodeId(reader.Text());
+                for (var i = 0; i < founders.Length; i++)
+                {
+                    founders[i] = new NodeId(reader.Text());
+                }
+
                 return self.Count == 1
                     ? new BootstrapMessage.Greeting(self[0], founders) { Backup = reader.IsAtEnd ? "" : reader.Text() }
                     : throw new FormatException($"a greeting of {self.Count} members");

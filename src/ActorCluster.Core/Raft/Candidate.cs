@@ -13,26 +13,30 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 public sealed class Candidate : Role
 {
-    private readonly HashSet<NodeId> votes;
-    private readonly Stamp? transfer;
-    private readonly bool asksAtOnce;
-    private readonly bool waitsForItself;
-    private readonly int giveUpAt;
-    private int ticks;
+    private readonly HashSet<NodeId> _votes;
+    private readonly Stamp? _transfer;
+    private readonly bool _asksAtOnce;
+    private readonly bool _waitsForItself;
+    private readonly int _giveUpAt;
+    private int _ticks;
 
     private Candidate(Member member, bool isPreVote, Stamp? transfer = null)
         : base(member)
     {
-        if (!isPreVote && member.HardState.VotedFor != member.Self) throw member.Broken(9, "a candidate did not vote for itself");
+        if (!isPreVote && member.HardState.VotedFor != member.Self)
+        {
+            throw member.Broken(9, "a candidate did not vote for itself");
+        }
+
         IsPreVote = isPreVote;
-        this.transfer = transfer;
+        _transfer = transfer;
 
         // Whoever votes alone and has learners tells them of its term: its vote must be on disk first.
         var isAlone = member.Configuration is { Electorate: [var only] } && only == member.Self;
-        asksAtOnce = !isPreVote && !isAlone && member.IsFlushed;
-        waitsForItself = asksAtOnce || (!isPreVote && isAlone && member.Configuration.Members.Count > 1);
-        votes = waitsForItself ? [] : [member.Self];
-        giveUpAt = member.DrawElectionTimeout();
+        _asksAtOnce = !isPreVote && !isAlone && member.IsFlushed;
+        _waitsForItself = _asksAtOnce || (!isPreVote && isAlone && member.Configuration.Members.Count > 1);
+        _votes = _waitsForItself ? [] : [member.Self];
+        _giveUpAt = member.DrawElectionTimeout();
     }
 
     /// <summary>Whether it only asks whether it could win.</summary>
@@ -46,7 +50,7 @@ public sealed class Candidate : Role
         get
         {
             var heartbeat = Member.Options.HeartbeatTicks;
-            return Math.Max(1, Math.Min(giveUpAt - ticks, heartbeat - (ticks % heartbeat)));
+            return Math.Max(1, Math.Min(_giveUpAt - _ticks, heartbeat - (_ticks % heartbeat)));
         }
     }
 
@@ -66,9 +70,17 @@ public sealed class Candidate : Role
 
     private protected override Role Tick()
     {
-        ticks++;
-        if (ticks >= giveUpAt) return Stand(Member);
-        if (ticks % Member.Options.HeartbeatTicks == 0) Ask();
+        _ticks++;
+        if (_ticks >= _giveUpAt)
+        {
+            return Stand(Member);
+        }
+
+        if (_ticks % Member.Options.HeartbeatTicks == 0)
+        {
+            Ask();
+        }
+
         return this;
     }
 
@@ -132,21 +144,38 @@ public sealed class Candidate : Role
 
     private Role Take(NodeId voter)
     {
-        votes.Add(voter);
+        _votes.Add(voter);
         return Count();
     }
 
     /// <summary>Asks everybody who has not answered with a yes.</summary>
     private Candidate Ask()
     {
-        if (waitsForItself) Outputs.SendAfterPersist(Self, new VoteReply(Term, true));
+        if (_waitsForItself)
+        {
+            Outputs.SendAfterPersist(Self, new VoteReply(Term, true));
+        }
+
         foreach (var voter in Member.Configuration.Electorate)
         {
-            if (voter == Self || votes.Contains(voter)) continue;
-            var vote = new VoteRequest(Term, Log.Last, transfer is not null, transfer ?? Stamp.None);
-            if (IsPreVote) Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
-            else if (asksAtOnce) Outputs.Send(voter, vote);
-            else Outputs.SendAfterPersist(voter, vote);
+            if (voter == Self || _votes.Contains(voter))
+            {
+                continue;
+            }
+
+            var vote = new VoteRequest(Term, Log.Last, _transfer is not null, _transfer ?? Stamp.None);
+            if (IsPreVote)
+            {
+                Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
+            }
+            else if (_asksAtOnce)
+            {
+                Outputs.Send(voter, vote);
+            }
+            else
+            {
+                Outputs.SendAfterPersist(voter, vote);
+            }
         }
 
         return this;
@@ -154,8 +183,15 @@ public sealed class Candidate : Role
 
     private Role Count()
     {
-        if (!Member.Configuration.IsQuorum(votes) || (waitsForItself && !votes.Contains(Self))) return this;
-        if (!IsPreVote) return Leader.Open(Member);
+        if (!Member.Configuration.IsQuorum(_votes) || (_waitsForItself && !_votes.Contains(Self)))
+        {
+            return this;
+        }
+
+        if (!IsPreVote)
+        {
+            return Leader.Open(Member);
+        }
 
         Member.HardState = new HardState(Term.Next, Self);
         return new Candidate(Member, isPreVote: false).Ask().Count();

@@ -10,18 +10,18 @@ namespace ActorCluster.Core.Raft;
 /// <param name="options">The measures.</param>
 internal sealed class CatchUpPace(RaftOptions options)
 {
-    private long committed;
-    private int quietTicks = options.MinElectionTimeoutTicks;
+    private long _committed;
+    private int _quietTicks = options.MinElectionTimeoutTicks;
 
     /// <summary>An entry was committed.</summary>
-    public void Committed(Entry entry) => committed += entry.Weight;
+    public void Committed(Entry entry) => _committed += entry.Weight;
 
     /// <summary>What each member that is far behind may be sent in the tick that begins; <see cref="long.MaxValue"/> where it is all that there is.</summary>
     public long Tick()
     {
-        quietTicks = committed > 0 ? 0 : Math.Min(quietTicks + 1, options.MinElectionTimeoutTicks);
-        var bytes = quietTicks < options.MinElectionTimeoutTicks ? Math.Max(options.CatchUpBytesPerTick, 2 * committed) : long.MaxValue;
-        committed = 0;
+        _quietTicks = _committed > 0 ? 0 : Math.Min(_quietTicks + 1, options.MinElectionTimeoutTicks);
+        var bytes = _quietTicks < options.MinElectionTimeoutTicks ? Math.Max(options.CatchUpBytesPerTick, 2 * _committed) : long.MaxValue;
+        _committed = 0;
         return bytes;
     }
 }

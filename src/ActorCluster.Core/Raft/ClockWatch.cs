@@ -14,14 +14,14 @@ public sealed class ClockWatch(TimeSpan tick, int driftPerMille)
     public const int WindowTicks = 50;
 
     // Looks come far closer than this. What the reading itself costs would add up, so that they are compared over some length; it is not compared again at a window's end.
-    private readonly TimeSpan shortest = tick / 8;
-    private readonly TimeSpan allowed = tick * 3 / 4;
-    private TimeSpan windowBegin;
-    private TimeSpan monotonicBefore;
-    private TimeSpan wallBefore;
-    private TimeSpan unexplained;
-    private bool hasBegun;
-    private bool isSteady = true;
+    private readonly TimeSpan _shortest = tick / 8;
+    private readonly TimeSpan _allowed = tick * 3 / 4;
+    private TimeSpan _windowBegin;
+    private TimeSpan _monotonicBefore;
+    private TimeSpan _wallBefore;
+    private TimeSpan _unexplained;
+    private bool _hasBegun;
+    private bool _isSteady = true;
 
     /// <summary>The ticks that may have gone unnoticed within so many: one for each window.</summary>
     internal static long Leeway(long ticks) => ticks / WindowTicks;
@@ -31,35 +31,47 @@ public sealed class ClockWatch(TimeSpan tick, int driftPerMille)
     /// <param name="wall">May be set at any time.</param>
     public bool Look(TimeSpan monotonic, TimeSpan wall)
     {
-        if (!hasBegun) Begin(monotonic, wall);
-        Compare(monotonic, wall);
-        if (unexplained > allowed)
+        if (!_hasBegun)
         {
-            isSteady = false;
-            Begin(monotonic, wall);
-        }
-        else if (monotonic - windowBegin >= tick * WindowTicks)
-        {
-            isSteady = true;
             Begin(monotonic, wall);
         }
 
-        return isSteady;
+        Compare(monotonic, wall);
+        if (_unexplained > _allowed)
+        {
+            _isSteady = false;
+            Begin(monotonic, wall);
+        }
+        else if (monotonic - _windowBegin >= tick * WindowTicks)
+        {
+            _isSteady = true;
+            Begin(monotonic, wall);
+        }
+
+        return _isSteady;
     }
 
     private void Compare(TimeSpan monotonic, TimeSpan wall)
     {
-        var passed = monotonic - monotonicBefore;
-        var apart = (wall - wallBefore - passed).Duration();
-        if (passed < shortest && apart < shortest) return;
+        var passed = monotonic - _monotonicBefore;
+        var apart = (wall - _wallBefore - passed).Duration();
+        if (passed < _shortest && apart < _shortest)
+        {
+            return;
+        }
+
         var byDrift = passed * driftPerMille / 1000;
-        if (apart > byDrift) unexplained += apart - byDrift;
-        (monotonicBefore, wallBefore) = (monotonic, wall);
+        if (apart > byDrift)
+        {
+            _unexplained += apart - byDrift;
+        }
+
+        (_monotonicBefore, _wallBefore) = (monotonic, wall);
     }
 
     private void Begin(TimeSpan monotonic, TimeSpan wall)
     {
-        (windowBegin, monotonicBefore, wallBefore) = (monotonic, monotonic, wall);
-        (unexplained, hasBegun) = (TimeSpan.Zero, true);
+        (_windowBegin, _monotonicBefore, _wallBefore) = (monotonic, monotonic, wall);
+        (_unexplained, _hasBegun) = (TimeSpan.Zero, true);
     }
 }

@@ -70,20 +70,20 @@ public abstract record BootstrapOutcome
 /// <param name="founders">All that the settings name, this one among them.</param>
 public sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyList<NodeId> founders)
 {
-    private readonly SortedDictionary<NodeId, MemberInfo> met = new() { [self.Name] = self };
-    private readonly SortedDictionary<NodeId, string> otherBackups = [];
+    private readonly SortedDictionary<NodeId, MemberInfo> _met = new() { [self.Name] = self };
+    private readonly SortedDictionary<NodeId, string> _otherBackups = [];
 
     /// <summary>The checksum of the backup that this founder begins with; empty without one.</summary>
     public string Backup { get => Greeting.Backup; init => Greeting = Greeting with { Backup = value }; }
 
     /// <summary>The founders whose last greeting named another <see cref="Backup"/>. They count as missing.</summary>
-    public IReadOnlyDictionary<NodeId, string> OtherBackups => otherBackups;
+    public IReadOnlyDictionary<NodeId, string> OtherBackups => _otherBackups;
 
     /// <summary>What to say to the others, again and again while this one waits.</summary>
     public BootstrapMessage.Greeting Greeting { get; private init; } = new(self, [.. founders.Order()]);
 
     /// <summary>Who has not been met.</summary>
-    public IReadOnlyList<NodeId> Missing => [.. founders.Where(founder => !met.ContainsKey(founder)).Order()];
+    public IReadOnlyList<NodeId> Missing => [.. founders.Where(founder => !_met.ContainsKey(founder)).Order()];
 
     /// <summary>Founds at once where nobody else is to be met.</summary>
     public BootstrapOutcome Begin() => Missing.Count == 0 ? Found() : BootstrapOutcome.Waiting.Instance;
@@ -108,7 +108,11 @@ public sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyL
     /// <param name="greeting">What it was told.</param>
     public static BootstrapMessage.Founded? AnswerTo(BootstrapMessage.Greeting greeting, NodeId self, ulong clusterId, Configuration first, Configuration last)
     {
-        if (last.Members.Count == 0) return null;
+        if (last.Members.Count == 0)
+        {
+            return null;
+        }
+
         var isFirst = IsIn(first, greeting.Self) && IsIn(last, greeting.Self);
         return new BootstrapMessage.Founded(self, clusterId, isFirst ? first : last, isFirst);
     }
@@ -119,7 +123,11 @@ public sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyL
     private BootstrapOutcome Hear(BootstrapMessage.Greeting greeting)
     {
         var from = greeting.Self.Name;
-        if (from == self.Name) return BootstrapOutcome.Waiting.Instance;
+        if (from == self.Name)
+        {
+            return BootstrapOutcome.Waiting.Instance;
+        }
+
         if (!greeting.Founders.SequenceEqual(Greeting.Founders))
         {
             return new BootstrapOutcome.Refused(
@@ -130,26 +138,30 @@ public sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyL
         if (greeting.Backup != Backup)
         {
             // No refusal: both may be repaired members of a running cluster, one with a forgotten backup. That cluster will answer.
-            met.Remove(from);
-            otherBackups[from] = greeting.Backup;
+            _met.Remove(from);
+            _otherBackups[from] = greeting.Backup;
             return BootstrapOutcome.Waiting.Instance;
         }
 
-        otherBackups.Remove(from);
-        met[from] = greeting.Self;
+        _otherBackups.Remove(from);
+        _met[from] = greeting.Self;
         return Begin();
     }
 
     private BootstrapOutcome Hear(BootstrapMessage.Founded founded)
     {
         var (from, clusterId, configuration, isFirst) = founded;
-        if (!IsIn(configuration, self)) return new BootstrapOutcome.Exists(from, configuration);
+        if (!IsIn(configuration, self))
+        {
+            return new BootstrapOutcome.Exists(from, configuration);
+        }
+
         return new BootstrapOutcome.Begun(isFirst ? Bootstrap.Events(configuration, clusterId) : [new JournalEvent.BelongsTo(clusterId)]);
     }
 
     private BootstrapOutcome.Begun Found()
     {
-        var configuration = new Configuration(met.Values);
+        var configuration = new Configuration(_met.Values);
         return new BootstrapOutcome.Begun(Bootstrap.Events(configuration, Bootstrap.ClusterId(cluster, configuration)));
     }
 }

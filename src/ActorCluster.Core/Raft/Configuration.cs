@@ -16,11 +16,11 @@ public sealed class Configuration
     /// <summary>No member at all: what a log without a configuration says. Nobody has a quorum in it.</summary>
     public static readonly Configuration None = new((IEnumerable<MemberInfo>)[]);
 
-    private readonly NodeId[] voters;
-    private readonly NodeId[] outgoing;
-    private readonly NodeId[] learners;
-    private readonly NodeId[] electorate;
-    private readonly MemberInfo[] members;
+    private readonly NodeId[] _voters;
+    private readonly NodeId[] _outgoing;
+    private readonly NodeId[] _learners;
+    private readonly NodeId[] _electorate;
+    private readonly MemberInfo[] _members;
 
     /// <summary>Founders of which only the names are known.</summary>
     /// <param name="voters">Each at most once; any order.</param>
@@ -37,53 +37,56 @@ public sealed class Configuration
     public Configuration(IEnumerable<MemberInfo> voters, IEnumerable<MemberInfo>? outgoing = null, IEnumerable<MemberInfo>? learners = null)
     {
         MemberInfo[] incoming = [.. voters], old = [.. outgoing ?? []], learning = [.. learners ?? []];
-        this.voters = Names(incoming);
-        this.outgoing = Names(old);
-        this.learners = Names(learning);
-        electorate = old.Length == 0 ? this.voters : [.. this.voters.Union(this.outgoing).Order()];
-        members = [.. incoming.Concat(old.ExceptBy(this.voters, member => member.Name)).Concat(learning).OrderBy(member => member.Name)];
-        CheckNames(this.voters);
-        CheckNames(this.outgoing);
-        CheckNames([.. members.Select(member => member.Name)]);
-        if (members.Select(member => member.Id).Distinct().Count() < members.Length) throw new ArgumentException("two members have one id");
+        _voters = Names(incoming);
+        _outgoing = Names(old);
+        _learners = Names(learning);
+        _electorate = old.Length == 0 ? _voters : [.. _voters.Union(_outgoing).Order()];
+        _members = [.. incoming.Concat(old.ExceptBy(_voters, member => member.Name)).Concat(learning).OrderBy(member => member.Name)];
+        CheckNames(_voters);
+        CheckNames(_outgoing);
+        CheckNames([.. _members.Select(member => member.Name)]);
+        if (_members.Select(member => member.Id).Distinct().Count() < _members.Length)
+        {
+            throw new ArgumentException("two members have one id");
+        }
     }
 
     /// <summary>Who votes, and votes alone once the change that is under way is over; in the order of their names.</summary>
-    public IReadOnlyList<NodeId> Voters => voters;
+    public IReadOnlyList<NodeId> Voters => _voters;
 
     /// <summary>Who voted before the change that is under way, in the order of their names; empty where none is.</summary>
-    public IReadOnlyList<NodeId> Outgoing => outgoing;
+    public IReadOnlyList<NodeId> Outgoing => _outgoing;
 
     /// <summary>Who only learns, in the order of their names.</summary>
-    public IReadOnlyList<NodeId> Learners => learners;
+    public IReadOnlyList<NodeId> Learners => _learners;
 
     /// <summary>Everybody whose vote counts now: voters and outgoing ones, in the order of their names.</summary>
-    public IReadOnlyList<NodeId> Electorate => electorate;
+    public IReadOnlyList<NodeId> Electorate => _electorate;
 
     /// <summary>Everybody who is to get the log, in the order of their names.</summary>
-    public IReadOnlyList<MemberInfo> Members => members;
+    public IReadOnlyList<MemberInfo> Members => _members;
 
     /// <summary>Whether the voters are about to change: a quorum then needs a majority of both.</summary>
-    public bool IsJoint => outgoing.Length > 0;
+    public bool IsJoint => _outgoing.Length > 0;
 
     /// <summary>Whether the member's vote counts now.</summary>
-    public bool IsVoter(NodeId node) => Array.IndexOf(electorate, node) >= 0;
+    public bool IsVoter(NodeId node) => Array.IndexOf(_electorate, node) >= 0;
 
     /// <summary>Whether the member only learns.</summary>
-    public bool IsLearner(NodeId node) => Array.IndexOf(learners, node) >= 0;
+    public bool IsLearner(NodeId node) => Array.IndexOf(_learners, node) >= 0;
 
     /// <summary>What is known of a member; null where it is none.</summary>
-    public MemberInfo? Find(NodeId node) => Array.Find(members, member => member.Name == node);
+    public MemberInfo? Find(NodeId node) => Array.Find(_members, member => member.Name == node);
 
     /// <summary>What is known of the member with an id; null where there is none.</summary>
-    public MemberInfo? Find(ulong id) => Array.Find(members, member => member.Id == id);
+    public MemberInfo? Find(ulong id) => Array.Find(_members, member => member.Id == id);
 
     /// <summary>Whether more than half of the voters are in the set, and of the outgoing ones too while there are any; others in it count for nothing.</summary>
     public bool IsQuorum(IReadOnlySet<NodeId> set) => IsQuorum(set.Contains);
 
     /// <summary>Whether more than half of the voters are meant, and of the outgoing ones too while there are any.</summary>
     /// <param name="isMeant">Asked for each of them.</param>
-    public bool IsQuorum(Func<NodeId, bool> isMeant) => IsMajority(voters, isMeant) && (!IsJoint || IsMajority(outgoing, isMeant));
+    public bool IsQuorum(Func<NodeId, bool> isMeant) => IsMajority(_voters, isMeant) && (!IsJoint || IsMajority(_outgoing, isMeant));
 
     /// <summary>The highest index that a quorum has; zero where nobody votes.</summary>
     /// <param name="match">How far each voter has the log.</param>
@@ -94,10 +97,18 @@ public sealed class Configuration
     public T ReachedByQuorum<T>(Func<NodeId, T> reached)
         where T : unmanaged, IComparable<T>
     {
-        if (voters.Length == 0) return default;
-        var byVoters = ReachedByMajority(voters, reached);
-        if (!IsJoint) return byVoters;
-        var byOutgoing = ReachedByMajority(outgoing, reached);
+        if (_voters.Length == 0)
+        {
+            return default;
+        }
+
+        var byVoters = ReachedByMajority(_voters, reached);
+        if (!IsJoint)
+        {
+            return byVoters;
+        }
+
+        var byOutgoing = ReachedByMajority(_outgoing, reached);
         return byVoters.CompareTo(byOutgoing) < 0 ? byVoters : byOutgoing;
     }
 
@@ -110,9 +121,13 @@ public sealed class Configuration
 
     public override string ToString()
     {
-        var text = string.Join(",", voters);
-        if (IsJoint) text += $" (before {string.Join(",", outgoing)})";
-        return learners.Length == 0 ? text : $"{text} learners {string.Join(",", learners)}";
+        var text = string.Join(",", _voters);
+        if (IsJoint)
+        {
+            text += $" (before {string.Join(",", _outgoing)})";
+        }
+
+        return _learners.Length == 0 ? text : $"{text} learners {string.Join(",", _learners)}";
     }
 
     private static bool IsMajority(NodeId[] of, Func<NodeId, bool> isMeant)
@@ -120,7 +135,10 @@ public sealed class Configuration
         var count = 0;
         foreach (var node in of)
         {
-            if (isMeant(node)) count++;
+            if (isMeant(node))
+            {
+                count++;
+            }
         }
 
         return count > of.Length / 2;
@@ -131,7 +149,11 @@ public sealed class Configuration
         where T : unmanaged, IComparable<T>
     {
         var values = of.Length <= 16 ? stackalloc T[of.Length] : new T[of.Length];
-        for (var i = 0; i < of.Length; i++) values[i] = reached(of[i]);
+        for (var i = 0; i < of.Length; i++)
+        {
+            values[i] = reached(of[i]);
+        }
+
         values.Sort();
         return values[(of.Length - 1) / 2];
     }
@@ -142,7 +164,10 @@ public sealed class Configuration
     {
         for (var i = 1; i < sorted.Length; i++)
         {
-            if (sorted[i] == sorted[i - 1]) throw new ArgumentException($"{sorted[i]} is named twice");
+            if (sorted[i] == sorted[i - 1])
+            {
+                throw new ArgumentException($"{sorted[i]} is named twice");
+            }
         }
     }
 }

@@ -25,14 +25,22 @@ internal static class ConfigurationCoding
     public static ReadOnlyMemory<byte> Encode(Configuration configuration)
     {
         var bytes = new List<byte> { Version };
-        foreach (var member in configuration.Members) Write(bytes, member, PartsOf(configuration, member.Name));
+        foreach (var member in configuration.Members)
+        {
+            Write(bytes, member, PartsOf(configuration, member.Name));
+        }
+
         return bytes.ToArray();
     }
 
     /// <exception cref="FormatException">The bytes are not a configuration of a version that is known here.</exception>
     public static Configuration Decode(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length == 0) throw new FormatException("a configuration without any byte");
+        if (bytes.Length == 0)
+        {
+            throw new FormatException("a configuration without any byte");
+        }
+
         return bytes[0] switch
         {
             1 => DecodeNames(bytes[1..]),
@@ -66,7 +74,11 @@ internal static class ConfigurationCoding
     private static Configuration DecodeNames(ReadOnlySpan<byte> rest)
     {
         var names = new List<NodeId>();
-        while (rest.Length > 0) names.Add(new NodeId(Text(ref rest)));
+        while (rest.Length > 0)
+        {
+            names.Add(new NodeId(Text(ref rest)));
+        }
+
         return new Configuration(names);
     }
 
@@ -76,15 +88,33 @@ internal static class ConfigurationCoding
         while (rest.Length > 0)
         {
             var fields = Block(ref rest);
-            if (fields.Length < FixedBytes) throw new FormatException("a configuration ends within a member");
+            if (fields.Length < FixedBytes)
+            {
+                throw new FormatException("a configuration ends within a member");
+            }
+
             var (parts, id, data) = ((Parts)fields[0], BinaryPrimitives.ReadUInt64BigEndian(fields[1..]), new Guid(fields.Slice(9, 16), bigEndian: true));
             fields = fields[FixedBytes..];
             var member = new MemberInfo(new NodeId(Text(ref fields)), id, Text(ref fields), Text(ref fields), Text(ref fields), data, parts.HasFlag(Parts.ToVote));
             if (fields.Length > 0 || (parts & ~Parts.ToVote) == 0 || parts > (Parts.Voter | Parts.Outgoing | Parts.Learner | Parts.ToVote))
+            {
                 throw new FormatException($"a configuration says more of {member.Name} than is known here");
-            if (parts.HasFlag(Parts.Voter)) voters.Add(member);
-            if (parts.HasFlag(Parts.Outgoing)) outgoing.Add(member);
-            if (parts.HasFlag(Parts.Learner)) learners.Add(member);
+            }
+
+            if (parts.HasFlag(Parts.Voter))
+            {
+                voters.Add(member);
+            }
+
+            if (parts.HasFlag(Parts.Outgoing))
+            {
+                outgoing.Add(member);
+            }
+
+            if (parts.HasFlag(Parts.Learner))
+            {
+                learners.Add(member);
+            }
         }
 
         return new Configuration(voters, outgoing, learners);
@@ -94,9 +124,17 @@ internal static class ConfigurationCoding
 
     private static ReadOnlySpan<byte> Block(ref ReadOnlySpan<byte> rest)
     {
-        if (rest.Length < 2) throw new FormatException("a configuration ends within a length");
+        if (rest.Length < 2)
+        {
+            throw new FormatException("a configuration ends within a length");
+        }
+
         var length = BinaryPrimitives.ReadUInt16BigEndian(rest);
-        if (rest.Length < 2 + length) throw new FormatException("a configuration ends within a text");
+        if (rest.Length < 2 + length)
+        {
+            throw new FormatException("a configuration ends within a text");
+        }
+
         var block = rest.Slice(2, length);
         rest = rest[(2 + length)..];
         return block;

@@ -3,40 +3,52 @@ namespace ActorCluster.Core.Raft;
 /// <summary>Takes what the leader says, votes, and stands for election after a silence (§5.2, §5.3).</summary>
 public sealed class Follower : Role
 {
-    private readonly List<(long ReadId, int Deadline, Instant AskedAt)> reads = [];
-    private NodeId? leader;
-    private int ticks;
-    private int leaderHeardAt;
-    private int electionAt;
+    private readonly List<(long ReadId, int Deadline, Instant AskedAt)> _reads = [];
+    private NodeId? _leader;
+    private int _ticks;
+    private int _leaderHeardAt;
+    private int _electionAt;
 
     internal Follower(Member member, NodeId? leader, bool isNew = false)
         : base(member)
     {
-        this.leader = leader;
-        electionAt = isNew ? member.FirstTimeout() : member.DrawElectionTimeout();
+        _leader = leader;
+        _electionAt = isNew ? member.FirstTimeout() : member.DrawElectionTimeout();
     }
 
-    public override NodeId? KnownLeader => leader;
+    public override NodeId? KnownLeader => _leader;
 
     public override int TicksUntilDue
     {
         get
         {
-            if (!Member.HasGreeted) return 1;
-            var due = electionAt;
-            foreach (var (_, deadline, _) in reads) due = Math.Min(due, deadline);
-            return Math.Max(1, due - ticks);
+            if (!Member.HasGreeted)
+            {
+                return 1;
+            }
+
+            var due = _electionAt;
+            foreach (var (_, deadline, _) in _reads)
+            {
+                due = Math.Min(due, deadline);
+            }
+
+            return Math.Max(1, due - _ticks);
         }
     }
 
     private protected override bool StandsByItsLeader =>
-        leader is not null && ticks - leaderHeardAt < Member.Options.MinElectionTimeoutTicks;
+        _leader is not null && _ticks - _leaderHeardAt < Member.Options.MinElectionTimeoutTicks;
 
     private protected override Role Tick()
     {
-        ticks++;
+        _ticks++;
         GiveUpLateReads();
-        if (ticks < electionAt) return this;
+        if (_ticks < _electionAt)
+        {
+            return this;
+        }
+
         if (!Member.MayStand)
         {
             // Who has no vote does not stand; it waits for a leader as long as it takes, and asks whether it is a member still.
@@ -46,7 +58,7 @@ public sealed class Follower : Role
             }
 
             Leave();
-            leader = null;
+            _leader = null;
             WaitAnew();
             return this;
         }
@@ -54,7 +66,7 @@ public sealed class Follower : Role
         if (Member.Time.Promise.TicksLeft is > 0 and var bound)
         {
             // Spread out, because others' promises may end at the same moment.
-            electionAt = ticks + (int)bound + Member.HurriedTimeout(leader);
+            _electionAt = _ticks + (int)bound + Member.HurriedTimeout(_leader);
             return this;
         }
 
@@ -73,7 +85,11 @@ public sealed class Follower : Role
                 TakeChunk(from, chunk);
                 return this;
             case VoteRequest vote:
-                if (AnswerVote(from, vote)) WaitAnew();
+                if (AnswerVote(from, vote))
+                {
+                    WaitAnew();
+                }
+
                 return this;
             case PreVoteRequest preVote:
                 AnswerPreVote(from, preVote);
@@ -113,49 +129,68 @@ public sealed class Follower : Role
 
     private protected override Role Read(Input.ReadRequested read)
     {
-        if (leader is not { } known)
+        if (_leader is not { } known)
         {
             Outputs.Decide(read.ReadId, null);
             return this;
         }
 
-        reads.Add((read.ReadId, ticks + Member.Options.MinElectionTimeoutTicks, Member.Time.Clock.Now));
+        _reads.Add((read.ReadId, _ticks + Member.Options.MinElectionTimeoutTicks, Member.Time.Clock.Now));
         Outputs.Send(known, new ReadIndexRequest(Term, read.ReadId, read.MayUseLease));
         return this;
     }
 
     private protected override Role PeerLost(NodeId peer)
     {
-        if (peer != leader) return this;
+        if (peer != _leader)
+        {
+            return this;
+        }
 
         // A hint, and only that: the election comes sooner but still asks for pre-votes, and this member no longer stands by its leader.
         Leave();
-        leader = null;
-        electionAt = ticks + Member.HurriedTimeout(peer);
+        _leader = null;
+        _electionAt = _ticks + Member.HurriedTimeout(peer);
         return this;
     }
 
     private protected override Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
     {
         base.SnapshotReceived(snapshot, isWhole);
-        if (leader is { } known) Answer(known, snapshot);
+        if (_leader is { } known)
+        {
+            Answer(known, snapshot);
+        }
+
         return this;
     }
 
     private protected override void Leave()
     {
-        foreach (var (readId, _, _) in reads) Outputs.Decide(readId, null);
-        reads.Clear();
+        foreach (var (readId, _, _) in _reads)
+        {
+            Outputs.Decide(readId, null);
+        }
+
+        _reads.Clear();
     }
 
     private void TakeReadIndex(NodeId from, ReadIndexReply reply)
     {
-        var at = reads.FindIndex(read => read.ReadId == reply.ReadId);
-        if (at < 0) return;
+        var at = _reads.FindIndex(read => read.ReadId == reply.ReadId);
+        if (at < 0)
+        {
+            return;
+        }
+
         if (reply.Index is { } index)
         {
             // All that was acknowledged before it was asked is at or below what the leader says after that.
-            if (Member.Time.Clock.IsSteady && reads[at].AskedAt >= Member.Time.Clock.SteadySince) Member.Time.Learn(index, reads[at].AskedAt);
+            if (Member.Time.Clock.IsSteady && _reads[at].AskedAt >= Member.Time.Clock.SteadySince)
+            {
+                Member.Time.Learn(index, _reads[at].AskedAt);
+            }
+
             Outputs.Decide(reply.ReadId, index, new ReadProof(from, reply.Term, reply.FromLease));
         }
         else
@@ -163,27 +198,38 @@ public sealed class Follower : Role
             Outputs.Decide(reply.ReadId, null);
         }
 
-        reads.RemoveAt(at);
+        _reads.RemoveAt(at);
     }
 
     private void GiveUpLateReads()
     {
-        if (reads.Count == 0) return;
-        foreach (var (readId, deadline, _) in reads)
+        if (_reads.Count == 0)
         {
-            if (ticks >= deadline) Outputs.Decide(readId, null);
+            return;
         }
 
-        reads.RemoveAll(read => ticks >= read.Deadline);
+        foreach (var (readId, deadline, _) in _reads)
+        {
+            if (_ticks >= deadline)
+            {
+                Outputs.Decide(readId, null);
+            }
+        }
+
+        _reads.RemoveAll(read => _ticks >= read.Deadline);
     }
 
-    private void WaitAnew() => electionAt = ticks + Member.DrawElectionTimeout();
+    private void WaitAnew() => _electionAt = _ticks + Member.DrawElectionTimeout();
 
     private void HearLeader(NodeId from)
     {
-        if (leader is { } known && known != from) throw Member.Broken(2, $"{known} and {from} both lead term {Term}");
-        leader = from;
-        leaderHeardAt = ticks;
+        if (_leader is { } known && known != from)
+        {
+            throw Member.Broken(2, $"{known} and {from} both lead term {Term}");
+        }
+
+        _leader = from;
+        _leaderHeardAt = _ticks;
         WaitAnew();
     }
 
@@ -201,7 +247,11 @@ public sealed class Follower : Role
         var match = append.Previous.Index + append.Entries.Count;
         TakeEntries(append);
         var committed = append.Commit < match ? append.Commit : match;
-        if (committed > Member.Commit) Member.CommitThrough(committed);
+        if (committed > Member.Commit)
+        {
+            Member.CommitThrough(committed);
+        }
+
         Accept(from, append, match, stamps);
     }
 
@@ -212,10 +262,26 @@ public sealed class Follower : Role
     private AppendRequest AboveBase(AppendRequest append)
     {
         var below = Log.Base.Index - append.Previous.Index;
-        if (below < 0 || append.Previous == Log.Base) return append;
-        if (below == 0) throw Member.Broken(4, $"{append.Previous} should stand where {Log.Base} is committed");
-        if (below > append.Entries.Count) return append with { Previous = Log.Base, Entries = [] };
-        if (append.Entries[(int)below - 1].Id != Log.Base) throw Member.Broken(4, $"{append.Entries[(int)below - 1].Id} would replace what is committed");
+        if (below < 0 || append.Previous == Log.Base)
+        {
+            return append;
+        }
+
+        if (below == 0)
+        {
+            throw Member.Broken(4, $"{append.Previous} should stand where {Log.Base} is committed");
+        }
+
+        if (below > append.Entries.Count)
+        {
+            return append with { Previous = Log.Base, Entries = [] };
+        }
+
+        if (append.Entries[(int)below - 1].Id != Log.Base)
+        {
+            throw Member.Broken(4, $"{append.Entries[(int)below - 1].Id} would replace what is committed");
+        }
+
         return append with { Previous = Log.Base, Entries = [.. append.Entries.Skip((int)below)] };
     }
 
@@ -226,18 +292,29 @@ public sealed class Follower : Role
     private void TakeChunk(NodeId from, SnapshotChunk chunk)
     {
         HearLeader(from);
-        if (Log.Holds(chunk.Snapshot.Last) && chunk.Snapshot.Last.Index > Member.Commit) Member.CommitThrough(chunk.Snapshot.Last.Index);
+        if (Log.Holds(chunk.Snapshot.Last) && chunk.Snapshot.Last.Index > Member.Commit)
+        {
+            Member.CommitThrough(chunk.Snapshot.Last.Index);
+        }
+
         if (chunk.Snapshot.Last.Index > Member.Commit)
         {
             var incoming = Member.Incoming;
             if (incoming is null || !incoming.Snapshot.IsSameFile(chunk.Snapshot))
             {
-                if (incoming?.OfferedIn == Term && incoming.Snapshot.Last.Index >= chunk.Snapshot.Last.Index) return;
+                if (incoming?.OfferedIn == Term && incoming.Snapshot.Last.Index >= chunk.Snapshot.Last.Index)
+                {
+                    return;
+                }
+
                 Member.Incoming = incoming = new IncomingSnapshot(chunk.Snapshot);
             }
 
             incoming.OfferedIn = Term;
-            if (incoming.Take(chunk) is { } piece) Outputs.Store(piece);
+            if (incoming.Take(chunk) is { } piece)
+            {
+                Outputs.Store(piece);
+            }
         }
 
         Answer(from, chunk.Snapshot);
@@ -264,8 +341,15 @@ public sealed class Follower : Role
     private void TakeEntries(AppendRequest append)
     {
         var known = 0;
-        while (known < append.Entries.Count && Log.Holds(append.Entries[known].Id)) known++;
-        if (known == append.Entries.Count) return;
+        while (known < append.Entries.Count && Log.Holds(append.Entries[known].Id))
+        {
+            known++;
+        }
+
+        if (known == append.Entries.Count)
+        {
+            return;
+        }
 
         var previous = known == 0 ? append.Previous : append.Entries[known - 1].Id;
         Member.Append(new JournalEvent.EntriesAppended(previous, known == 0 ? append.Entries : [.. append.Entries.Skip(known)]));

@@ -30,7 +30,11 @@ internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
     /// <summary>Takes a piece; null where it is not the one that comes next.</summary>
     public StoreChunk? Take(SnapshotChunk chunk)
     {
-        if (chunk.Offset != Next || chunk.Data.Length == 0 || chunk.Data.Length > snapshot.Size - Next) return null;
+        if (chunk.Offset != Next || chunk.Data.Length == 0 || chunk.Data.Length > snapshot.Size - Next)
+        {
+            return null;
+        }
+
         Next += chunk.Data.Length;
         return new StoreChunk(snapshot, chunk.Offset, chunk.Data);
     }

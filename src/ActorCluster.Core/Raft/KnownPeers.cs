@@ -35,8 +35,8 @@ public sealed class KnownPeers
     /// <summary>So many of its last starts a member can name. Who has not met it for longer believes it.</summary>
     internal const int NamedStarts = 100;
 
-    private readonly Dictionary<ulong, JournalEvent.PeerStarted> peers = [];
-    private readonly List<Boot> starts = [];
+    private readonly Dictionary<ulong, JournalEvent.PeerStarted> _peers = [];
+    private readonly List<Boot> _starts = [];
 
     /// <summary>The data in this journal; all zeros before the first start that is written in it.</summary>
     public Guid DataId { get; private set; }
@@ -45,20 +45,20 @@ public sealed class KnownPeers
     public ulong ClusterId { get; private set; }
 
     /// <summary>The last start; the default where none is written.</summary>
-    public Boot Boot => starts.Count == 0 ? default : starts[^1];
+    public Boot Boot => _starts.Count == 0 ? default : _starts[^1];
 
     /// <summary>The nonce of the start before the last; 0 where there is none.</summary>
-    internal ulong Before => starts.Count < 2 ? 0 : starts[^2].Nonce;
+    internal ulong Before => _starts.Count < 2 ? 0 : _starts[^2].Nonce;
 
     /// <summary>The nonces of the last starts, the last one at the end.</summary>
-    internal IReadOnlyList<ulong> Nonces => [.. starts.Select(start => start.Nonce)];
+    internal IReadOnlyList<ulong> Nonces => [.. _starts.Select(start => start.Nonce)];
 
     /// <summary>Events that say all of it again.</summary>
     public IReadOnlyList<JournalEvent> Events =>
     [
-        .. starts.Select(start => new JournalEvent.Started(DataId, start)),
+        .. _starts.Select(start => new JournalEvent.Started(DataId, start)),
         .. ClusterId == 0 ? (JournalEvent[])[] : [new JournalEvent.BelongsTo(ClusterId)],
-        .. peers.Values.OrderBy(peer => peer.MemberId),
+        .. _peers.Values.OrderBy(peer => peer.MemberId),
     ];
 
     /// <summary>The event of the next start.</summary>
@@ -70,10 +70,10 @@ public sealed class KnownPeers
     public MemberIdentity IdentityOf(ulong memberId) => DataId == Guid.Empty ? default : new MemberIdentity(ClusterId, memberId, DataId, Boot, Before);
 
     /// <summary>The data of a member as it was last met; all zeros where it was not.</summary>
-    public Guid DataOf(ulong memberId) => peers.TryGetValue(memberId, out var known) ? known.DataId : Guid.Empty;
+    public Guid DataOf(ulong memberId) => _peers.TryGetValue(memberId, out var known) ? known.DataId : Guid.Empty;
 
     public override string ToString() =>
-        $"cluster {ClusterId:x16}, data {DataId:n}, {Boot}, has met {string.Join(", ", peers.Values.OrderBy(peer => peer.Name).Select(peer => $"{peer.Name} at its {peer.Boot}"))}";
+        $"cluster {ClusterId:x16}, data {DataId:n}, {Boot}, has met {string.Join(", ", _peers.Values.OrderBy(peer => peer.Name).Select(peer => $"{peer.Name} at its {peer.Boot}"))}";
 
     /// <summary>Takes the journal's next event that is about this.</summary>
     /// <exception cref="InvariantViolation">The data would come to have another name.</exception>
@@ -88,7 +88,7 @@ public sealed class KnownPeers
                 ClusterId = belongs.ClusterId;
                 break;
             case JournalEvent.PeerStarted started:
-                peers[started.MemberId] = started;
+                _peers[started.MemberId] = started;
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(journalEvent), journalEvent, "an event that is about no start");
@@ -98,23 +98,41 @@ public sealed class KnownPeers
     /// <summary>Takes events that say all of it again; where there are none the version that wrote the journal did not know of it.</summary>
     internal void Become(IReadOnlyList<JournalEvent> events)
     {
-        if (events.Count == 0) return;
-        starts.Clear();
-        foreach (var journalEvent in events) Apply(journalEvent);
+        if (events.Count == 0)
+        {
+            return;
+        }
+
+        _starts.Clear();
+        foreach (var journalEvent in events)
+        {
+            Apply(journalEvent);
+        }
     }
 
     private void Apply(JournalEvent.Started started)
     {
-        if (DataId != Guid.Empty && started.DataId != DataId) throw new InvariantViolation(8, $"data {DataId:n} become {started.DataId:n}", ToString());
+        if (DataId != Guid.Empty && started.DataId != DataId)
+        {
+            throw new InvariantViolation(8, $"data {DataId:n} become {started.DataId:n}", ToString());
+        }
+
         DataId = started.DataId;
-        if (started.Boot.Count <= Boot.Count) return;
-        starts.Add(started.Boot);
-        if (starts.Count > NamedStarts) starts.RemoveAt(0);
+        if (started.Boot.Count <= Boot.Count)
+        {
+            return;
+        }
+
+        _starts.Add(started.Boot);
+        if (_starts.Count > NamedStarts)
+        {
+            _starts.RemoveAt(0);
+        }
     }
 
     /// <summary>What is known of a member with an id; the default where it was not met.</summary>
     internal MemberIdentity Known(ulong memberId) =>
-        peers.TryGetValue(memberId, out var known) ? new MemberIdentity(ClusterId, memberId, known.DataId, known.Boot) : default;
+        _peers.TryGetValue(memberId, out var known) ? new MemberIdentity(ClusterId, memberId, known.DataId, known.Boot) : default;
 
     /// <summary>What becomes of a message.</summary>
     internal (IdentityVerdict Verdict, RefusalReason Reason) Judge(NodeId from, in MemberIdentity identity, Configuration configuration)
@@ -127,13 +145,32 @@ public sealed class KnownPeers
 
         if (configuration.Find(from) is { } info && info.Id == identity.MemberId && info.DataId != Guid.Empty)
         {
-            if (info.DataId != identity.DataId) return (IdentityVerdict.Refuse, RefusalReason.OtherData);
-            if (DataOf(identity.MemberId) != identity.DataId) return (IdentityVerdict.Meet, default);
+            if (info.DataId != identity.DataId)
+            {
+                return (IdentityVerdict.Refuse, RefusalReason.OtherData);
+            }
+
+            if (DataOf(identity.MemberId) != identity.DataId)
+            {
+                return (IdentityVerdict.Meet, default);
+            }
         }
 
-        if (!peers.TryGetValue(identity.MemberId, out var known)) return (IdentityVerdict.Meet, default);
-        if (known.DataId != identity.DataId || known.Name != from) return (IdentityVerdict.Refuse, RefusalReason.OtherData);
-        if (known.Boot == identity.Boot) return (IdentityVerdict.Hear, default);
+        if (!_peers.TryGetValue(identity.MemberId, out var known))
+        {
+            return (IdentityVerdict.Meet, default);
+        }
+
+        if (known.DataId != identity.DataId || known.Name != from)
+        {
+            return (IdentityVerdict.Refuse, RefusalReason.OtherData);
+        }
+
+        if (known.Boot == identity.Boot)
+        {
+            return (IdentityVerdict.Hear, default);
+        }
+
         return (identity.Boot.Count - known.Boot.Count) switch
         {
             <= 0 => (IdentityVerdict.Refuse, RefusalReason.OlderCopy),
@@ -148,8 +185,16 @@ public sealed class KnownPeers
     /// <param name="nonces">Of its last starts; the last is the identity's.</param>
     internal bool Follows(in MemberIdentity identity, IReadOnlyList<ulong> nonces)
     {
-        if (nonces.Count == 0 || nonces[^1] != identity.Boot.Nonce) return false;
-        if (!peers.TryGetValue(identity.MemberId, out var known) || known.DataId != identity.DataId) return true;
+        if (nonces.Count == 0 || nonces[^1] != identity.Boot.Nonce)
+        {
+            return false;
+        }
+
+        if (!_peers.TryGetValue(identity.MemberId, out var known) || known.DataId != identity.DataId)
+        {
+            return true;
+        }
+
         var since = identity.Boot.Count - known.Boot.Count;
         return since >= nonces.Count || nonces[(int)(nonces.Count - 1 - since)] == known.Boot.Nonce;
     }

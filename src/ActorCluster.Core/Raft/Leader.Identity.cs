@@ -12,8 +12,16 @@ public sealed partial class Leader
     private bool HasLost(Progress peer, AppendReply reply)
     {
         // An answer to a message of an earlier term names no index.
-        if (!reply.Accepted && reply.Match > LogIndex.Zero && reply.Match <= peer.Promised) peer.HasLost = true;
-        if (peer.HasLost) Refuse(peer.Peer, RefusalReason.LostEntries, Member.Speaker);
+        if (!reply.Accepted && reply.Match > LogIndex.Zero && reply.Match <= peer.Promised)
+        {
+            peer.HasLost = true;
+        }
+
+        if (peer.HasLost)
+        {
+            Refuse(peer.Peer, RefusalReason.LostEntries, Member.Speaker);
+        }
+
         return peer.HasLost;
     }
 

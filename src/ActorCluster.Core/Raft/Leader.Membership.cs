@@ -11,7 +11,7 @@ public sealed partial class Leader
     /// <summary>A learner whose log is this much shorter has not caught up, nor has one that lacks a tenth of it.</summary>
     private const long MaxLagOfPromoted = 1000;
 
-    private long? changing;
+    private long? _changing;
 
     private protected override Role Change(Input.ConfigurationProposed proposed)
     {
@@ -22,7 +22,7 @@ public sealed partial class Leader
             return this;
         }
 
-        changing = proposed.RequestId;
+        _changing = proposed.RequestId;
         AppendConfiguration(next);
         return this;
     }
@@ -31,17 +31,33 @@ public sealed partial class Leader
     private void PromoteIfDue(NodeId learner)
     {
         var now = Member.Configuration;
-        if (now.Learners.Count > 0 && now.IsLearner(learner) && now.Find(learner)!.IsToVote && Begin(new Promote(learner)).Next is { } next) AppendConfiguration(next);
+        if (now.Learners.Count > 0 && now.IsLearner(learner) && now.Find(learner)!.IsToVote && Begin(new Promote(learner)).Next is { } next)
+        {
+            AppendConfiguration(next);
+        }
     }
 
     private (Configuration? Next, ChangeRefusal? Refusal, string Text) Begin(ConfigurationChange change)
     {
-        if (successor is not null) return (null, ChangeRefusal.HandingOver, $"{Self} is about to hand its part to {successor.Peer}");
-        if (Member.Commit < termStart) return (null, ChangeRefusal.TermNotOpen, $"{Self} has not committed anything in its term {Term} yet");
+        if (_successor is not null)
+        {
+            return (null, ChangeRefusal.HandingOver, $"{Self} is about to hand its part to {_successor.Peer}");
+        }
+
+        if (Member.Commit < _termStart)
+        {
+            return (null, ChangeRefusal.TermNotOpen, $"{Self} has not committed anything in its term {Term} yet");
+        }
+
         if (Member.Configuration.IsJoint || Log.ConfigurationIndex > Member.Commit)
+        {
             return (null, ChangeRefusal.AnotherUnderWay, $"another change is under way: {Member.Configuration}");
+        }
+
         if (change is Promote promote && Member.Configuration.IsLearner(promote.Name) && WhyNotCaughtUp(promote.Name) is { } why)
+        {
             return (null, ChangeRefusal.NotCaughtUp, why);
+        }
 
         var begun = MembershipRules.Next(Member.Configuration, WithData(change));
         if (begun.Next is { IsJoint: true } joint && !MembershipRules.EndOf(joint).IsQuorum(IsHeardLately))
@@ -57,7 +73,11 @@ public sealed partial class Leader
 
     private string? WhyNotCaughtUp(NodeId learner)
     {
-        if (!IsHeardLately(learner)) return $"{learner} cannot be reached";
+        if (!IsHeardLately(learner))
+        {
+            return $"{learner} cannot be reached";
+        }
+
         var match = Find(learner)!.Match;
         var last = Log.Last.Index;
 
@@ -74,15 +94,18 @@ public sealed partial class Leader
         if (added.Length > 0)
         {
             // What an earlier member of that name may still have to say is of earlier rounds.
-            reads.Renew();
-            peers = [.. peers, .. added.Select(ProgressOf)];
+            _reads.Renew();
+            _peers = [.. _peers, .. added.Select(ProgressOf)];
         }
 
         // Those that go stay among the peers until that is committed: they get the entry that says so; what they answer counts for nothing.
         Append([entry]);
-        foreach (var peer in peers)
+        foreach (var peer in _peers)
         {
-            if (added.Length > 0 && reads.IsUnderWay) SendEmpty(peer);
+            if (added.Length > 0 && _reads.IsUnderWay)
+            {
+                SendEmpty(peer);
+            }
         }
     }
 
@@ -92,19 +115,39 @@ public sealed partial class Leader
     /// </summary>
     private void AdvanceChange()
     {
-        if (Log.ConfigurationIndex > Member.Commit || Member.Commit < termStart) return;
-        if (Member.Configuration.IsJoint)
+        if (Log.ConfigurationIndex > Member.Commit || Member.Commit < _termStart)
         {
-            if (successor is null) AppendConfiguration(MembershipRules.EndOf(Member.Configuration));
             return;
         }
 
-        if (changing is { } requestId) Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Done, null, ""));
-        changing = null;
+        if (Member.Configuration.IsJoint)
+        {
+            if (_successor is null)
+            {
+                AppendConfiguration(MembershipRules.EndOf(Member.Configuration));
+            }
+
+            return;
+        }
+
+        if (_changing is { } requestId)
+        {
+            Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Done, null, ""));
+        }
+
+        _changing = null;
         // The last word to those that are gone: their removal is committed. One that misses it is told once it asks for votes.
-        if (Array.TrueForAll(peers, IsMember)) return;
-        foreach (var peer in peers.Where(peer => !IsMember(peer))) SendEmpty(peer);
-        peers = [.. peers.Where(IsMember)];
+        if (Array.TrueForAll(_peers, IsMember))
+        {
+            return;
+        }
+
+        foreach (var peer in _peers.Where(peer => !IsMember(peer)))
+        {
+            SendEmpty(peer);
+        }
+
+        _peers = [.. _peers.Where(IsMember)];
     }
 
     private bool IsMember(Progress peer) => Member.Configuration.Find(peer.Peer) is not null;
@@ -115,9 +158,21 @@ public sealed partial class Leader
     /// </summary>
     private Role RetireIfRemoved()
     {
-        if (Log.ConfigurationIndex > Member.Commit || Member.Configuration.IsVoter(Self) || Member.Commit < termStart) return this;
-        foreach (var peer in peers) SendEmpty(peer);
-        if (Nearest() is { } next) Outputs.Send(next.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
+        if (Log.ConfigurationIndex > Member.Commit || Member.Configuration.IsVoter(Self) || Member.Commit < _termStart)
+        {
+            return this;
+        }
+
+        foreach (var peer in _peers)
+        {
+            SendEmpty(peer);
+        }
+
+        if (Nearest() is { } next)
+        {
+            Outputs.Send(next.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
+        }
+
         return Follow(null);
     }
 }

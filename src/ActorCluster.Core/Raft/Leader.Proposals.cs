@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Raft;
 /// </content>
 public sealed partial class Leader
 {
-    private long uncommittedBytes;
+    private long _uncommittedBytes;
 
     /// <summary>
     /// Whether a command could be appended after others that wait for it already. Something is always taken where nothing else is on its way, however large it is.
@@ -16,22 +16,36 @@ public sealed partial class Leader
     /// <param name="command">The command's bytes.</param>
     public bool HasRoomFor(long waiting, int command)
     {
-        var before = uncommittedBytes + waiting;
+        var before = _uncommittedBytes + waiting;
         return before == 0 || before + command <= Member.Options.MaxUncommittedBytes;
     }
 
     private protected override Role Propose(Input.Proposed proposed)
     {
         // Whoever is about to take over has this log as it is: nothing is added to it any more.
-        if (successor is not null) return this;
+        if (_successor is not null)
+        {
+            return this;
+        }
+
         var (taken, bytes) = (0, 0L);
-        while (taken < proposed.Commands.Count && HasRoomFor(bytes, proposed.Commands[taken].Length)) bytes += proposed.Commands[taken++].Length;
-        if (taken == 0) return this;
+        while (taken < proposed.Commands.Count && HasRoomFor(bytes, proposed.Commands[taken].Length))
+        {
+            bytes += proposed.Commands[taken++].Length;
+        }
+
+        if (taken == 0)
+        {
+            return this;
+        }
 
         var batch = new Entry[taken];
         var last = Log.Last.Index;
         for (var i = 0; i < taken; i++)
+        {
             batch[i] = new Entry(new EntryId(Term, last + i + 1), EntryKind.Command, proposed.Commands[i]);
+        }
+
         Append(batch);
         Outputs.Take(taken);
         return this;
@@ -40,11 +54,11 @@ public sealed partial class Leader
     /// <summary>What is committed now does not count any more. What earlier terms left never did: nobody could refuse it.</summary>
     private void Free(LogIndex committed)
     {
-        for (var index = Member.Commit < termStart ? termStart : Member.Commit.Next; index <= committed; index = index.Next)
+        for (var index = Member.Commit < _termStart ? _termStart : Member.Commit.Next; index <= committed; index = index.Next)
         {
             var entry = Log[index];
-            uncommittedBytes -= entry.Payload.Length;
-            pace.Committed(entry);
+            _uncommittedBytes -= entry.Payload.Length;
+            _pace.Committed(entry);
         }
     }
 }

@@ -5,19 +5,29 @@ public sealed partial class Leader
 {
     private void TakeReply(NodeId from, SnapshotReply reply)
     {
-        if (Find(from) is not { } peer) return;
+        if (Find(from) is not { } peer)
+        {
+            return;
+        }
 
         peer.Heard();
         if (reply.IsComplete && peer.SinceRound > 0)
         {
             // An earlier member of that name may have said it: it carries no round. What the member holds it says in its answer to an append.
-            if (peer.SaysItStored(reply.Snapshot)) SendEmpty(peer);
+            if (peer.SaysItStored(reply.Snapshot))
+            {
+                SendEmpty(peer);
+            }
         }
         else if (reply.IsComplete)
         {
             // It may be one that an earlier leader sent, of more than this one knows to be committed yet; its log holds it then (§5.4.3).
             var last = reply.Snapshot.Last;
-            if (last.Index > Member.Commit && !Log.Holds(last)) throw Member.Broken(7, $"{from} speaks of a {reply.Snapshot}");
+            if (last.Index > Member.Commit && !Log.Holds(last))
+            {
+                throw Member.Broken(7, $"{from} speaks of a {reply.Snapshot}");
+            }
+
             peer.Accepted(reply.Snapshot.Last.Index, Log.Base.Index, Member.Commit);
             AdvanceCommit();
             Replicate(peer);
@@ -42,7 +52,11 @@ public sealed partial class Leader
             }
 
             var bytes = peer.BytesAllowed(Member.Options.MaxAppendBytes);
-            if (bytes == 0) return;
+            if (bytes == 0)
+            {
+                return;
+            }
+
             SendTo(peer, bytes < Member.Options.MaxAppendBytes ? RequestAfter(peer.Next.Previous, bytes, Entry.Overhead) : RequestAfter(peer.Next.Previous));
         }
     }
@@ -50,17 +64,17 @@ public sealed partial class Leader
     /// <summary>One request object serves every member that is at the same place, which is the rule.</summary>
     private AppendRequest RequestAfter(LogIndex previous)
     {
-        if (lastRequest is not { } same || same.Previous.Index != previous || same.Entries[^1].Index != Log.Last.Index
-            || same.Commit != Member.Commit || same.Round != reads.Round)
+        if (_lastRequest is not { } same || same.Previous.Index != previous || same.Entries[^1].Index != Log.Last.Index
+            || same.Commit != Member.Commit || same.Round != _reads.Round)
         {
-            lastRequest = RequestAfter(previous, Member.Options.MaxAppendBytes, bytesOfEntry: 0);
+            _lastRequest = RequestAfter(previous, Member.Options.MaxAppendBytes, bytesOfEntry: 0);
         }
 
-        return lastRequest;
+        return _lastRequest;
     }
 
     private AppendRequest RequestAfter(LogIndex previous, int maxBytes, int bytesOfEntry) =>
-        new(Term, Log.IdAt(previous), Log.EntriesAfter(previous, maxBytes, bytesOfEntry), Member.Commit, reads.Round);
+        new(Term, Log.IdAt(previous), Log.EntriesAfter(previous, maxBytes, bytesOfEntry), Member.Commit, _reads.Round);
 
     /// <summary>
     /// A heartbeat, a probe, a word about the commit index, a round for reads: all the same message. A member that is being sent a snapshot is asked whether it has
@@ -70,22 +84,28 @@ public sealed partial class Leader
     {
         BeginTransferIfBehind(peer);
         var previous = peer.Transfer is null ? Log.IdAt(peer.Next.Previous) : Log.Base;
-        SendTo(peer, new AppendRequest(Term, previous, [], Member.Commit, reads.Round));
+        SendTo(peer, new AppendRequest(Term, previous, [], Member.Commit, _reads.Round));
     }
 
     /// <summary>A word to everybody who was heard lately. The others get it with their next heartbeat.</summary>
     private void SendEmptyToAll()
     {
-        foreach (var peer in peers)
+        foreach (var peer in _peers)
         {
-            if (!peer.IsSilent) SendEmpty(peer);
+            if (!peer.IsSilent)
+            {
+                SendEmpty(peer);
+            }
         }
     }
 
     /// <summary>What the member needs next is compacted away: it gets the newest snapshot first (§7).</summary>
     private void BeginTransferIfBehind(Progress peer)
     {
-        if (peer.Transfer is null && peer.Next <= Log.Base.Index) peer.Begin(Newest());
+        if (peer.Transfer is null && peer.Next <= Log.Base.Index)
+        {
+            peer.Begin(Newest());
+        }
     }
 
     /// <summary>
@@ -94,10 +114,22 @@ public sealed partial class Leader
     /// </summary>
     private void SendChunk(Progress peer)
     {
-        if (peer.Transfer is not { } transfer || !peer.IsChunkDue) return;
-        if (transfer.MayBeReplaced && Newest() is { } newest && newest != transfer.Snapshot) transfer = peer.Begin(newest);
+        if (peer.Transfer is not { } transfer || !peer.IsChunkDue)
+        {
+            return;
+        }
+
+        if (transfer.MayBeReplaced && Newest() is { } newest && newest != transfer.Snapshot)
+        {
+            transfer = peer.Begin(newest);
+        }
+
         var bytes = peer.BytesAllowed(Member.Options.Compaction.MaxChunkBytes);
-        if (bytes == 0) return;
+        if (bytes == 0)
+        {
+            return;
+        }
+
         var chunk = transfer.Take(Term, bytes, Member.Options);
         Outputs.Send(peer.Peer, chunk);
         peer.Sent(chunk);
@@ -107,7 +139,7 @@ public sealed partial class Leader
 
     private void SendTo(Progress peer, AppendRequest request)
     {
-        var stamps = lease.Stamps(peer.Stamps, successor is not null, VouchesForEarlierTerms);
+        var stamps = _lease.Stamps(peer.Stamps, _successor is not null, VouchesForEarlierTerms);
         Outputs.Send(peer.Peer, request.Stamps == stamps ? request : request with { Stamps = stamps });
         peer.Sent(request);
     }

@@ -3,45 +3,49 @@ namespace ActorCluster.Core.Raft;
 /// <content>Hands its part over (thesis §3.10): to whom it is told, or to the follower whose log is nearest to its own.</content>
 public sealed partial class Leader
 {
-    private Progress? successor;
-    private int transferTicks;
-    private int flushTicks;
-    private Progress? rather;
-    private int calmTicks;
-    private LogIndex committedBefore;
+    private Progress? _successor;
+    private int _transferTicks;
+    private int _flushTicks;
+    private Progress? _rather;
+    private int _calmTicks;
+    private LogIndex _committedBefore;
 
     /// <inheritdoc/>
-    public override NodeId? TransferringTo => successor?.Peer;
+    public override NodeId? TransferringTo => _successor?.Peer;
 
-    private bool IsFlushing => persisted < Log.Last.Index;
+    private bool IsFlushing => _persisted < Log.Last.Index;
 
     private int TicksUntilTransferDue
     {
         get
         {
-            if (successor is null)
+            if (_successor is null)
             {
-                var calm = rather is null ? int.MaxValue : Member.Options.CalmTicks - calmTicks;
-                return IsFlushing ? Math.Min(Member.Options.MaxFlushStallTicks - flushTicks, calm) : calm;
+                var calm = _rather is null ? int.MaxValue : Member.Options.CalmTicks - _calmTicks;
+                return IsFlushing ? Math.Min(Member.Options.MaxFlushStallTicks - _flushTicks, calm) : calm;
             }
 
             var heartbeat = Member.Options.HeartbeatTicks;
-            return Math.Min(Member.Options.MinElectionTimeoutTicks - transferTicks, heartbeat - (transferTicks % heartbeat));
+            return Math.Min(Member.Options.MinElectionTimeoutTicks - _transferTicks, heartbeat - (_transferTicks % heartbeat));
         }
     }
 
     private protected override Role Transfer(NodeId? to)
     {
-        if (successor is not null) return this;
-        successor = to is { } named && Member.Configuration.Voters.Contains(named) ? Find(named) : to is null ? Nearest() : null;
-        transferTicks = 0;
+        if (_successor is not null)
+        {
+            return this;
+        }
+
+        _successor = to is { } named && Member.Configuration.Voters.Contains(named) ? Find(named) : to is null ? Nearest() : null;
+        _transferTicks = 0;
         AskSuccessor();
         return this;
     }
 
     /// <summary>The follower whose log is nearest to this one, of those that were heard lately.</summary>
     private Progress? Nearest() =>
-        peers.Where(peer => Member.Configuration.Voters.Contains(peer.Peer) && !peer.IsSilent)
+        _peers.Where(peer => Member.Configuration.Voters.Contains(peer.Peer) && !peer.IsSilent)
             .OrderByDescending(peer => peer.Match.Value).ThenByDescending(peer => Member.Options.PriorityOf(peer.Peer)).FirstOrDefault();
 
     /// <summary>
@@ -50,26 +54,37 @@ public sealed partial class Leader
     /// </summary>
     private void TransferTick()
     {
-        flushTicks = IsFlushing ? flushTicks + 1 : 0;
-        calmTicks++;
-        var isCalm = calmTicks >= Member.Options.CalmTicks;
-        if (Member.Options.Priorities.Count > 0 && (calmTicks % Member.Options.HeartbeatTicks == 0 || isCalm)) LookForRather();
-        if (successor is null)
+        _flushTicks = IsFlushing ? _flushTicks + 1 : 0;
+        _calmTicks++;
+        var isCalm = _calmTicks >= Member.Options.CalmTicks;
+        if (Member.Options.Priorities.Count > 0 && (_calmTicks % Member.Options.HeartbeatTicks == 0 || isCalm))
         {
-            isCalm = isCalm && rather is not null && calmTicks > 0;
-            if (!isCalm && flushTicks < Member.Options.MaxFlushStallTicks) return;
-            (flushTicks, calmTicks) = (0, 0);
-            Transfer(isCalm ? rather!.Peer : null);
+            LookForRather();
+        }
+
+        if (_successor is null)
+        {
+            isCalm = isCalm && _rather is not null && _calmTicks > 0;
+            if (!isCalm && _flushTicks < Member.Options.MaxFlushStallTicks)
+            {
+                return;
+            }
+
+            (_flushTicks, _calmTicks) = (0, 0);
+            Transfer(isCalm ? _rather!.Peer : null);
             return;
         }
 
-        transferTicks++;
-        if (transferTicks >= Member.Options.MinElectionTimeoutTicks)
+        _transferTicks++;
+        if (_transferTicks >= Member.Options.MinElectionTimeoutTicks)
         {
-            successor = null;
+            _successor = null;
             AdvanceChange();
         }
-        else if (transferTicks % Member.Options.HeartbeatTicks == 0) AskSuccessor();
+        else if (_transferTicks % Member.Options.HeartbeatTicks == 0)
+        {
+            AskSuccessor();
+        }
     }
 
     /// <summary>
@@ -78,17 +93,25 @@ public sealed partial class Leader
     /// </summary>
     private void LookForRather()
     {
-        var best = peers.Where(peer => Member.IsRather(peer.Peer) && Member.Configuration.IsVoter(peer.Peer) && !peer.IsSilent && peer.Match >= committedBefore)
+        var best = _peers.Where(peer => Member.IsRather(peer.Peer) && Member.Configuration.IsVoter(peer.Peer) && !peer.IsSilent && peer.Match >= _committedBefore)
             .MaxBy(peer => Member.Options.PriorityOf(peer.Peer));
-        if (best is null || best != rather) calmTicks = 0;
-        (rather, committedBefore) = (best, Member.Commit);
+        if (best is null || best != _rather)
+        {
+            _calmTicks = 0;
+        }
+
+        (_rather, _committedBefore) = (best, Member.Commit);
     }
 
     /// <summary>Once the successor holds all of this log it may stand, and wins.</summary>
     private void AskSuccessor()
     {
-        if (successor is not { } peer || peer.Match != Log.Last.Index) return;
-        lease.GiveUp();
+        if (_successor is not { } peer || peer.Match != Log.Last.Index)
+        {
+            return;
+        }
+
+        _lease.GiveUp();
         Outputs.Send(peer.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
     }
 }

@@ -6,31 +6,35 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 public sealed partial class Leader : Role
 {
-    private readonly ReadIndexQueue reads;
-    private readonly LeaderLease lease;
-    private readonly Func<NodeId, LogIndex> matchOf;
-    private readonly Func<NodeId, bool> isHeard;
-    private readonly LogIndex termStart;
-    private readonly CatchUpPace pace;
-    private Progress[] peers;
-    private LogIndex persisted;
-    private AppendRequest? lastRequest;
+    private readonly ReadIndexQueue _reads;
+    private readonly LeaderLease _lease;
+    private readonly Func<NodeId, LogIndex> _matchOf;
+    private readonly Func<NodeId, bool> _isHeard;
+    private readonly LogIndex _termStart;
+    private readonly CatchUpPace _pace;
+    private Progress[] _peers;
+    private LogIndex _persisted;
+    private AppendRequest? _lastRequest;
 
     private Leader(Member member)
         : base(member)
     {
-        if (member.HardState.VotedFor != member.Self) throw member.Broken(9, "a leader did not vote for itself");
-        termStart = member.Log.Last.Index.Next;
-        pace = new CatchUpPace(member.Options);
-        reads = new ReadIndexQueue(member.Self);
-        peers =
+        if (member.HardState.VotedFor != member.Self)
+        {
+            throw member.Broken(9, "a leader did not vote for itself");
+        }
+
+        _termStart = member.Log.Last.Index.Next;
+        _pace = new CatchUpPace(member.Options);
+        _reads = new ReadIndexQueue(member.Self);
+        _peers =
         [
             .. member.Configuration.Members.Where(other => other.Name != member.Self)
                 .Select(ProgressOf),
         ];
-        lease = new LeaderLease(member, node => Find(node)?.Stamps);
-        matchOf = node => node == Self ? persisted : Find(node)?.Counted ?? LogIndex.Zero;
-        isHeard = node => node == Self || Find(node)?.SilentTicks <= Member.Options.MaxElectionTimeoutTicks;
+        _lease = new LeaderLease(member, node => Find(node)?.Stamps);
+        _matchOf = node => node == Self ? _persisted : Find(node)?.Counted ?? LogIndex.Zero;
+        _isHeard = node => node == Self || Find(node)?.SilentTicks <= Member.Options.MaxElectionTimeoutTicks;
     }
 
     /// <summary>Itself.</summary>
@@ -41,20 +45,24 @@ public sealed partial class Leader : Role
         get
         {
             var due = TicksUntilTransferDue;
-            foreach (var peer in peers) due = Math.Min(due, peer.TicksUntilDue());
+            foreach (var peer in _peers)
+            {
+                due = Math.Min(due, peer.TicksUntilDue());
+            }
+
             return Math.Max(1, due);
         }
     }
 
     /// <inheritdoc/>
     public override Freshness? Freshness =>
-        VouchesForEarlierTerms && lease.ConfirmedAt is var at && at != Instant.Never ? new Freshness(Member.Commit, at, Member.Time.Clock.Steady) : Member.Time.Freshness;
+        VouchesForEarlierTerms && _lease.ConfirmedAt is var at && at != Instant.Never ? new Freshness(Member.Commit, at, Member.Time.Clock.Steady) : Member.Time.Freshness;
 
     /// <summary>The other members, each with the last entry of this log that it is known to have on its disk. Any thread may ask.</summary>
-    public IEnumerable<(NodeId Name, LogIndex Match)> Followers => peers.Select(peer => (peer.Peer, peer.Match));
+    public IEnumerable<(NodeId Name, LogIndex Match)> Followers => _peers.Select(peer => (peer.Peer, peer.Match));
 
     /// <summary>Only once something of this term is committed does the commit index cover all that earlier leaders acknowledged (thesis §6.4).</summary>
-    private bool VouchesForEarlierTerms => Member.Commit >= termStart;
+    private bool VouchesForEarlierTerms => Member.Commit >= _termStart;
 
     /// <summary>A leader that had lost its quorum would have stepped down.</summary>
     private protected override bool StandsByItsLeader => true;
@@ -63,21 +71,33 @@ public sealed partial class Leader : Role
     internal static Leader Open(Member member)
     {
         var leader = new Leader(member);
-        leader.Append([new Entry(new EntryId(leader.Term, leader.termStart), EntryKind.NoOp, ReadOnlyMemory<byte>.Empty)]);
+        leader.Append([new Entry(new EntryId(leader.Term, leader._termStart), EntryKind.NoOp, ReadOnlyMemory<byte>.Empty)]);
         return leader;
     }
 
     private protected override Role Tick()
     {
-        var bytes = pace.Tick();
-        foreach (var peer in peers)
+        var bytes = _pace.Tick();
+        foreach (var peer in _peers)
         {
             var wasHeldBack = peer.IsHeldBack;
-            peer.Tick(peer == successor ? long.MaxValue : bytes);
-            if (peer.IsSilent && peer.IsReplicating) peer.Probe();
-            if (peer.UnsentTicks >= Member.Options.HeartbeatTicks) SendEmpty(peer);
+            peer.Tick(peer == _successor ? long.MaxValue : bytes);
+            if (peer.IsSilent && peer.IsReplicating)
+            {
+                peer.Probe();
+            }
+
+            if (peer.UnsentTicks >= Member.Options.HeartbeatTicks)
+            {
+                SendEmpty(peer);
+            }
+
             SendChunk(peer);
-            if (!wasHeldBack) continue;
+            if (!wasHeldBack)
+            {
+                continue;
+            }
+
             Replicate(peer);
             TellCommit(peer);
         }
@@ -85,7 +105,7 @@ public sealed partial class Leader : Role
         TransferTick();
 
         // Without a quorum it may have been replaced already: better to say that there is no leader (thesis §6.2).
-        return Member.Configuration.IsQuorum(isHeard) ? this : Follow(null);
+        return Member.Configuration.IsQuorum(_isHeard) ? this : Follow(null);
     }
 
     private protected override Role Hear(NodeId from, RaftMessage message)
@@ -126,9 +146,21 @@ public sealed partial class Leader : Role
     private protected override Role Persisted(EntryId last)
     {
         // Of an earlier term: it may name an entry that was rewritten since, and it could commit nothing anyway (§5.4.2).
-        if (last.Term != Term) return this;
-        if (last.Index >= Log.Base.Index && !Log.Holds(last)) throw Member.Broken(11, $"{last} is said to be persisted and is not here");
-        if (last.Index > persisted) (persisted, flushTicks) = (last.Index, 0);
+        if (last.Term != Term)
+        {
+            return this;
+        }
+
+        if (last.Index >= Log.Base.Index && !Log.Holds(last))
+        {
+            throw Member.Broken(11, $"{last} is said to be persisted and is not here");
+        }
+
+        if (last.Index > _persisted)
+        {
+            (_persisted, _flushTicks) = (last.Index, 0);
+        }
+
         AdvanceCommit();
         return RetireIfRemoved();
     }
@@ -141,16 +173,23 @@ public sealed partial class Leader : Role
 
     private protected override Role PeerLost(NodeId lost)
     {
-        if (Find(lost) is { IsReplicating: true } peer) peer.Probe();
+        if (Find(lost) is { IsReplicating: true } peer)
+        {
+            peer.Probe();
+        }
+
         return this;
     }
 
     private protected override Role SnapshotTaken(SnapshotInfo snapshot)
     {
         LogIndex? needed = null;
-        foreach (var peer in peers)
+        foreach (var peer in _peers)
         {
-            if (peer.NeedsAfter is { } after && after >= Log.Base.Index && !(after > needed)) needed = after;
+            if (peer.NeedsAfter is { } after && after >= Log.Base.Index && !(after > needed))
+            {
+                needed = after;
+            }
         }
 
         Member.Take(snapshot, needed);
@@ -159,26 +198,50 @@ public sealed partial class Leader : Role
 
     private protected override Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
     {
-        if (isWhole && snapshot.Last.Index > Member.Commit && !Log.Holds(snapshot.Last)) throw Member.Broken(3, $"a leader lacks {snapshot}, which is committed");
+        if (isWhole && snapshot.Last.Index > Member.Commit && !Log.Holds(snapshot.Last))
+        {
+            throw Member.Broken(3, $"a leader lacks {snapshot}, which is committed");
+        }
+
         return base.SnapshotReceived(snapshot, isWhole);
     }
 
     private protected override void Leave()
     {
-        if (Freshness is { } freshness) Member.Time.Learn(freshness.Index, freshness.At);
-        foreach (var read in reads.TakeAll()) Answer(read, null);
-        if (changing is { } requestId) Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Unknown, null, ""));
-        changing = null;
+        if (Freshness is { } freshness)
+        {
+            Member.Time.Learn(freshness.Index, freshness.At);
+        }
+
+        foreach (var read in _reads.TakeAll())
+        {
+            Answer(read, null);
+        }
+
+        if (_changing is { } requestId)
+        {
+            Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Unknown, null, ""));
+        }
+
+        _changing = null;
     }
 
     /// <summary>By the lease where it holds. Where it does not, by a round: its requests ask for the lease, too.</summary>
     private void Read(ReadIndexQueue.Waiting read, bool mayUseLease)
     {
-        if (mayUseLease) lease.Want();
-        if (mayUseLease && VouchesForEarlierTerms && successor is null && lease.Holds())
+        if (mayUseLease)
+        {
+            _lease.Want();
+        }
+
+        if (mayUseLease && VouchesForEarlierTerms && _successor is null && _lease.Holds())
         {
             Answer(read, Member.Commit, fromLease: true);
-            if (lease.IsToBeRenewed()) SendEmptyToAll();
+            if (_lease.IsToBeRenewed())
+            {
+                SendEmptyToAll();
+            }
+
             return;
         }
 
@@ -192,37 +255,58 @@ public sealed partial class Leader : Role
             return;
         }
 
-        reads.Queue(read.From, read.ReadId);
+        _reads.Queue(read.From, read.ReadId);
         AdvanceReads();
     }
 
     private void Append(Entry[] batch)
     {
         var previous = Log.Last;
-        if (batch[0].Index != previous.Index.Next) throw Member.Broken(3, $"a leader would put {batch[0].Id} after {previous}");
+        if (batch[0].Index != previous.Index.Next)
+        {
+            throw Member.Broken(3, $"a leader would put {batch[0].Id} after {previous}");
+        }
+
         Member.Append(new JournalEvent.EntriesAppended(previous, batch));
         var bytes = batch.Sum(entry => (long)entry.Payload.Length);
-        uncommittedBytes += bytes;
+        _uncommittedBytes += bytes;
         if (bytes <= Member.Options.MaxAppendBytes)
-            lastRequest = new AppendRequest(Term, previous, batch, Member.Commit, reads.Round);
-        foreach (var peer in peers) Replicate(peer);
+        {
+            _lastRequest = new AppendRequest(Term, previous, batch, Member.Commit, _reads.Round);
+        }
+
+        foreach (var peer in _peers)
+        {
+            Replicate(peer);
+        }
     }
 
     private void TakeReply(NodeId from, AppendReply reply)
     {
         // No member here, or an earlier one of that name; what it says counts for nothing.
-        if (Find(from) is not { } peer || reply.Round < peer.SinceRound || HasLost(peer, reply)) return;
+        if (Find(from) is not { } peer || reply.Round < peer.SinceRound || HasLost(peer, reply))
+        {
+            return;
+        }
 
-        if (reply.Match > Log.Last.Index) throw Member.Broken(7, $"{from} speaks of index {reply.Match}");
+        if (reply.Match > Log.Last.Index)
+        {
+            throw Member.Broken(7, $"{from} speaks of index {reply.Match}");
+        }
+
         peer.Heard();
-        lease.Take(peer.Stamps, reply.Stamps);
-        reads.Confirm(from, reply.Round);
+        _lease.Take(peer.Stamps, reply.Stamps);
+        _reads.Confirm(from, reply.Round);
         if (reply.Accepted)
         {
             peer.Accepted(reply.Match, Log.Base.Index, Member.Commit);
             AdvanceCommit();
             Replicate(peer);
-            if (peer == successor) AskSuccessor();
+            if (peer == _successor)
+            {
+                AskSuccessor();
+            }
+
             PromoteIfDue(from);
         }
         else if (peer.Rejected(reply, Log))
@@ -238,21 +322,34 @@ public sealed partial class Leader : Role
     /// <summary>Commits what a majority has persisted, and never by counting entries of an earlier term (figure 8).</summary>
     private void AdvanceCommit()
     {
-        var majority = Member.Configuration.CommittedIndex(matchOf);
-        if (majority <= Member.Commit || majority < termStart) return;
+        var majority = Member.Configuration.CommittedIndex(_matchOf);
+        if (majority <= Member.Commit || majority < _termStart)
+        {
+            return;
+        }
 
-        if (Log.TermAt(majority) != Term) throw Member.Broken(6, $"{Log.IdAt(majority)} would be committed by counting");
+        if (Log.TermAt(majority) != Term)
+        {
+            throw Member.Broken(6, $"{Log.IdAt(majority)} would be committed by counting");
+        }
+
         Free(majority);
         Member.CommitThrough(majority);
         AdvanceReads();
         AdvanceChange();
-        foreach (var peer in peers) TellCommit(peer);
+        foreach (var peer in _peers)
+        {
+            TellCommit(peer);
+        }
     }
 
     /// <summary>Where nothing that is on its way to the member tells it.</summary>
     private void TellCommit(Progress peer)
     {
-        if (peer.IsIdle && !peer.IsSilent && peer.CommitTold < Member.Commit) SendEmpty(peer);
+        if (peer.IsIdle && !peer.IsSilent && peer.CommitTold < Member.Commit)
+        {
+            SendEmpty(peer);
+        }
     }
 
     /// <summary>Answers reads whose round is confirmed and begins the next round where some wait and this term has committed something (thesis §6.4).</summary>
@@ -260,25 +357,38 @@ public sealed partial class Leader : Role
     {
         while (true)
         {
-            if (reads.IsConfirmed(Member.Configuration))
+            if (_reads.IsConfirmed(Member.Configuration))
             {
-                var index = reads.Index;
-                foreach (var read in reads.TakeConfirmed()) Answer(read, index);
+                var index = _reads.Index;
+                foreach (var read in _reads.TakeConfirmed())
+                {
+                    Answer(read, index);
+                }
             }
 
-            if (reads.IsUnderWay || !reads.HasQueued || !VouchesForEarlierTerms) return;
-            reads.Begin(Member.Commit);
+            if (_reads.IsUnderWay || !_reads.HasQueued || !VouchesForEarlierTerms)
+            {
+                return;
+            }
+
+            _reads.Begin(Member.Commit);
             SendEmptyToAll();
         }
     }
 
     private void Answer(ReadIndexQueue.Waiting read, LogIndex? index, bool fromLease = false)
     {
-        if (read.From == Self) Outputs.Decide(read.ReadId, index, index is null ? null : new ReadProof(Self, Term, fromLease));
-        else Outputs.Send(read.From, new ReadIndexReply(Term, read.ReadId, index, fromLease));
+        if (read.From == Self)
+        {
+            Outputs.Decide(read.ReadId, index, index is null ? null : new ReadProof(Self, Term, fromLease));
+        }
+        else
+        {
+            Outputs.Send(read.From, new ReadIndexReply(Term, read.ReadId, index, fromLease));
+        }
     }
 
-    private Progress ProgressOf(MemberInfo member) => new(member.Name, termStart, reads.Round, Member.Options);
+    private Progress ProgressOf(MemberInfo member) => new(member.Name, _termStart, _reads.Round, Member.Options);
 
-    private Progress? Find(NodeId node) => Array.Find(peers, peer => peer.Peer == node);
+    private Progress? Find(NodeId node) => Array.Find(_peers, peer => peer.Peer == node);
 }

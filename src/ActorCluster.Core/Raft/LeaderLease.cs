@@ -7,43 +7,43 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 internal sealed class LeaderLease
 {
-    private readonly Member member;
-    private readonly Func<NodeId, Instant> answeredAt;
-    private readonly Func<NodeId, Instant> promisedAt;
-    private Instant wantedUntil = Instant.Never;
-    private Instant renewedAt = Instant.Never;
-    private Instant givenUpAt = Instant.Never;
+    private readonly Member _member;
+    private readonly Func<NodeId, Instant> _answeredAt;
+    private readonly Func<NodeId, Instant> _promisedAt;
+    private Instant _wantedUntil = Instant.Never;
+    private Instant _renewedAt = Instant.Never;
+    private Instant _givenUpAt = Instant.Never;
 
     /// <param name="member">The leader.</param>
     /// <param name="stampsOf">What it has of each peer.</param>
     public LeaderLease(Member member, Func<NodeId, PeerStamps?> stampsOf)
     {
-        this.member = member;
-        answeredAt = node => node == member.Self ? Clock.Now : stampsOf(node)?.AnsweredAt ?? Instant.Never;
-        promisedAt = node => node == member.Self ? Clock.Now : stampsOf(node)?.PromisedAt ?? Instant.Never;
+        _member = member;
+        _answeredAt = node => node == member.Self ? Clock.Now : stampsOf(node)?.AnsweredAt ?? Instant.Never;
+        _promisedAt = node => node == member.Self ? Clock.Now : stampsOf(node)?.PromisedAt ?? Instant.Never;
     }
 
-    private MemberClock Clock => member.Time.Clock;
+    private MemberClock Clock => _member.Time.Clock;
 
-    private TimeOptions Options => member.Options.Time;
+    private TimeOptions Options => _member.Options.Time;
 
-    private bool IsWanted => Options.LeaseTicks > 0 && Clock.IsSteady && Clock.Now <= wantedUntil;
+    private bool IsWanted => Options.LeaseTicks > 0 && Clock.IsSteady && Clock.Now <= _wantedUntil;
 
     /// <summary>The latest moment at which it surely led; never, where there is none yet, or time cannot be told.</summary>
-    public Instant ConfirmedAt => Quorum(answeredAt);
+    public Instant ConfirmedAt => Quorum(_answeredAt);
 
     /// <summary>The first moment at which the lease does not hold any more.</summary>
     private Instant EndsAt
     {
         get
         {
-            var promised = Quorum(promisedAt);
-            return promised > givenUpAt ? promised + Options.LeaseTicksOfLeader : Instant.Never;
+            var promised = Quorum(_promisedAt);
+            return promised > _givenUpAt ? promised + Options.LeaseTicksOfLeader : Instant.Never;
         }
     }
 
     /// <summary>Somebody wants to read by it: it is asked for from now on, for a while.</summary>
-    public void Want() => wantedUntil = Clock.Now + member.Options.MaxElectionTimeoutTicks;
+    public void Want() => _wantedUntil = Clock.Now + _member.Options.MaxElectionTimeoutTicks;
 
     /// <summary>Whether it holds now.</summary>
     public bool Holds() => Clock.IsSteady && Clock.Now < EndsAt;
@@ -51,13 +51,17 @@ internal sealed class LeaderLease
     /// <summary>True, once in a tick, where half of it is over and it should be asked for again.</summary>
     public bool IsToBeRenewed()
     {
-        if (renewedAt == Clock.Now || EndsAt - Clock.Now > Options.LeaseTicksOfLeader / 2) return false;
-        renewedAt = Clock.Now;
+        if (_renewedAt == Clock.Now || EndsAt - Clock.Now > Options.LeaseTicksOfLeader / 2)
+        {
+            return false;
+        }
+
+        _renewedAt = Clock.Now;
         return true;
     }
 
     /// <summary>A successor is asked to stand: whoever promised until now is free.</summary>
-    public void GiveUp() => givenUpAt = Clock.Now;
+    public void GiveUp() => _givenUpAt = Clock.Now;
 
     /// <summary>What a request to a peer says of time.</summary>
     /// <param name="isTransferring">A lease is not asked for while the leader is about to hand over.</param>
@@ -76,14 +80,25 @@ internal sealed class LeaderLease
     {
         peer.Theirs = stamps.SentAt;
         var sentAt = Clock.Of(stamps.Request);
-        if (sentAt > peer.AnsweredAt) peer.AnsweredAt = sentAt;
-        if (stamps.Promises && sentAt > peer.PromisedAt) peer.PromisedAt = sentAt;
+        if (sentAt > peer.AnsweredAt)
+        {
+            peer.AnsweredAt = sentAt;
+        }
+
+        if (stamps.Promises && sentAt > peer.PromisedAt)
+        {
+            peer.PromisedAt = sentAt;
+        }
     }
 
     private Instant Quorum(Func<NodeId, Instant> of)
     {
-        if (!Clock.IsSteady) return Instant.Never;
-        var reached = member.Configuration.ReachedByQuorum(of);
+        if (!Clock.IsSteady)
+        {
+            return Instant.Never;
+        }
+
+        var reached = _member.Configuration.ReachedByQuorum(of);
         return reached >= Clock.SteadySince ? reached : Instant.Never;
     }
 }

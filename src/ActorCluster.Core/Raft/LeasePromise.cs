@@ -7,34 +7,50 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
 {
-    private NodeId? to;
-    private Term term;
-    private Stamp lastGiven;
-    private Instant countedUntil = Instant.Never;
-    private Instant recountedUntil = Instant.Never;
-    private Instant forgottenUntil = Instant.Never;
-    private bool isForgottenRecounted;
+    private NodeId? _to;
+    private Term _term;
+    private Stamp _lastGiven;
+    private Instant _countedUntil = Instant.Never;
+    private Instant _recountedUntil = Instant.Never;
+    private Instant _forgottenUntil = Instant.Never;
+    private bool _isForgottenRecounted;
 
     /// <summary>How long it still binds; zero or less where it does not.</summary>
-    public long TicksLeft => (Until > forgottenUntil ? Until : forgottenUntil) - clock.Now;
+    public long TicksLeft => (Until > _forgottenUntil ? Until : _forgottenUntil) - clock.Now;
 
-    private Instant Until => countedUntil > recountedUntil ? countedUntil : recountedUntil;
+    private Instant Until => _countedUntil > _recountedUntil ? _countedUntil : _recountedUntil;
 
-    private bool IsForgotten => clock.Now < forgottenUntil;
+    private bool IsForgotten => clock.Now < _forgottenUntil;
 
     /// <summary>After a start: something may have been promised, to whom and since when is forgotten.</summary>
-    public void AssumeTheLongest() => forgottenUntil = clock.Now + options.PromiseTicks(options.LeaseTicks);
+    public void AssumeTheLongest() => _forgottenUntil = clock.Now + options.PromiseTicks(options.LeaseTicks);
 
     /// <summary>The leader asks for the promise.</summary>
     /// <returns>False if it is not given: none was asked for, it is too long, or the clock is not steady.</returns>
     public bool Give(NodeId leader, Term leadersTerm, RequestStamps stamps)
     {
-        if (stamps.LeaseTicks == 0 || stamps.LeaseTicks > options.LeaseTicks || !clock.IsSteady) return false;
-        if (to != leader || term != leadersTerm) lastGiven = Stamp.None;
-        (to, term) = (leader, leadersTerm);
-        if (stamps.SentAt.Value > lastGiven.Value) lastGiven = stamps.SentAt;
+        if (stamps.LeaseTicks == 0 || stamps.LeaseTicks > options.LeaseTicks || !clock.IsSteady)
+        {
+            return false;
+        }
+
+        if (_to != leader || _term != leadersTerm)
+        {
+            _lastGiven = Stamp.None;
+        }
+
+        (_to, _term) = (leader, leadersTerm);
+        if (stamps.SentAt.Value > _lastGiven.Value)
+        {
+            _lastGiven = stamps.SentAt;
+        }
+
         var end = clock.Now + options.PromiseTicks(stamps.LeaseTicks);
-        if (end > countedUntil) countedUntil = end;
+        if (end > _countedUntil)
+        {
+            _countedUntil = end;
+        }
+
         return true;
     }
 
@@ -47,13 +63,21 @@ internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
     public void Recount()
     {
         var anew = clock.Now + (2L * options.PromiseTicks(options.LeaseTicks));
-        if (IsForgotten && !isForgottenRecounted) (forgottenUntil, isForgottenRecounted) = (anew, true);
-        if (countedUntil <= clock.Now) return;
-        (countedUntil, recountedUntil) = (Instant.Never, anew);
+        if (IsForgotten && !_isForgottenRecounted)
+        {
+            (_forgottenUntil, _isForgottenRecounted) = (anew, true);
+        }
+
+        if (_countedUntil <= clock.Now)
+        {
+            return;
+        }
+
+        (_countedUntil, _recountedUntil) = (Instant.Never, anew);
     }
 
     /// <summary>Whether it forbids to elect a member now. It does not forbid the leader's own, who leads no more where it asks.</summary>
-    public bool Binds(NodeId candidate) => IsForgotten || (Until > clock.Now && to != candidate);
+    public bool Binds(NodeId candidate) => IsForgotten || (Until > clock.Now && _to != candidate);
 
     /// <summary>
     /// Whether it forbids an election that the leader itself asked for (thesis §4.2.3). That leader relies on no promise that it asked for
@@ -63,7 +87,7 @@ internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
     /// <param name="transfer">When that leader asked its successor to stand.</param>
     public bool BindsAtTransfer(Term leadersTerm, Stamp transfer)
     {
-        var isGivenUp = term < leadersTerm || (term == leadersTerm && lastGiven.Value <= transfer.Value);
+        var isGivenUp = _term < leadersTerm || (_term == leadersTerm && _lastGiven.Value <= transfer.Value);
         return IsForgotten || (Until > clock.Now && !isGivenUp);
     }
 }

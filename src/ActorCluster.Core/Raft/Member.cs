@@ -8,9 +8,9 @@ namespace ActorCluster.Core.Raft;
 /// <param name="seed">Of its chance.</param>
 internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo? newest, RaftOptions options, ulong seed)
 {
-    private readonly Queue<EntryId> unflushed = [];
-    private readonly ulong id = recovered.IdOf(self);
-    private Configuration? judged;
+    private readonly Queue<EntryId> _unflushed = [];
+    private readonly ulong _id = recovered.IdOf(self);
+    private Configuration? _judged;
 
     public NodeId Self => self;
 
@@ -62,7 +62,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// Whether its own log does not say yet that it is a member. Then it votes for nobody: an earlier member of its name may have voted in the same term, and only
     /// an entry of its own admission, which no candidate of that term has, keeps it from voting again.
     /// </summary>
-    public bool IsNewcomer => Log.LastConfigurationWith(self, id) is null;
+    public bool IsNewcomer => Log.LastConfigurationWith(self, _id) is null;
 
     /// <summary>
     /// Whether it may stand for election: a voter may, and one that its log's last configuration has removed may as long as that is not known to be committed,
@@ -75,10 +75,10 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// Whether this very member votes in a configuration. One that was added again under its old name and is still reading how the log began finds its name there,
     /// and is not meant.
     /// </summary>
-    private bool IsVoterIn(Configuration configuration) => configuration.IsVoter(self) && configuration.Find(self)!.Id == id;
+    private bool IsVoterIn(Configuration configuration) => configuration.IsVoter(self) && configuration.Find(self)!.Id == _id;
 
     /// <summary>Whether nothing that was put out for the journal still waits for the disk, as far as this member can tell; false is always safe.</summary>
-    public bool IsFlushed => unflushed.Count == 0;
+    public bool IsFlushed => _unflushed.Count == 0;
 
     /// <summary>Whether a start from what is on this member's disk would wait out what it has promised by then. Before that it promises nothing that does not wait for the disk.</summary>
     public bool KeepsPromises { get; private set; } = MemberTime.MayHavePromised(recovered.HardState);
@@ -121,7 +121,11 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// <summary>Appends to the log, in the place of what stood after the event's previous entry.</summary>
     public void Append(JournalEvent.EntriesAppended appended)
     {
-        if (appended.Previous.Index < Commit) throw Broken(4, $"entries after {appended.Previous} would replace what is committed");
+        if (appended.Previous.Index < Commit)
+        {
+            throw Broken(4, $"entries after {appended.Previous} would replace what is committed");
+        }
+
         Log.Apply(appended);
         Outputs.Append(appended);
     }
@@ -132,15 +136,34 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     public void Take(SnapshotInfo snapshot, LogIndex? needed = null)
     {
         // While it was written the leader's own, a newer one, came in its place.
-        if (snapshot.Last.Index < Log.Base.Index) return;
+        if (snapshot.Last.Index < Log.Base.Index)
+        {
+            return;
+        }
 
-        if (snapshot.Last.Index > Commit || !Log.Holds(snapshot.Last)) throw Broken(12, $"{snapshot} is of something else than what is committed here");
-        if (Newest is { } known && known.Last.Index >= snapshot.Last.Index) return;
+        if (snapshot.Last.Index > Commit || !Log.Holds(snapshot.Last))
+        {
+            throw Broken(12, $"{snapshot} is of something else than what is committed here");
+        }
+
+        if (Newest is { } known && known.Last.Index >= snapshot.Last.Index)
+        {
+            return;
+        }
+
         Newest = snapshot;
         var tail = Log.TailBegin(options.Compaction);
         var end = tail < snapshot.Last.Index ? tail : snapshot.Last.Index;
-        if (needed is { } held && held < end && held >= Log.Base.Index && Log.IsWithin(held, options.Compaction.HeldBytes)) end = held;
-        if (end <= Log.Base.Index) return;
+        if (needed is { } held && held < end && held >= Log.Base.Index && Log.IsWithin(held, options.Compaction.HeldBytes))
+        {
+            end = held;
+        }
+
+        if (end <= Log.Base.Index)
+        {
+            return;
+        }
+
         var compacted = new JournalEvent.Compacted(Log.IdAt(end), Log.ConfigurationAt(end), HardState, recovered.MemberId) { Met = recovered.KnownPeers.Events };
         Log.Compact(compacted);
         Outputs.Append(compacted);
@@ -150,7 +173,11 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     public void Install(SnapshotInfo snapshot)
     {
         var last = snapshot.Last;
-        if (last.Index <= Commit) throw Broken(4, $"{snapshot} would replace what is committed");
+        if (last.Index <= Commit)
+        {
+            throw Broken(4, $"{snapshot} would replace what is committed");
+        }
+
         var installed = new JournalEvent.SnapshotInstalled(snapshot.Id, snapshot.At);
         Log.Install(installed);
         Outputs.Append(installed);
@@ -162,30 +189,47 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// <summary>Everything through the index is committed.</summary>
     public void CommitThrough(LogIndex index)
     {
-        if (index < Commit || index > Log.Last.Index) throw Broken(5, $"the commit index would go from {Commit} to {index}");
+        if (index < Commit || index > Log.Last.Index)
+        {
+            throw Broken(5, $"the commit index would go from {Commit} to {index}");
+        }
+
         Commit = index;
-        if (Configuration == judged || Log.ConfigurationIndex > Commit) return;
-        judged = Configuration;
-        if (Configuration.Find(self)?.Id != id) HearOfRemoval(Log.IdAt(Log.ConfigurationIndex));
+        if (Configuration == _judged || Log.ConfigurationIndex > Commit)
+        {
+            return;
+        }
+
+        _judged = Configuration;
+        if (Configuration.Find(self)?.Id != _id)
+        {
+            HearOfRemoval(Log.IdAt(Log.ConfigurationIndex));
+        }
     }
 
     /// <summary>It is told that it is no member. Not if that was said to another of its name, whose question came late.</summary>
     public void HearOfRemoval(NotAMember gone)
     {
-        if (gone.Member == 0 || gone.Member == id) HearOfRemoval(gone.Configuration);
+        if (gone.Member == 0 || gone.Member == _id)
+        {
+            HearOfRemoval(gone.Configuration);
+        }
     }
 
     /// <summary>A configuration is committed and has no member of this name. Whether that is this one its log knows: it may be new and not know yet.</summary>
     public void HearOfRemoval(EntryId configuration)
     {
         // By term first: what it knows may stand further on, in a log of an earlier term that never was committed.
-        if (Log.LastConfigurationWith(self, id) is { } known && Log.IdAt(known).CompareTo(configuration) < 0) RemovedAt ??= configuration.Index;
+        if (Log.LastConfigurationWith(self, _id) is { } known && Log.IdAt(known).CompareTo(configuration) < 0)
+        {
+            RemovedAt ??= configuration.Index;
+        }
     }
 
     /// <summary>A step has put something out for the journal.</summary>
     public void PutOut()
     {
-        unflushed.Enqueue(Log.Last);
+        _unflushed.Enqueue(Log.Last);
         Identities.PutOut();
     }
 
@@ -195,11 +239,15 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// </summary>
     public void Flushed(EntryId last)
     {
-        if (!unflushed.Contains(last)) return;
+        if (!_unflushed.Contains(last))
+        {
+            return;
+        }
+
         EntryId flushed;
         do
         {
-            flushed = unflushed.Dequeue();
+            flushed = _unflushed.Dequeue();
             Identities.Flushed();
         }
         while (flushed != last);
@@ -210,7 +258,11 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     private static Refusal? OwnContradiction(NodeId self, ulong id, PersistedState recovered)
     {
         var met = recovered.KnownPeers;
-        if (met.DataId == Guid.Empty || recovered.Log.Configuration.Find(self) is not { } info || info.Id != id || info.DataId == Guid.Empty || info.DataId == met.DataId) return null;
+        if (met.DataId == Guid.Empty || recovered.Log.Configuration.Find(self) is not { } info || info.Id != id || info.DataId == Guid.Empty || info.DataId == met.DataId)
+        {
+            return null;
+        }
+
         return new Refusal(RefusalReason.OtherData, self, new MemberIdentity(met.ClusterId, id, info.DataId, default));
     }
 

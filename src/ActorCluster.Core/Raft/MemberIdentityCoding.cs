@@ -21,14 +21,21 @@ public static class MemberIdentityCoding
     /// <summary>Writes an id.</summary>
     public static void Write(ref CompactWriter writer, ulong id)
     {
-        for (var shift = 56; shift >= 0; shift -= 8) writer.Octet((byte)(id >> shift));
+        for (var shift = 56; shift >= 0; shift -= 8)
+        {
+            writer.Octet((byte)(id >> shift));
+        }
     }
 
     /// <summary>Reads an id.</summary>
     public static ulong ReadId(ref CompactReader reader)
     {
         ulong id = 0;
-        for (var at = 0; at < sizeof(ulong); at++) id = (id << 8) | reader.Octet();
+        for (var at = 0; at < sizeof(ulong); at++)
+        {
+            id = (id << 8) | reader.Octet();
+        }
+
         return id;
     }
 

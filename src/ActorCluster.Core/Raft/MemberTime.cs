@@ -3,15 +3,18 @@ namespace ActorCluster.Core.Raft;
 /// <summary>What of time outlives a member's roles: its clock, what it has promised by it, and what it can prove about the age of its state.</summary>
 internal sealed class MemberTime
 {
-    private readonly TimeOptions options;
+    private readonly TimeOptions _options;
 
     public MemberTime(RaftOptions options, HardState recovered, ulong seed)
     {
-        this.options = options.Time;
+        _options = options.Time;
         Clock = new MemberClock(seed);
         Promise = new LeasePromise(options.Time, Clock);
 
-        if (options.Time.LeaseTicks > 0 && MayHavePromised(recovered)) Promise.AssumeTheLongest();
+        if (options.Time.LeaseTicks > 0 && MayHavePromised(recovered))
+        {
+            Promise.AssumeTheLongest();
+        }
     }
 
     public MemberClock Clock { get; }
@@ -30,7 +33,11 @@ internal sealed class MemberTime
     /// <summary>The shell has looked at the clock.</summary>
     public void Show(Input.Clock clock)
     {
-        if (!Clock.Show(clock.Now, clock.IsSteady)) return;
+        if (!Clock.Show(clock.Now, clock.IsSteady))
+        {
+            return;
+        }
+
         Promise.Recount();
         Freshness = null;
     }
@@ -41,13 +48,20 @@ internal sealed class MemberTime
         // The leader had this member's stamp when it sent the request, and was confirmed so long before that: in the worst case the request came at once, and
         // all that has passed since the stamp passed before it was sent.
         var echoed = Clock.Of(request.Stamps.Echo);
-        if (echoed != Instant.Never) Learn(request.Commit, echoed - options.LongestOwnTicks(request.Stamps.AgeTicks));
+        if (echoed != Instant.Never)
+        {
+            Learn(request.Commit, echoed - _options.LongestOwnTicks(request.Stamps.AgeTicks));
+        }
+
         return new ReplyStamps(request.Stamps.SentAt, Clock.Stamp, Promise.Give(leader, request.Term, request.Stamps));
     }
 
     /// <summary>Everything that was acknowledged before a moment stands at or below an index.</summary>
     public void Learn(LogIndex index, Instant at)
     {
-        if (Freshness is not { } known || at > known.At) Freshness = new Freshness(index, at, Clock.Steady);
+        if (Freshness is not { } known || at > known.At)
+        {
+            Freshness = new Freshness(index, at, Clock.Steady);
+        }
     }
 }

@@ -33,16 +33,36 @@ internal static class MembershipRules
             return Refuse(ChangeRefusal.InUse, $"a cluster has at most {Configuration.MaxMembers} members: remove one first");
         }
 
-        if (now.Find(member.Name) is not null) return Refuse(ChangeRefusal.InUse, $"{member.Name} is a member already");
-        if (now.Find(member.Id) is { } same) return Refuse(ChangeRefusal.InUse, $"the id {member.Id:x} is {same.Name}'s");
-        if (TakenAddress(now, member.Name, member.Remoting, member.Client, member.Http) is { } taken) return Refuse(ChangeRefusal.InUse, taken);
+        if (now.Find(member.Name) is not null)
+        {
+            return Refuse(ChangeRefusal.InUse, $"{member.Name} is a member already");
+        }
+
+        if (now.Find(member.Id) is { } same)
+        {
+            return Refuse(ChangeRefusal.InUse, $"the id {member.Id:x} is {same.Name}'s");
+        }
+
+        if (TakenAddress(now, member.Name, member.Remoting, member.Client, member.Http) is { } taken)
+        {
+            return Refuse(ChangeRefusal.InUse, taken);
+        }
+
         return (new Configuration(Of(now, now.Voters), null, [.. Of(now, now.Learners), member]), null, "");
     }
 
     private static (Configuration?, ChangeRefusal?, string) Promoted(Configuration now, Promote promote)
     {
-        if (now.Find(promote.Name) is not { } learner) return NoSuch(promote.Name);
-        if (!now.IsLearner(promote.Name)) return Refuse(ChangeRefusal.NotALearner, $"{promote.Name} has a vote already");
+        if (now.Find(promote.Name) is not { } learner)
+        {
+            return NoSuch(promote.Name);
+        }
+
+        if (!now.IsLearner(promote.Name))
+        {
+            return Refuse(ChangeRefusal.NotALearner, $"{promote.Name} has a vote already");
+        }
+
         var promoted = learner with { DataId = promote.DataId == default ? learner.DataId : promote.DataId, IsToVote = false };
         var voters = Of(now, now.Voters);
         return (new Configuration([.. voters, promoted], voters, Of(now, now.Learners).Where(other => other != learner)), null, "");
@@ -50,17 +70,37 @@ internal static class MembershipRules
 
     private static (Configuration?, ChangeRefusal?, string) Removed(Configuration now, NodeId name)
     {
-        if (now.Find(name) is not { } gone) return NoSuch(name);
+        if (now.Find(name) is not { } gone)
+        {
+            return NoSuch(name);
+        }
+
         var voters = Of(now, now.Voters);
-        if (now.IsLearner(name)) return (new Configuration(voters, null, Of(now, now.Learners).Where(other => other != gone)), null, "");
-        if (voters.Count == 1) return Refuse(ChangeRefusal.LastVoter, $"{name} is the last voter");
+        if (now.IsLearner(name))
+        {
+            return (new Configuration(voters, null, Of(now, now.Learners).Where(other => other != gone)), null, "");
+        }
+
+        if (voters.Count == 1)
+        {
+            return Refuse(ChangeRefusal.LastVoter, $"{name} is the last voter");
+        }
+
         return (new Configuration(voters.Where(other => other != gone), voters, Of(now, now.Learners)), null, "");
     }
 
     private static (Configuration?, ChangeRefusal?, string) Moved(Configuration now, ChangeAddress address)
     {
-        if (now.Find(address.Name) is not { } before) return NoSuch(address.Name);
-        if (TakenAddress(now, address.Name, address.Remoting, address.Client, address.Http) is { } taken) return Refuse(ChangeRefusal.InUse, taken);
+        if (now.Find(address.Name) is not { } before)
+        {
+            return NoSuch(address.Name);
+        }
+
+        if (TakenAddress(now, address.Name, address.Remoting, address.Client, address.Http) is { } taken)
+        {
+            return Refuse(ChangeRefusal.InUse, taken);
+        }
+
         var after = before with
         {
             Remoting = address.Remoting.Length > 0 ? address.Remoting : before.Remoting,

@@ -98,7 +98,11 @@ public static class MessageCoding
                 break;
             case Hello hello:
                 writer.Number(hello.Nonces.Count);
-                foreach (var nonce in hello.Nonces) MemberIdentityCoding.Write(ref writer, nonce);
+                foreach (var nonce in hello.Nonces)
+                {
+                    MemberIdentityCoding.Write(ref writer, nonce);
+                }
+
                 break;
             case IdentityRefused refused:
                 writer.Octet((byte)refused.Reason);
@@ -145,7 +149,11 @@ public static class MessageCoding
                 return new ReadIndexReply(term, id, isConfirmed ? index : null, OptionalFlag(ref reader));
             case Kind.Hello:
                 var nonces = new ulong[reader.Count()];
-                for (var i = 0; i < nonces.Length; i++) nonces[i] = MemberIdentityCoding.ReadId(ref reader);
+                for (var i = 0; i < nonces.Length; i++)
+                {
+                    nonces[i] = MemberIdentityCoding.ReadId(ref reader);
+                }
+
                 return new Hello(term, nonces);
             case Kind.WhoAreYou:
                 return new WhoAreYou(term);

@@ -8,11 +8,11 @@ namespace ActorCluster.Core.Raft;
 /// <param name="knownPeers">What the journal says, and what is put out for it.</param>
 internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
 {
-    private readonly HashSet<ulong> unwritten = [];
-    private readonly HashSet<NodeId> strangers = [];
-    private long putOut;
-    private long flushed;
-    private long lastMet;
+    private readonly HashSet<ulong> _unwritten = [];
+    private readonly HashSet<NodeId> _strangers = [];
+    private long _putOut;
+    private long _flushed;
+    private long _lastMet;
 
     public KnownPeers All => knownPeers;
 
@@ -21,33 +21,39 @@ internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
     {
         var started = new JournalEvent.PeerStarted(name, identity.MemberId, identity.DataId, identity.Boot);
         knownPeers.Apply(started);
-        unwritten.Add(identity.MemberId);
-        lastMet = putOut + 1;
+        _unwritten.Add(identity.MemberId);
+        _lastMet = _putOut + 1;
         return started;
     }
 
     /// <summary>Whether that a member has started still waits for the disk.</summary>
-    public bool IsUnwritten(ulong memberId) => unwritten.Count > 0 && unwritten.Contains(memberId);
+    public bool IsUnwritten(ulong memberId) => _unwritten.Count > 0 && _unwritten.Contains(memberId);
 
     /// <summary>A step has put something out for the journal.</summary>
-    public void PutOut() => putOut++;
+    public void PutOut() => _putOut++;
 
     /// <summary>The oldest of what was put out is on disk.</summary>
     public void Flushed()
     {
-        if (++flushed >= lastMet) unwritten.Clear();
+        if (++_flushed >= _lastMet)
+        {
+            _unwritten.Clear();
+        }
     }
 
     /// <summary>A member calls this one's cluster another. True where so many do that the others are no quorum: then it is this member that is in the wrong place.</summary>
     public bool IsStrangerTo(NodeId peer, Configuration configuration)
     {
-        strangers.Add(peer);
-        return !configuration.IsQuorum(node => !strangers.Contains(node));
+        _strangers.Add(peer);
+        return !configuration.IsQuorum(node => !_strangers.Contains(node));
     }
 
     /// <summary>A member of this one's own cluster was heard.</summary>
     public void Heard(NodeId peer)
     {
-        if (strangers.Count > 0) strangers.Remove(peer);
+        if (_strangers.Count > 0)
+        {
+            _strangers.Remove(peer);
+        }
     }
 }

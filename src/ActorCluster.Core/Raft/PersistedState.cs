@@ -81,7 +81,11 @@ public sealed class PersistedState
     public static PersistedState Of(IEnumerable<JournalEvent> journal)
     {
         var state = new PersistedState();
-        foreach (var journalEvent in journal) state.Apply(journalEvent);
+        foreach (var journalEvent in journal)
+        {
+            state.Apply(journalEvent);
+        }
+
         return state;
     }
 

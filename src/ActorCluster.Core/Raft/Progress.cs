@@ -11,11 +11,11 @@ namespace ActorCluster.Core.Raft;
 /// <param name="options">The measures.</param>
 internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, RaftOptions options)
 {
-    private readonly LogIndex first = next;
-    private readonly Queue<(LogIndex Last, long Bytes)> inflight = new(options.MaxInflightAppends);
-    private LogIndex? lastSnapshot;
-    private long inflightBytes;
-    private long allowance = long.MaxValue;
+    private readonly LogIndex _first = next;
+    private readonly Queue<(LogIndex Last, long Bytes)> _inflight = new(options.MaxInflightAppends);
+    private LogIndex? _lastSnapshot;
+    private long _inflightBytes;
+    private long _allowance = long.MaxValue;
 
     public NodeId Peer => peer;
 
@@ -58,10 +58,10 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// <summary>It was not heard for so long that it gets nothing but heartbeats, whatever there is to say: nobody knows how much of that waits in some buffer.</summary>
     public bool IsSilent => SilentTicks >= options.MinElectionTimeoutTicks;
 
-    public bool MaySendEntries => IsReplicating && inflight.Count < options.MaxInflightAppends && inflightBytes < options.MaxInflightBytes;
+    public bool MaySendEntries => IsReplicating && _inflight.Count < options.MaxInflightAppends && _inflightBytes < options.MaxInflightBytes;
 
     /// <summary>Whether nothing with entries is on its way or about to be, so that nothing that is would tell the next commit index.</summary>
-    public bool IsIdle => inflight.Count == 0 && Transfer is null && !IsHeldBack;
+    public bool IsIdle => _inflight.Count == 0 && Transfer is null && !IsHeldBack;
 
     /// <summary>Of what the others have committed it has been sent as much in this tick as it may be.</summary>
     public bool IsHeldBack { get; private set; }
@@ -71,7 +71,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     public void Tick(long bytes)
     {
         // What was too much in the last tick is taken from this one.
-        allowance = bytes == long.MaxValue ? bytes : Math.Min(allowance, 0) + bytes;
+        _allowance = bytes == long.MaxValue ? bytes : Math.Min(_allowance, 0) + bytes;
         IsHeldBack = false;
         SilentTicks++;
         UnsentTicks++;
@@ -82,9 +82,21 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     public int TicksUntilDue()
     {
         var due = options.HeartbeatTicks - UnsentTicks;
-        if (IsHeldBack && !IsSilent) due = Math.Min(due, 1);
-        if (IsReplicating) due = Math.Min(due, options.MinElectionTimeoutTicks - SilentTicks);
-        if (Transfer is { } transfer && !IsSilent) due = Math.Min(due, transfer.TicksUntilDue(options));
+        if (IsHeldBack && !IsSilent)
+        {
+            due = Math.Min(due, 1);
+        }
+
+        if (IsReplicating)
+        {
+            due = Math.Min(due, options.MinElectionTimeoutTicks - SilentTicks);
+        }
+
+        if (Transfer is { } transfer && !IsSilent)
+        {
+            due = Math.Min(due, transfer.TicksUntilDue(options));
+        }
+
         return SilentTicks <= options.MaxElectionTimeoutTicks ? Math.Min(due, options.MaxElectionTimeoutTicks + 1 - SilentTicks) : due;
     }
 
@@ -103,30 +115,45 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// <summary>How much of what the others have committed may go now. Where it is less than <paramref name="most"/>, it is all for this tick.</summary>
     public int BytesAllowed(int most)
     {
-        if (IsHeldBack) return 0;
-        IsHeldBack = allowance < most;
-        return (int)Math.Clamp(allowance, 0, most);
+        if (IsHeldBack)
+        {
+            return 0;
+        }
+
+        IsHeldBack = _allowance < most;
+        return (int)Math.Clamp(_allowance, 0, most);
     }
 
     /// <summary>A piece of a snapshot has gone out.</summary>
-    public void Sent(SnapshotChunk chunk) => allowance -= chunk.Length;
+    public void Sent(SnapshotChunk chunk) => _allowance -= chunk.Length;
 
     /// <summary>A request has gone out.</summary>
     public void Sent(AppendRequest request)
     {
         UnsentTicks = 0;
         CommitTold = request.Commit;
-        if (request.Entries.Count == 0) return;
+        if (request.Entries.Count == 0)
+        {
+            return;
+        }
+
         if (Next <= request.Commit)
         {
-            for (var i = 0; i < request.Entries.Count; i++) allowance -= request.Entries[i].Weight;
+            for (var i = 0; i < request.Entries.Count; i++)
+            {
+                _allowance -= request.Entries[i].Weight;
+            }
         }
 
         Next = request.Entries[^1].Index.Next;
         long bytes = 0;
-        for (var i = 0; i < request.Entries.Count; i++) bytes += request.Entries[i].Payload.Length;
-        inflight.Enqueue((Next.Previous, bytes));
-        inflightBytes += bytes;
+        for (var i = 0; i < request.Entries.Count; i++)
+        {
+            bytes += request.Entries[i].Payload.Length;
+        }
+
+        _inflight.Enqueue((Next.Previous, bytes));
+        _inflightBytes += bytes;
     }
 
     /// <summary>From now on the member is sent this snapshot.</summary>
@@ -134,7 +161,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     {
         ForgetInflight();
         IsProbing = false;
-        lastSnapshot = snapshot.Last.Index;
+        _lastSnapshot = snapshot.Last.Index;
         return Transfer = new SnapshotTransfer(snapshot);
     }
 
@@ -142,12 +169,16 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// A member that was sent a snapshot needs the entries after this one, or it would need the next snapshot too. Null if it has
     /// caught up, or is silent.
     /// </summary>
-    public LogIndex? NeedsAfter => IsSilent || lastSnapshot is not { } sent ? null : Match > sent ? Match : sent;
+    public LogIndex? NeedsAfter => IsSilent || _lastSnapshot is not { } sent ? null : Match > sent ? Match : sent;
 
     /// <summary>The member is said to have stored that snapshot: the probe goes on after it. True where that is the one that it is sent.</summary>
     public bool SaysItStored(SnapshotId snapshot)
     {
-        if (Transfer is not { } transfer || transfer.Snapshot.Id != snapshot) return false;
+        if (Transfer is not { } transfer || transfer.Snapshot.Id != snapshot)
+        {
+            return false;
+        }
+
         Transfer = null;
         IsProbing = true;
         Next = snapshot.Last.Index.Next;
@@ -163,17 +194,37 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// <param name="commit">A member that has this has caught up.</param>
     public void Accepted(LogIndex match, LogIndex logBase, LogIndex commit)
     {
-        if (match > Match) Match = match;
+        if (match > Match)
+        {
+            Match = match;
+        }
+
         if (Transfer is not null)
         {
-            if (Match < logBase && Match < Transfer.Snapshot.Last.Index) return;
-            (Transfer, lastSnapshot) = (null, Match);
+            if (Match < logBase && Match < Transfer.Snapshot.Last.Index)
+            {
+                return;
+            }
+
+            (Transfer, _lastSnapshot) = (null, Match);
             Next = Match.Next;
         }
 
-        if (Match >= commit) lastSnapshot = null;
-        while (inflight.TryPeek(out var sent) && sent.Last <= Match) inflightBytes -= inflight.Dequeue().Bytes;
-        if (Match.Next < Next) return;
+        if (Match >= commit)
+        {
+            _lastSnapshot = null;
+        }
+
+        while (_inflight.TryPeek(out var sent) && sent.Last <= Match)
+        {
+            _inflightBytes -= _inflight.Dequeue().Bytes;
+        }
+
+        if (Match.Next < Next)
+        {
+            return;
+        }
+
         Next = Match.Next;
         IsProbing = false;
     }
@@ -185,7 +236,11 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// </summary>
     public bool Rejected(AppendReply reply, RaftLog log)
     {
-        if (reply.Match <= Match || Transfer is not null || (IsProbing && reply.Match != Next.Previous)) return false;
+        if (reply.Match <= Match || Transfer is not null || (IsProbing && reply.Match != Next.Previous))
+        {
+            return false;
+        }
+
         var hint = reply.ConflictIndex;
         if (reply.ConflictTerm != Term.Zero)
         {
@@ -197,7 +252,11 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
 
         Probe();
         Next = Min(hint, reply.Match);
-        if (Next <= Match) Next = Match.Next;
+        if (Next <= Match)
+        {
+            Next = Match.Next;
+        }
+
         return true;
     }
 
@@ -206,13 +265,13 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     {
         IsProbing = true;
         ForgetInflight();
-        Next = Match == LogIndex.Zero ? Min(Next, first) : Match.Next;
+        Next = Match == LogIndex.Zero ? Min(Next, _first) : Match.Next;
     }
 
     private void ForgetInflight()
     {
-        inflight.Clear();
-        inflightBytes = 0;
+        _inflight.Clear();
+        _inflightBytes = 0;
     }
 
     private static LogIndex Min(LogIndex a, LogIndex b) => a < b ? a : b;

@@ -21,11 +21,22 @@ public static class Raft
     public static Role Start(NodeId self, PersistedState recovered, SnapshotInfo? newest, RaftOptions options, ulong seed, bool isNew = false)
     {
         var errors = options.Errors().ToList();
-        if (errors.Count > 0) throw new ArgumentException(string.Join("; ", errors), nameof(options));
+        if (errors.Count > 0)
+        {
+            throw new ArgumentException(string.Join("; ", errors), nameof(options));
+        }
+
         var log = recovered.Log;
-        if (!log.IsFounded) throw new InvariantViolation(8, "the journal's beginning is missing", recovered.ToString());
+        if (!log.IsFounded)
+        {
+            throw new InvariantViolation(8, "the journal's beginning is missing", recovered.ToString());
+        }
+
         if (newest is null ? log.Base != EntryId.Zero : !log.Holds(newest.Last))
+        {
             throw new InvariantViolation(12, $"the log begins after {log.Base}, and with {newest?.ToString() ?? "no snapshot"}", recovered.ToString());
+        }
+
         return new Follower(new Member(self, recovered, newest, options, seed), leader: null, isNew);
     }
 }

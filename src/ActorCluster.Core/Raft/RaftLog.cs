@@ -9,10 +9,10 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 public sealed class RaftLog
 {
-    private readonly List<Entry> entries = [];
-    private readonly List<(LogIndex Index, Configuration Configuration)> configurations = [];
-    private Configuration atBase = Configuration.None;
-    private bool isEndUnknown;
+    private readonly List<Entry> _entries = [];
+    private readonly List<(LogIndex Index, Configuration Configuration)> _configurations = [];
+    private Configuration _atBase = Configuration.None;
+    private bool _isEndUnknown;
 
     /// <summary>The last entry that was compacted away (§7); <see cref="EntryId.Zero"/> where nothing was. Everything through it is committed.</summary>
     public EntryId Base { get; private set; } = EntryId.Zero;
@@ -21,10 +21,10 @@ public sealed class RaftLog
     public LogIndex First => Base.Index.Next;
 
     /// <summary>The last entry; the base where there is none.</summary>
-    public EntryId Last => entries.Count == 0 ? Base : entries[^1].Id;
+    public EntryId Last => _entries.Count == 0 ? Base : _entries[^1].Id;
 
     /// <summary>What the last configuration entry says, committed or not (§6).</summary>
-    public Configuration Configuration => configurations.Count == 0 ? atBase : configurations[^1].Configuration;
+    public Configuration Configuration => _configurations.Count == 0 ? _atBase : _configurations[^1].Configuration;
 
     /// <summary>
     /// Whether the fold knows what the log begins with. False where it began in the middle of a journal and has not yet come to the event that says what stood before.
@@ -32,40 +32,46 @@ public sealed class RaftLog
     public bool IsFounded { get; private set; } = true;
 
     /// <summary>Where <see cref="Configuration"/> stands; the base, where it is not known more exactly.</summary>
-    public LogIndex ConfigurationIndex => configurations.Count == 0 ? Base.Index : configurations[^1].Index;
+    public LogIndex ConfigurationIndex => _configurations.Count == 0 ? Base.Index : _configurations[^1].Index;
 
     /// <summary>What the configuration before the last one says.</summary>
-    public Configuration ConfigurationBefore => configurations.Count switch
+    public Configuration ConfigurationBefore => _configurations.Count switch
     {
         0 => Configuration.None,
-        1 => atBase,
-        _ => configurations[^2].Configuration,
+        1 => _atBase,
+        _ => _configurations[^2].Configuration,
     };
 
     /// <summary>The configuration that holds after the entry at a position at or above the base, and where it stands; the base, where that is not known more exactly.</summary>
     public (LogIndex Index, Configuration Configuration) ConfigurationEntryAt(LogIndex index)
     {
-        for (var i = configurations.Count - 1; i >= 0; i--)
+        for (var i = _configurations.Count - 1; i >= 0; i--)
         {
-            if (configurations[i].Index <= index) return configurations[i];
+            if (_configurations[i].Index <= index)
+            {
+                return _configurations[i];
+            }
         }
 
-        return (Base.Index, atBase);
+        return (Base.Index, _atBase);
     }
 
     /// <summary>Where the last configuration stands that has the member; null where none here has.</summary>
     public LogIndex? LastConfigurationWith(NodeId name, ulong id)
     {
-        for (var i = configurations.Count - 1; i >= 0; i--)
+        for (var i = _configurations.Count - 1; i >= 0; i--)
         {
-            if (configurations[i].Configuration.Find(name)?.Id == id) return configurations[i].Index;
+            if (_configurations[i].Configuration.Find(name)?.Id == id)
+            {
+                return _configurations[i].Index;
+            }
         }
 
-        return atBase.Find(name)?.Id == id ? Base.Index : null;
+        return _atBase.Find(name)?.Id == id ? Base.Index : null;
     }
 
     /// <exception cref="ArgumentOutOfRangeException">No entry stands there, or none any more.</exception>
-    public Entry this[LogIndex index] => entries[Slot(index)];
+    public Entry this[LogIndex index] => _entries[Slot(index)];
 
     /// <summary>The term at a position that is the base or holds an entry.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The position is past the end or below the base.</exception>
@@ -83,9 +89,13 @@ public sealed class RaftLog
     /// <summary>The entries from <paramref name="from"/> through <paramref name="through"/>, both included and both present.</summary>
     public IReadOnlyList<Entry> Slice(LogIndex from, LogIndex through)
     {
-        if (through < from) return [];
+        if (through < from)
+        {
+            return [];
+        }
+
         var slice = new Entry[through - from + 1];
-        entries.CopyTo(Slot(from), slice, 0, slice.Length);
+        _entries.CopyTo(Slot(from), slice, 0, slice.Length);
         return slice;
     }
 
@@ -102,7 +112,11 @@ public sealed class RaftLog
         while (through < Last.Index)
         {
             bytes += bytesOfEntry + this[through.Next].Payload.Length;
-            if (bytes > maxBytes && through != previous) break;
+            if (bytes > maxBytes && through != previous)
+            {
+                break;
+            }
+
             through = through.Next;
         }
 
@@ -124,8 +138,14 @@ public sealed class RaftLog
         while (low < high)
         {
             var middle = (low + high + 1) / 2;
-            if (TermAt(new LogIndex(middle)) <= term) low = middle;
-            else high = middle - 1;
+            if (TermAt(new LogIndex(middle)) <= term)
+            {
+                low = middle;
+            }
+            else
+            {
+                high = middle - 1;
+            }
         }
 
         return new LogIndex(low);
@@ -139,7 +159,11 @@ public sealed class RaftLog
         while (begin > Base.Index && Last.Index - begin < measures.TailEntries)
         {
             bytes += this[begin].Payload.Length;
-            if (bytes > measures.TailBytes) break;
+            if (bytes > measures.TailBytes)
+            {
+                break;
+            }
+
             begin = begin.Previous;
         }
 
@@ -150,7 +174,11 @@ public sealed class RaftLog
     public bool IsWithin(LogIndex after, long maxBytes)
     {
         long bytes = 0;
-        for (var index = Last.Index; index > after && bytes <= maxBytes; index = index.Previous) bytes += this[index].Payload.Length;
+        for (var index = Last.Index; index > after && bytes <= maxBytes; index = index.Previous)
+        {
+            bytes += this[index].Payload.Length;
+        }
+
         return bytes <= maxBytes;
     }
 
@@ -158,14 +186,26 @@ public sealed class RaftLog
     /// <exception cref="InvariantViolation">The event does not fit this log, has a gap, or its terms go back.</exception>
     public void Apply(EntriesAppended appended)
     {
-        if (!Holds(appended.Previous)) throw Broken($"entries follow {appended.Previous}, which is not here");
+        if (!Holds(appended.Previous))
+        {
+            throw Broken($"entries follow {appended.Previous}, which is not here");
+        }
+
         RemoveAfter(appended.Previous.Index);
         var last = appended.Previous;
         foreach (var entry in appended.Entries)
         {
-            if (entry.Index != last.Index.Next || entry.Term < last.Term) throw Broken($"{entry.Id} follows {last}");
-            entries.Add(entry);
-            if (entry.Kind == EntryKind.Configuration) configurations.Add((entry.Index, Configuration.Decode(entry.Payload.Span)));
+            if (entry.Index != last.Index.Next || entry.Term < last.Term)
+            {
+                throw Broken($"{entry.Id} follows {last}");
+            }
+
+            _entries.Add(entry);
+            if (entry.Kind == EntryKind.Configuration)
+            {
+                _configurations.Add((entry.Index, Configuration.Decode(entry.Payload.Span)));
+            }
+
             last = entry.Id;
         }
     }
@@ -177,15 +217,15 @@ public sealed class RaftLog
     /// </summary>
     public void Recover(EntriesAppended appended)
     {
-        if (!Holds(appended.Previous) && (Last == EntryId.Zero || isEndUnknown || (!IsFounded && appended.Previous.Index <= Base.Index)))
+        if (!Holds(appended.Previous) && (Last == EntryId.Zero || _isEndUnknown || (!IsFounded && appended.Previous.Index <= Base.Index)))
         {
-            entries.Clear();
-            configurations.Clear();
+            _entries.Clear();
+            _configurations.Clear();
             Base = appended.Previous;
             IsFounded = false;
         }
 
-        isEndUnknown = false;
+        _isEndUnknown = false;
         Apply(appended);
     }
 
@@ -199,13 +239,21 @@ public sealed class RaftLog
         if (!Holds(compacted.Base))
         {
             // A fold in the middle stands above it already: a later one says what it needs.
-            if (!IsFounded && compacted.Base.Index < Base.Index) return;
-            if (Last != EntryId.Zero && !isEndUnknown) throw Broken($"it should begin after {compacted.Base}, which is not here");
+            if (!IsFounded && compacted.Base.Index < Base.Index)
+            {
+                return;
+            }
+
+            if (Last != EntryId.Zero && !_isEndUnknown)
+            {
+                throw Broken($"it should begin after {compacted.Base}, which is not here");
+            }
+
             Base = compacted.Base;
-            isEndUnknown = true;
+            _isEndUnknown = true;
         }
 
-        entries.RemoveRange(0, (int)(compacted.Base.Index - Base.Index));
+        _entries.RemoveRange(0, (int)(compacted.Base.Index - Base.Index));
         Found(compacted.Base, compacted.At);
     }
 
@@ -213,12 +261,22 @@ public sealed class RaftLog
     public void Install(SnapshotInstalled installed)
     {
         var last = installed.Snapshot.Last;
-        if (Holds(last)) entries.RemoveRange(0, (int)(last.Index - Base.Index));
-        else if (last.Index <= Base.Index && IsFounded) throw Broken($"{installed.Snapshot} is older than what it begins with");
-        else entries.Clear();
+        if (Holds(last))
+        {
+            _entries.RemoveRange(0, (int)(last.Index - Base.Index));
+        }
+        else if (last.Index <= Base.Index && IsFounded)
+        {
+            throw Broken($"{installed.Snapshot} is older than what it begins with");
+        }
+        else
+        {
+            _entries.Clear();
+        }
+
         Found(last, installed.At);
-        isEndUnknown = false;
-        configurations.RemoveAll(one => one.Index > Last.Index);
+        _isEndUnknown = false;
+        _configurations.RemoveAll(one => one.Index > Last.Index);
     }
 
     public override string ToString() =>
@@ -227,17 +285,21 @@ public sealed class RaftLog
     private void Found(EntryId newBase, Configuration at)
     {
         Base = newBase;
-        atBase = at;
+        _atBase = at;
         IsFounded = true;
-        configurations.RemoveAll(one => one.Index <= newBase.Index);
+        _configurations.RemoveAll(one => one.Index <= newBase.Index);
     }
 
     private void RemoveAfter(LogIndex previous)
     {
         var keep = (int)(previous - Base.Index);
-        if (keep == entries.Count) return;
-        entries.RemoveRange(keep, entries.Count - keep);
-        configurations.RemoveAll(one => one.Index > previous);
+        if (keep == _entries.Count)
+        {
+            return;
+        }
+
+        _entries.RemoveRange(keep, _entries.Count - keep);
+        _configurations.RemoveAll(one => one.Index > previous);
     }
 
     private int Slot(LogIndex index) => checked((int)(index - Base.Index - 1));

@@ -47,17 +47,60 @@ public sealed record RaftOptions(
     /// <summary>What is wrong with the values together, one sentence each; empty where nothing is.</summary>
     public IEnumerable<string> Errors()
     {
-        if (HeartbeatTicks < 1) yield return "a heartbeat must take at least one tick";
-        if (MinElectionTimeoutTicks < 2 * HeartbeatTicks) yield return "the shortest election time-out must span at least two heartbeats";
-        if (MaxElectionTimeoutTicks <= MinElectionTimeoutTicks) yield return "the longest election time-out must be longer than the shortest";
-        if (MaxAppendBytes < 1) yield return "an append request must hold at least one byte";
-        if (MaxInflightAppends < 1) yield return "at least one append request must be allowed on its way";
-        if (MaxInflightBytes < 1 || MaxUncommittedBytes < 1) yield return "at least one byte must be allowed on its way, and uncommitted";
-        if (MaxFlushStallTicks < 1) yield return "a flush must be allowed to take at least one tick";
-        if (CatchUpBytesPerTick < 1) yield return "a member that is behind must be sent at least one byte in a tick";
-        if (Compaction.TailEntries < 0 || Compaction.TailBytes < 0 || Compaction.HeldBytes < 0) yield return "the tail of a compacted log cannot be shorter than nothing";
-        if (Compaction.MaxChunkBytes < 1) yield return "a piece of a snapshot must hold at least one byte";
-        foreach (var error in Time.Errors(MinElectionTimeoutTicks)) yield return error;
+        if (HeartbeatTicks < 1)
+        {
+            yield return "a heartbeat must take at least one tick";
+        }
+
+        if (MinElectionTimeoutTicks < 2 * HeartbeatTicks)
+        {
+            yield return "the shortest election time-out must span at least two heartbeats";
+        }
+
+        if (MaxElectionTimeoutTicks <= MinElectionTimeoutTicks)
+        {
+            yield return "the longest election time-out must be longer than the shortest";
+        }
+
+        if (MaxAppendBytes < 1)
+        {
+            yield return "an append request must hold at least one byte";
+        }
+
+        if (MaxInflightAppends < 1)
+        {
+            yield return "at least one append request must be allowed on its way";
+        }
+
+        if (MaxInflightBytes < 1 || MaxUncommittedBytes < 1)
+        {
+            yield return "at least one byte must be allowed on its way, and uncommitted";
+        }
+
+        if (MaxFlushStallTicks < 1)
+        {
+            yield return "a flush must be allowed to take at least one tick";
+        }
+
+        if (CatchUpBytesPerTick < 1)
+        {
+            yield return "a member that is behind must be sent at least one byte in a tick";
+        }
+
+        if (Compaction.TailEntries < 0 || Compaction.TailBytes < 0 || Compaction.HeldBytes < 0)
+        {
+            yield return "the tail of a compacted log cannot be shorter than nothing";
+        }
+
+        if (Compaction.MaxChunkBytes < 1)
+        {
+            yield return "a piece of a snapshot must hold at least one byte";
+        }
+
+        foreach (var error in Time.Errors(MinElectionTimeoutTicks))
+        {
+            yield return error;
+        }
     }
 }
 

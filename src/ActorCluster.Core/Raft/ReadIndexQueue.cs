@@ -7,9 +7,9 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 internal sealed class ReadIndexQueue(NodeId self)
 {
-    private readonly HashSet<NodeId> confirmedBy = [];
-    private List<Waiting> queued = [];
-    private List<Waiting> confirming = [];
+    private readonly HashSet<NodeId> _confirmedBy = [];
+    private List<Waiting> _queued = [];
+    private List<Waiting> _confirming = [];
 
     /// <summary>A read that waits.</summary>
     /// <param name="From">The member that asked; the leader itself for its own.</param>
@@ -22,20 +22,20 @@ internal sealed class ReadIndexQueue(NodeId self)
     /// <summary>What the reads of the round under way may be answered from.</summary>
     public LogIndex Index { get; private set; }
 
-    public bool HasQueued => queued.Count > 0;
+    public bool HasQueued => _queued.Count > 0;
 
-    public bool IsUnderWay => confirming.Count > 0;
+    public bool IsUnderWay => _confirming.Count > 0;
 
-    public void Queue(NodeId from, long readId) => queued.Add(new Waiting(from, readId));
+    public void Queue(NodeId from, long readId) => _queued.Add(new Waiting(from, readId));
 
     /// <summary>Begins a round for all that are queued, at the leader's commit index.</summary>
     public void Begin(LogIndex commit)
     {
-        (queued, confirming) = (confirming, queued);
+        (_queued, _confirming) = (_confirming, _queued);
         Round++;
         Index = commit;
-        confirmedBy.Clear();
-        confirmedBy.Add(self);
+        _confirmedBy.Clear();
+        _confirmedBy.Add(self);
     }
 
     /// <summary>
@@ -44,32 +44,35 @@ internal sealed class ReadIndexQueue(NodeId self)
     public void Renew()
     {
         Round++;
-        confirmedBy.Clear();
-        confirmedBy.Add(self);
+        _confirmedBy.Clear();
+        _confirmedBy.Add(self);
     }
 
     /// <summary>A member has answered something of that round, or of a later one, in the leader's term.</summary>
     public void Confirm(NodeId by, long round)
     {
-        if (round == Round) confirmedBy.Add(by);
+        if (round == Round)
+        {
+            _confirmedBy.Add(by);
+        }
     }
 
-    public bool IsConfirmed(Configuration configuration) => IsUnderWay && configuration.IsQuorum(confirmedBy);
+    public bool IsConfirmed(Configuration configuration) => IsUnderWay && configuration.IsQuorum(_confirmedBy);
 
     /// <summary>Takes out the reads of the round under way.</summary>
     public IReadOnlyList<Waiting> TakeConfirmed()
     {
-        IReadOnlyList<Waiting> taken = [.. confirming];
-        confirming.Clear();
+        IReadOnlyList<Waiting> taken = [.. _confirming];
+        _confirming.Clear();
         return taken;
     }
 
     /// <summary>Takes out everything that waits.</summary>
     public IReadOnlyList<Waiting> TakeAll()
     {
-        IReadOnlyList<Waiting> taken = [.. confirming, .. queued];
-        confirming.Clear();
-        queued.Clear();
+        IReadOnlyList<Waiting> taken = [.. _confirming, .. _queued];
+        _confirming.Clear();
+        _queued.Clear();
         return taken;
     }
 }

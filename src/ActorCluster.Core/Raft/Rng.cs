@@ -3,13 +3,13 @@ namespace ActorCluster.Core.Raft;
 /// <summary>A seeded generator (splitmix64): the same seed gives the same numbers on every machine and in every version of the runtime.</summary>
 public sealed class Rng(ulong seed)
 {
-    private ulong state = seed;
+    private ulong _state = seed;
 
     /// <summary>The next 64 bits.</summary>
     public ulong Next()
     {
-        state += 0x9E3779B97F4A7C15;
-        var z = state;
+        _state += 0x9E3779B97F4A7C15;
+        var z = _state;
         z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9;
         z = (z ^ (z >> 27)) * 0x94D049BB133111EB;
         return z ^ (z >> 31);

@@ -18,7 +18,11 @@ public abstract partial class Role
     private protected void Refuse(NodeId from, RefusalReason reason, in MemberIdentity refused)
     {
         var known = Member.Identities.All.Known(refused.MemberId);
-        if (Member.Configuration.Find(from) is { } info && info.Id == refused.MemberId && info.DataId != Guid.Empty) known = known with { DataId = info.DataId };
+        if (Member.Configuration.Find(from) is { } info && info.Id == refused.MemberId && info.DataId != Guid.Empty)
+        {
+            known = known with { DataId = info.DataId };
+        }
+
         var expected = known with { ClusterId = Member.Identity.ClusterId, MemberId = refused.MemberId };
         Outputs.Send(from, new IdentityRefused(Term, reason, refused, expected));
     }
@@ -39,7 +43,11 @@ public abstract partial class Role
                 return this;
         }
 
-        if (from == Self || !identity.IsKnown || !Member.Identity.IsKnown) return message is Hello ? this : Receive(from, message);
+        if (from == Self || !identity.IsKnown || !Member.Identity.IsKnown)
+        {
+            return message is Hello ? this : Receive(from, message);
+        }
+
         var (verdict, reason) = Member.Identities.All.Judge(from, identity, Member.Configuration);
         switch (verdict)
         {
@@ -90,7 +98,10 @@ public abstract partial class Role
     private void Meet(NodeId from, in MemberIdentity identity)
     {
         Outputs.Append(Member.Identities.Meet(from, identity));
-        if (!IsOfAnother(from, identity)) Restarted(from);
+        if (!IsOfAnother(from, identity))
+        {
+            Restarted(from);
+        }
 
         // What was said to it before it was there is lost.
         SayHello(from);
@@ -99,8 +110,16 @@ public abstract partial class Role
     private Role HearRefusal(NodeId from, IdentityRefused refused)
     {
         // Ignored: it is about an earlier start, or about another one of this name.
-        if (refused.Refused != Member.Identity || !Member.Identity.IsKnown) return this;
-        if (refused.Reason == RefusalReason.OtherCluster && !Member.Identities.IsStrangerTo(from, Member.Configuration)) return this;
+        if (refused.Refused != Member.Identity || !Member.Identity.IsKnown)
+        {
+            return this;
+        }
+
+        if (refused.Reason == RefusalReason.OtherCluster && !Member.Identities.IsStrangerTo(from, Member.Configuration))
+        {
+            return this;
+        }
+
         Leave();
         Member.Refused = new Refusal(refused.Reason, from, refused.Known);
         return this;
@@ -110,7 +129,10 @@ public abstract partial class Role
     private void Greet()
     {
         Member.HasGreeted = true;
-        foreach (var other in Member.Configuration.Members.Where(other => other.Name != Self)) SayHello(other.Name);
+        foreach (var other in Member.Configuration.Members.Where(other => other.Name != Self))
+        {
+            SayHello(other.Name);
+        }
     }
 
     private void SayHello(NodeId to) => Outputs.Send(to, new Hello(Term, Member.Identities.All.Nonces));

@@ -50,10 +50,22 @@ public abstract partial class Role
     /// <exception cref="InvariantViolation">A rule of safety does not hold: the member must stop with the state that broke it.</exception>
     public Output Step(Input input)
     {
-        if (Term != Member.HardState.Term) throw Member.Broken(10, $"a role of term {Term} is asked to act");
+        if (Term != Member.HardState.Term)
+        {
+            throw Member.Broken(10, $"a role of term {Term} is asked to act");
+        }
+
         Outputs.Begin(Member);
-        if (Member.Refused is not null) return Outputs.Finish(Member, this);
-        if (!Member.HasGreeted) Greet();
+        if (Member.Refused is not null)
+        {
+            return Outputs.Finish(Member, this);
+        }
+
+        if (!Member.HasGreeted)
+        {
+            Greet();
+        }
+
         var next = input switch
         {
             Input.Tick => TickWithClock(),
@@ -70,7 +82,11 @@ public abstract partial class Role
             Input.SnapshotSkipped skipped => SnapshotSkipped(skipped),
             _ => throw new ArgumentOutOfRangeException(nameof(input), input, "an input that no role knows"),
         };
-        if (next.Term != Member.HardState.Term) throw Member.Broken(10, $"a role of term {next.Term} follows one of term {Term}");
+        if (next.Term != Member.HardState.Term)
+        {
+            throw Member.Broken(10, $"a role of term {next.Term} follows one of term {Term}");
+        }
+
         return Outputs.Finish(Member, next);
     }
 
@@ -104,15 +120,32 @@ public abstract partial class Role
     private protected virtual Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
     {
         // Another one, or the same one anew, is on its way by now.
-        if (Member.Incoming is not { IsAllHere: true } incoming || !incoming.Snapshot.IsSameFile(snapshot)) return this;
-        Member.Incoming = null;
-        if (!isWhole) return this;
+        if (Member.Incoming is not { IsAllHere: true } incoming || !incoming.Snapshot.IsSameFile(snapshot))
+        {
+            return this;
+        }
 
-        if (snapshot.Last.Index <= Member.Commit) Member.Take(snapshot);
-        else if (!Log.Holds(snapshot.Last)) Member.Install(snapshot);
+        Member.Incoming = null;
+        if (!isWhole)
+        {
+            return this;
+        }
+
+        if (snapshot.Last.Index <= Member.Commit)
+        {
+            Member.Take(snapshot);
+        }
+        else if (!Log.Holds(snapshot.Last))
+        {
+            Member.Install(snapshot);
+        }
 
         // What was not known to be committed before this step is still to be applied: it must not be forgotten by the same step.
-        else Member.CommitThrough(snapshot.Last.Index);
+        else
+        {
+            Member.CommitThrough(snapshot.Last.Index);
+        }
+
         return this;
     }
 
@@ -156,11 +189,18 @@ public abstract partial class Role
     private protected bool AnswerVote(NodeId from, VoteRequest request)
     {
         // Of a higher term only while standing by the leader or bound by a promise to it: no answer, and the term is not taken over either (thesis §4.2.3).
-        if (request.Term > Term) return false;
+        if (request.Term > Term)
+        {
+            return false;
+        }
 
         var granted = Member.HardState.VotedFor == from
             || (MayVoteFor(from) && !Member.IsNewcomer && !StandsByItsLeader && !IsBoundAgainst(from, request) && IsUpToDate(request.Last));
-        if (granted) Member.HardState = new HardState(Term, from);
+        if (granted)
+        {
+            Member.HardState = new HardState(Term, from);
+        }
+
         Outputs.SendAfterPersist(from, new VoteReply(Term, granted));
         return granted;
     }
@@ -170,7 +210,9 @@ public abstract partial class Role
     {
         var (index, committed) = Log.ConfigurationEntryAt(Member.Commit);
         if (index > LogIndex.Zero && !Has(committed, from) && !Has(Member.Configuration, from))
+        {
             Outputs.Send(from, new NotAMember(Term, Log.IdAt(index), Member.Speaker.MemberId));
+        }
     }
 
     private Role Flushed(EntryId last)
@@ -202,8 +244,15 @@ public abstract partial class Role
 
     private Role Receive(NodeId from, RaftMessage message)
     {
-        if (message.Term < Term) return HearLate(from, message);
-        if (message.Term == Term || !MovesTheTerm(from, message)) return Hear(from, message);
+        if (message.Term < Term)
+        {
+            return HearLate(from, message);
+        }
+
+        if (message.Term == Term || !MovesTheTerm(from, message))
+        {
+            return Hear(from, message);
+        }
 
         // §5.1: whoever sees a higher term takes it over and follows.
         Leave();

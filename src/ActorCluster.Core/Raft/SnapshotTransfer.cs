@@ -15,11 +15,11 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
     private const int LongestPauseOfElections = 16;
     private const int LongestRestartPauseOfElections = 8;
     private int _restarts;
-    private int waitedTicks;
-    private int pauseTicks;
-    private int repeats;
-    private bool isBegun;
-    private bool isOnItsWay;
+    private int _waitedTicks;
+    private int _pauseTicks;
+    private int _repeats;
+    private bool _isBegun;
+    private bool _isOnItsWay;
 
     public SnapshotInfo Snapshot => snapshot;
 
@@ -27,14 +27,14 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
     public long Offset { get; private set; }
 
     /// <summary>Whether a newer snapshot may take its place: nothing of it has gone out yet, or several pieces in a row found no answer and its file may be gone.</summary>
-    public bool MayBeReplaced => !isBegun || repeats >= MaxRepeats;
+    public bool MayBeReplaced => !_isBegun || _repeats >= MaxRepeats;
 
-    public void Tick() => waitedTicks++;
+    public void Tick() => _waitedTicks++;
 
     /// <summary>Whether a piece should go now: none is on its way, or it is overdue.</summary>
-    public bool IsDue(RaftOptions options) => !isOnItsWay || TicksUntilDue(options) <= 0;
+    public bool IsDue(RaftOptions options) => !_isOnItsWay || TicksUntilDue(options) <= 0;
 
-    public int TicksUntilDue(RaftOptions options) => isOnItsWay ? pauseTicks - waitedTicks : 0;
+    public int TicksUntilDue(RaftOptions options) => _isOnItsWay ? _pauseTicks - _waitedTicks : 0;
 
     /// <summary>The next piece, as the shell is to fill it. A repeated one waits twice as long for its answer: a slow link is not to be clogged.</summary>
     /// <param name="term">The leader's.</param>
@@ -42,13 +42,17 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
     /// <param name="options">The measures.</param>
     public SnapshotChunk Take(Term term, int bytes, RaftOptions options)
     {
-        isBegun = true;
-        if (isOnItsWay) repeats++;
-        pauseTicks = isOnItsWay
-            ? Math.Min(2 * pauseTicks, LongestPauseOfElections * options.MaxElectionTimeoutTicks)
+        _isBegun = true;
+        if (_isOnItsWay)
+        {
+            _repeats++;
+        }
+
+        _pauseTicks = _isOnItsWay
+            ? Math.Min(2 * _pauseTicks, LongestPauseOfElections * options.MaxElectionTimeoutTicks)
             : options.MinElectionTimeoutTicks;
-        isOnItsWay = true;
-        waitedTicks = 0;
+        _isOnItsWay = true;
+        _waitedTicks = 0;
         var length = (int)Math.Min(bytes, snapshot.Size - Offset);
         return new SnapshotChunk(term, snapshot, Offset, length, ReadOnlyMemory<byte>.Empty);
     }
@@ -56,24 +60,32 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
     /// <summary>The member says what it lacks.</summary>
     public void Answered(SnapshotReply reply, RaftOptions options)
     {
-        if (reply.Snapshot != snapshot.Id) return;
+        if (reply.Snapshot != snapshot.Id)
+        {
+            return;
+        }
+
         var next = reply.Next;
-        if (next == Offset || next < 0 || next > snapshot.Size) return;
+        if (next == Offset || next < 0 || next > snapshot.Size)
+        {
+            return;
+        }
+
         Offset = next;
-        repeats = 0;
+        _repeats = 0;
 
         // The member begins anew, perhaps because this file is damaged.
-        isBegun = next > 0;
+        _isBegun = next > 0;
 
         // At the end nothing is left to send: the member looks at the checksum, and is asked again only if that takes too long.
-        isOnItsWay = next == snapshot.Size;
-        waitedTicks = 0;
-        pauseTicks = options.MinElectionTimeoutTicks;
+        _isOnItsWay = next == snapshot.Size;
+        _waitedTicks = 0;
+        _pauseTicks = options.MinElectionTimeoutTicks;
         if (next == 0 && ++_restarts > 1)
         {
             // Its disk may be full: without a pause the whole snapshot would be sent several times a second.
-            isOnItsWay = true;
-            pauseTicks *= Math.Min(_restarts, LongestRestartPauseOfElections);
+            _isOnItsWay = true;
+            _pauseTicks *= Math.Min(_restarts, LongestRestartPauseOfElections);
         }
     }
 }

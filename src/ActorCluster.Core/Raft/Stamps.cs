@@ -71,8 +71,16 @@ public readonly record struct Freshness(LogIndex Index, Instant At, Stamp Since)
     /// <param name="options">What the clock is.</param>
     public static long? AgeTicks(LogIndex applied, Freshness? latest, Freshness? earlier, Instant now, TimeOptions options)
     {
-        if (latest is not { } known) return null;
-        if (known.Index <= applied) return known.AgeTicks(now, options);
+        if (latest is not { } known)
+        {
+            return null;
+        }
+
+        if (known.Index <= applied)
+        {
+            return known.AgeTicks(now, options);
+        }
+
         return earlier is { } before && before.Since == known.Since && before.Index <= applied ? before.AgeTicks(now, options) : null;
     }
 }

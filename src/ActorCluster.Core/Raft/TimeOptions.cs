@@ -48,11 +48,18 @@ public sealed record TimeOptions(int LeaseTicks, int DriftPerMille)
 
     internal IEnumerable<string> Errors(int minElectionTimeoutTicks)
     {
-        if (DriftPerMille is < 0 or > 500) yield return "the drift bound of clocks must be between nothing and a half";
+        if (DriftPerMille is < 0 or > 500)
+        {
+            yield return "the drift bound of clocks must be between nothing and a half";
+        }
         else if (LeaseTicks < 0 || LeaseTicks > Math.Min(minElectionTimeoutTicks, ClockWatch.WindowTicks))
+        {
             yield return $"a lease must be at most as long as the shortest election time-out, and {ClockWatch.WindowTicks} ticks";
+        }
         else if (LeaseTicks > 0 && LeaseTicksOfLeader < 1)
+        {
             yield return $"of a lease of {LeaseTicks} ticks the drift bound leaves nothing to the leader";
+        }
     }
 
     private static long Up(long value, long by) => (value + by - 1) / by;
