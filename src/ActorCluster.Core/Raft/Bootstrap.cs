@@ -2,12 +2,13 @@ using System.Text;
 
 namespace ActorCluster.Core.Raft;
 
-/// <summary>How a new cluster begins.</summary>
+/// <summary>Creates the first journal events and the ID of a new cluster.</summary>
 public static class Bootstrap
 {
     /// <summary>
-    /// The founding events of every member's journal, identical on all of them: the configuration is the entry 1 of term 1, as if a leader of term 1
-    /// had replicated it everywhere. So a quorum is known before anybody was elected, and the first real election is for term 2.
+    /// The bootstrap events, which are identical in every initial member's journal. The configuration is entry 1 of term 1, as if a leader
+    /// of term 1 had replicated it to all members. The quorum is therefore known before any election, and the first real election is for
+    /// term 2.
     /// </summary>
     public static IReadOnlyList<JournalEvent> Events(Configuration configuration) =>
     [
@@ -17,10 +18,14 @@ public static class Bootstrap
             [new Entry(new EntryId(new Term(1), new LogIndex(1)), EntryKind.Configuration, configuration.Encode())]),
     ];
 
-    /// <summary>The same, with the cluster's id.</summary>
+    /// <summary>The bootstrap events, preceded by an event that records the cluster ID.</summary>
     public static IReadOnlyList<JournalEvent> Events(Configuration configuration, ulong clusterId) =>
         [new JournalEvent.BelongsTo(clusterId), .. Events(configuration)];
 
-    /// <summary>The id of a cluster: made of its name and of its founding configuration, which names the founders' data and so no other cluster's.</summary>
-    public static ulong ClusterId(string name, Configuration founding) => StableId.Of([.. Encoding.UTF8.GetBytes(name), 0xff, .. founding.Encode().Span]);
+    /// <summary>
+    /// Derives the cluster ID from the cluster's name and initial configuration. That configuration contains the initial members' data IDs,
+    /// so it is unique to this cluster.
+    /// </summary>
+    public static ulong ClusterId(string name, Configuration founding) =>
+        StableId.Of([.. Encoding.UTF8.GetBytes(name), 0xff, .. founding.Encode().Span]);
 }

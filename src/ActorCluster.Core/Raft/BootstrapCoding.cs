@@ -1,6 +1,6 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>How the words of a founding look in bytes: a number for the kind, then the message's own fields in their order.</summary>
+/// <summary>Encodes a bootstrap message as a number for its kind, followed by its fields in order.</summary>
 public static class BootstrapCoding
 {
     private enum Kind : byte
@@ -9,13 +9,13 @@ public static class BootstrapCoding
         Founded = 2,
     }
 
-    /// <summary>Writes a message as this version does.</summary>
+    /// <summary>Writes a message in the current format.</summary>
     public static void Write(ref CompactWriter writer, BootstrapMessage message)
     {
         switch (message)
         {
             case BootstrapMessage.Greeting greeting:
-                // Its sender as it will stand in the configuration.
+                // The sender is encoded as it will appear in the configuration.
                 writer.Octet((byte)Kind.Greeting);
                 writer.Bytes(new Configuration([greeting.Self]).Encode().Span);
                 writer.Number(greeting.Founders.Count);
@@ -26,7 +26,7 @@ public static class BootstrapCoding
 
                 if (greeting.Backup.Length > 0)
                 {
-                    // Earlier releases stop reading before it.
+                    // Earlier releases stop reading before this field.
                     writer.Text(greeting.Backup);
                 }
 
@@ -43,8 +43,8 @@ public static class BootstrapCoding
         }
     }
 
-    /// <summary>Reads what <see cref="Write"/> wrote. The message must be the last thing in the bytes.</summary>
-    /// <exception cref="FormatException">The bytes are no message that this version knows.</exception>
+    /// <summary>Reads a message that <see cref="Write"/> wrote. No other data may follow the message.</summary>
+    /// <exception cref="FormatException">The bytes are not a message that this version knows.</exception>
     public static BootstrapMessage Read(ref CompactReader reader)
     {
         switch ((Kind)reader.Octet())
@@ -62,7 +62,10 @@ public static class BootstrapCoding
                     : throw new FormatException($"a greeting of {self.Count} members");
             case Kind.Founded:
                 return new BootstrapMessage.Founded(
-                    new NodeId(reader.Text()), MemberIdentityCoding.ReadId(ref reader), Configuration.Decode(reader.Bytes().Span), reader.Flag());
+                    new NodeId(reader.Text()),
+                    MemberIdentityCoding.ReadId(ref reader),
+                    Configuration.Decode(reader.Bytes().Span),
+                    reader.Flag());
             case var kind:
                 throw new FormatException($"no founder knows a message {kind}");
         }

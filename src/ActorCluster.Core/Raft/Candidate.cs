@@ -1,23 +1,31 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// Stands for election. First it asks for pre-votes, in its old term and binding nobody (thesis §9.6); with a quorum of them it moves to the next term,
-/// votes for itself and asks for votes (§5.2). Each of the two is a candidate of its own.
+/// The role that runs an election. It first requests pre-votes, which change no term and bind no voter (thesis §9.6). With a quorum of
+/// pre-votes it increments its term, votes for itself and requests votes (§5.2). Each phase uses its own instance.
 /// <para>
-/// Where all of its log is on its disk it asks while its own vote is still being written there, and counts itself once that is; what it says as a leader leaves after that,
-/// whoever else votes. This is safe although a crash may take that vote away: it has not led, and does not remember whom it asked. It may then vote for somebody else
-/// in that term, and takes the votes that it is still given for nothing; or stand in it again, and take them for what they are, votes for it in that term. They were given
-/// to the log that it had, and that log still holds all of it that is committed or may be: what was on the disk no crash takes away, and no leader replaces. Where a part of the
-/// log is not on the disk it must wait: others could hold that part on a majority and elect it, and after a crash it would lead without it.
+/// If its whole log is on disk, the candidate requests votes while its own vote is still being written. It counts its own vote once that
+/// write completes, and it does not become leader before then, however many other members vote for it.
+/// </para>
+/// <para>
+/// This is safe even if a crash loses the vote, because the member has not led and does not remember its requests. After the restart it may
+/// vote for another member in that term, and then it ignores any votes that still arrive. Or it may be a candidate in that term again, and
+/// then it counts those votes, which are valid for that term. The voters granted them for the log that it had before the crash. Its log
+/// still holds every entry of that log that is or may be committed: a crash does not lose entries on disk, and no leader replaces such
+/// entries.
+/// </para>
+/// <para>
+/// If part of the log is not yet on disk, the candidate must wait for the write before it requests votes. Otherwise a majority could hold
+/// that part and elect this member, which after a crash would lead without those entries.
 /// </para>
 /// </summary>
 public sealed class Candidate : Role
 {
     private readonly HashSet<NodeId> _votes;
     private readonly Stamp? _transfer;
-    private readonly bool _asksAtOnce;
-    private readonly bool _waitsForItself;
-    private readonly int _giveUpAt;
+    private readonly bool _requestsVotesAtOnce;
+    private readonly bool _waitsForOwnVote;
+    private readonly int _electionTimeoutTicks;
     private int _ticks;
 
     private Candidate(Member member, bool isPreVote, Stamp? transfer = null)
@@ -31,18 +39,18 @@ public sealed class Candidate : Role
         IsPreVote = isPreVote;
         _transfer = transfer;
 
-        // Whoever votes alone and has learners tells them of its term: its vote must be on disk first.
-        var isAlone = member.Configuration is { Electorate: [var only] } && only == member.Self;
-        _asksAtOnce = !isPreVote && !isAlone && member.IsFlushed;
-        _waitsForItself = _asksAtOnce || (!isPreVote && isAlone && member.Configuration.Members.Count > 1);
-        _votes = _waitsForItself ? [] : [member.Self];
-        _giveUpAt = member.DrawElectionTimeout();
+        // A sole voter with learners will tell them its new term, so its vote must be on disk first.
+        var isSoleVoter = member.Configuration is { Electorate: [var only] } && only == member.Self;
+        _requestsVotesAtOnce = !isPreVote && !isSoleVoter && member.IsFlushed;
+        _waitsForOwnVote = _requestsVotesAtOnce || (!isPreVote && isSoleVoter && member.Configuration.Members.Count > 1);
+        _votes = _waitsForOwnVote ? [] : [member.Self];
+        _electionTimeoutTicks = member.DrawElectionTimeout();
     }
 
-    /// <summary>Whether it only asks whether it could win.</summary>
+    /// <summary>Whether this is the pre-vote phase, which only checks that the member could win an election.</summary>
     public bool IsPreVote { get; }
 
-    /// <summary>None: this term has no leader yet that this member knows of.</summary>
+    /// <summary>Always null: a candidate knows of no leader in its term.</summary>
     public override NodeId? KnownLeader => null;
 
     public override int TicksUntilDue
@@ -50,35 +58,41 @@ public sealed class Candidate : Role
         get
         {
             var heartbeat = Member.Options.HeartbeatTicks;
-            return Math.Max(1, Math.Min(_giveUpAt - _ticks, heartbeat - (_ticks % heartbeat)));
+            return Math.Max(1, Math.Min(_electionTimeoutTicks - _ticks, heartbeat - (_ticks % heartbeat)));
         }
     }
 
     private protected override bool StandsByItsLeader => false;
 
-    /// <summary>Begins with the pre-vote. A single voter wins both at once and leads when this returns.</summary>
-    internal static Role Stand(Member member) => new Candidate(member, isPreVote: true).Ask().Count();
+    /// <summary>
+    /// Starts an election with the pre-vote. A cluster's only member wins both phases at once, and the result is a leader. A sole voter
+    /// with learners becomes leader once its vote is on disk.
+    /// </summary>
+    internal static Role Stand(Member member) => new Candidate(member, isPreVote: true).RequestVotes().CountVotes();
 
-    /// <summary>Begins with the vote, because the term's leader asks for it: a pre-vote would only find everybody standing by that leader (thesis §3.10).</summary>
-    /// <param name="member">The member that stands.</param>
-    /// <param name="asked">When the leader asked, on its own clock.</param>
+    /// <summary>
+    /// Starts an election without a pre-vote, at the request of the current leader. A pre-vote would fail, because the other members still
+    /// support that leader (thesis §3.10).
+    /// </summary>
+    /// <param name="member">The member that becomes a candidate.</param>
+    /// <param name="asked">When the leader sent its request, on the leader's clock.</param>
     internal static Role StandAtOnce(Member member, Stamp asked)
     {
         member.HardState = new HardState(member.HardState.Term.Next, member.Self);
-        return new Candidate(member, isPreVote: false, asked).Ask().Count();
+        return new Candidate(member, isPreVote: false, asked).RequestVotes().CountVotes();
     }
 
     private protected override Role Tick()
     {
         _ticks++;
-        if (_ticks >= _giveUpAt)
+        if (_ticks >= _electionTimeoutTicks)
         {
             return Stand(Member);
         }
 
         if (_ticks % Member.Options.HeartbeatTicks == 0)
         {
-            Ask();
+            RequestVotes();
         }
 
         return this;
@@ -89,12 +103,12 @@ public sealed class Candidate : Role
         switch (message)
         {
             case PreVoteReply reply:
-                // A refusal binds nobody, and a granted one may be of an earlier attempt: then it was about another term.
-                return IsPreVote && reply.Granted && reply.Term == Term.Next ? Take(from) : this;
+                // A rejection has no effect. A granted pre-vote for another term belongs to an earlier attempt.
+                return IsPreVote && reply.Granted && reply.Term == Term.Next ? AddVote(from) : this;
             case VoteReply reply:
-                return !IsPreVote && reply.Granted ? Take(from) : this;
+                return !IsPreVote && reply.Granted ? AddVote(from) : this;
             case AppendRequest or SnapshotChunk:
-                // Somebody has won this term.
+                // The sender has won the election for this term.
                 return FollowAndHear(from, message);
             case VoteRequest vote:
                 return AnswerVote(from, vote) ? Follow(null) : this;
@@ -106,11 +120,11 @@ public sealed class Candidate : Role
             case ReadIndexRequest read:
                 Outputs.Send(from, new ReadIndexReply(Term, read.ReadId, null));
                 return this;
-            case NotAMember gone:
-                Member.HearOfRemoval(gone);
+            case NotAMember removal:
+                Member.HearOfRemoval(removal);
                 return Member.RemovedAt is null ? this : Follow(null);
             case ReadIndexReply:
-                // Ignored: the follower that asked gave its reads up when it stood.
+                // Ignored: this member asked as a follower and abandoned its reads when it became a candidate.
                 return this;
             case AppendReply or SnapshotReply:
                 // Ignored: this member led this term, lost its quorum and stepped down.
@@ -124,8 +138,9 @@ public sealed class Candidate : Role
     private protected override Role Propose(Input.Proposed proposed) => this;
 
     /// <summary>
-    /// Ignored: its own vote it hears of like the others', once it is on disk; or requests for votes leave only after that, so that any answer to them says it is.
-    /// A single voter needs no answer; what it then appends is committed only after its vote, which precedes it in the journal.
+    /// Ignored. Either the candidate receives its own vote as a message once the vote is on disk, or its vote requests leave only after
+    /// that write, so any reply proves that the vote is on disk. A cluster's only member needs no reply: its vote precedes its new entries
+    /// in the journal, so they commit only after the vote is on disk.
     /// </summary>
     private protected override Role Persisted(EntryId last) => this;
 
@@ -135,23 +150,23 @@ public sealed class Candidate : Role
         return this;
     }
 
-    /// <summary>Ignored: nobody is followed, and a lost voter only does not answer.</summary>
+    /// <summary>Ignored: a candidate has no leader to lose, and an unreachable voter just does not reply.</summary>
     private protected override Role PeerLost(NodeId peer) => this;
 
     private protected override void Leave()
     {
     }
 
-    private Role Take(NodeId voter)
+    private Role AddVote(NodeId voter)
     {
         _votes.Add(voter);
-        return Count();
+        return CountVotes();
     }
 
-    /// <summary>Asks everybody who has not answered with a yes.</summary>
-    private Candidate Ask()
+    /// <summary>Sends a request to every voter that has not yet granted its vote.</summary>
+    private Candidate RequestVotes()
     {
-        if (_waitsForItself)
+        if (_waitsForOwnVote)
         {
             Outputs.SendAfterPersist(Self, new VoteReply(Term, true));
         }
@@ -168,7 +183,7 @@ public sealed class Candidate : Role
             {
                 Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
             }
-            else if (_asksAtOnce)
+            else if (_requestsVotesAtOnce)
             {
                 Outputs.Send(voter, vote);
             }
@@ -181,9 +196,9 @@ public sealed class Candidate : Role
         return this;
     }
 
-    private Role Count()
+    private Role CountVotes()
     {
-        if (!Member.Configuration.IsQuorum(_votes) || (_waitsForItself && !_votes.Contains(Self)))
+        if (!Member.Configuration.IsQuorum(_votes) || (_waitsForOwnVote && !_votes.Contains(Self)))
         {
             return this;
         }
@@ -194,6 +209,6 @@ public sealed class Candidate : Role
         }
 
         Member.HardState = new HardState(Term.Next, Self);
-        return new Candidate(Member, isPreVote: false).Ask().Count();
+        return new Candidate(Member, isPreVote: false).RequestVotes().CountVotes();
     }
 }

@@ -1,27 +1,38 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// How fast members that are far behind are sent what the others have committed without them: while clients write, no faster than leaves the writes their processors,
-/// disks and lines; but always twice as fast as the log grows, so that they do catch up. Where nothing was committed for a while it sets no bound: nobody is disturbed,
-/// or the members that are behind are those that are waited for.
-/// Without a bound a member that lacked a million entries took the others half their speed.
-/// For example: 100 bytes a tick, and 30 are committed in one; a member that lacks 1,000 may be sent 100 in the next. Where 80 are committed it may be sent 160.
+/// Limits the rate at which the leader sends committed entries to members that are far behind. While clients write, the limit leaves CPU,
+/// disk and network capacity for the writes. It is always at least twice the rate at which the log grows, so the members do catch up. If
+/// nothing has been committed for a minimum election timeout, there is no limit: either there are no writes to slow down, or the writes are
+/// waiting for the members that are behind.
+/// <para>
+/// Without a limit, a member that lacked a million entries halved the throughput of the others.
+/// </para>
+/// <para>
+/// For example, with 100 bytes per tick configured and 30 bytes committed in one tick, a member that lacks 1,000 bytes may be sent 100 in
+/// the next tick. If 80 bytes were committed, it may be sent 160.
+/// </para>
 /// </summary>
-/// <param name="options">The measures.</param>
+/// <param name="options">Supplies the configured rate and the minimum election timeout.</param>
 internal sealed class CatchUpPace(RaftOptions options)
 {
-    private long _committed;
-    private int _quietTicks = options.MinElectionTimeoutTicks;
+    private long _committedBytes;
+    private int _idleTicks = options.MinElectionTimeoutTicks;
 
-    /// <summary>An entry was committed.</summary>
-    public void Committed(Entry entry) => _committed += entry.Weight;
+    /// <summary>Adds a committed entry's weight to the total for the current tick.</summary>
+    public void Committed(Entry entry) => _committedBytes += entry.Weight;
 
-    /// <summary>What each member that is far behind may be sent in the tick that begins; <see cref="long.MaxValue"/> where it is all that there is.</summary>
+    /// <summary>
+    /// Starts a tick and returns how many bytes the leader may send in it to each member that is far behind; <see cref="long.MaxValue"/> if
+    /// there is no limit.
+    /// </summary>
     public long Tick()
     {
-        _quietTicks = _committed > 0 ? 0 : Math.Min(_quietTicks + 1, options.MinElectionTimeoutTicks);
-        var bytes = _quietTicks < options.MinElectionTimeoutTicks ? Math.Max(options.CatchUpBytesPerTick, 2 * _committed) : long.MaxValue;
-        _committed = 0;
+        _idleTicks = _committedBytes > 0 ? 0 : Math.Min(_idleTicks + 1, options.MinElectionTimeoutTicks);
+        var bytes = _idleTicks < options.MinElectionTimeoutTicks
+            ? Math.Max(options.CatchUpBytesPerTick, 2 * _committedBytes)
+            : long.MaxValue;
+        _committedBytes = 0;
         return bytes;
     }
 }

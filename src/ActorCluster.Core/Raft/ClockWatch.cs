@@ -1,51 +1,57 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// Compares a machine's monotonic clock, which ticks are counted by, with its wall clock. From one look to the next the two may part by the drift bound; what they
-/// part beyond that, added up over a window of <see cref="WindowTicks"/>, may be less than a tick. So over any stretch of time they part by no more than the drift bound
-/// and a tick for each window that it touches. Beyond that nobody can say which of them is wrong (a virtual machine was suspended, the wall clock was set, an oscillator
-/// fails), and the monotonic clock is not believed until the two have agreed for a whole window again.
+/// Compares a machine's monotonic clock, which counts the ticks, with its wall clock. Between two readings the clocks may diverge by the
+/// drift bound. Any further divergence is summed over a window of <see cref="WindowTicks"/> ticks and must stay below one tick. Over any
+/// period, the clocks therefore diverge by at most the drift bound plus one tick for each window that the period overlaps.
+/// <para>
+/// If they diverge more, either clock may be wrong: a virtual machine was suspended, the wall clock was set, or an oscillator is failing.
+/// The monotonic clock is then not trusted until the two have agreed for a whole window again.
+/// </para>
 /// </summary>
-/// <param name="tick">What a tick should last.</param>
+/// <param name="tick">The nominal length of a tick.</param>
 /// <param name="driftPerMille">The drift bound (<see cref="TimeOptions"/>).</param>
 public sealed class ClockWatch(TimeSpan tick, int driftPerMille)
 {
-    /// <summary>The length of a window.</summary>
+    /// <summary>The length of a window, in ticks.</summary>
     public const int WindowTicks = 50;
 
-    // Looks come far closer than this. What the reading itself costs would add up, so that they are compared over some length; it is not compared again at a window's end.
-    private readonly TimeSpan _shortest = tick / 8;
-    private readonly TimeSpan _allowed = tick * 3 / 4;
-    private TimeSpan _windowBegin;
-    private TimeSpan _monotonicBefore;
-    private TimeSpan _wallBefore;
-    private TimeSpan _unexplained;
-    private bool _hasBegun;
+    // Readings are far more frequent than this. The time it takes to read the clocks would add up as divergence, so the clocks are compared
+    // only over at least this interval. A shorter remainder at the end of a window is not compared.
+    private readonly TimeSpan _minInterval = tick / 8;
+    private readonly TimeSpan _maxExcessDrift = tick * 3 / 4;
+    private TimeSpan _windowStart;
+    private TimeSpan _lastMonotonic;
+    private TimeSpan _lastWall;
+    private TimeSpan _excessDrift;
+    private bool _hasStarted;
     private bool _isSteady = true;
 
-    /// <summary>The ticks that may have gone unnoticed within so many: one for each window.</summary>
+    /// <summary>How many ticks of error may go undetected in a period of the given length: one for each window.</summary>
     internal static long Leeway(long ticks) => ticks / WindowTicks;
 
-    /// <summary>Takes a look at both clocks, read one right after the other. False where what was counted lately is not to be believed.</summary>
-    /// <param name="monotonic">Never goes back.</param>
-    /// <param name="wall">May be set at any time.</param>
+    /// <summary>
+    /// Checks one reading of both clocks, taken one right after the other. Returns false if recent monotonic time cannot be trusted.
+    /// </summary>
+    /// <param name="monotonic">The monotonic clock, which never goes back.</param>
+    /// <param name="wall">The wall clock, which may be set at any time.</param>
     public bool Look(TimeSpan monotonic, TimeSpan wall)
     {
-        if (!_hasBegun)
+        if (!_hasStarted)
         {
-            Begin(monotonic, wall);
+            StartWindow(monotonic, wall);
         }
 
         Compare(monotonic, wall);
-        if (_unexplained > _allowed)
+        if (_excessDrift > _maxExcessDrift)
         {
             _isSteady = false;
-            Begin(monotonic, wall);
+            StartWindow(monotonic, wall);
         }
-        else if (monotonic - _windowBegin >= tick * WindowTicks)
+        else if (monotonic - _windowStart >= tick * WindowTicks)
         {
             _isSteady = true;
-            Begin(monotonic, wall);
+            StartWindow(monotonic, wall);
         }
 
         return _isSteady;
@@ -53,25 +59,25 @@ public sealed class ClockWatch(TimeSpan tick, int driftPerMille)
 
     private void Compare(TimeSpan monotonic, TimeSpan wall)
     {
-        var passed = monotonic - _monotonicBefore;
-        var apart = (wall - _wallBefore - passed).Duration();
-        if (passed < _shortest && apart < _shortest)
+        var elapsed = monotonic - _lastMonotonic;
+        var divergence = (wall - _lastWall - elapsed).Duration();
+        if (elapsed < _minInterval && divergence < _minInterval)
         {
             return;
         }
 
-        var byDrift = passed * driftPerMille / 1000;
-        if (apart > byDrift)
+        var allowedDrift = elapsed * driftPerMille / 1000;
+        if (divergence > allowedDrift)
         {
-            _unexplained += apart - byDrift;
+            _excessDrift += divergence - allowedDrift;
         }
 
-        (_monotonicBefore, _wallBefore) = (monotonic, wall);
+        (_lastMonotonic, _lastWall) = (monotonic, wall);
     }
 
-    private void Begin(TimeSpan monotonic, TimeSpan wall)
+    private void StartWindow(TimeSpan monotonic, TimeSpan wall)
     {
-        (_windowBegin, _monotonicBefore, _wallBefore) = (monotonic, monotonic, wall);
-        (_unexplained, _hasBegun) = (TimeSpan.Zero, true);
+        (_windowStart, _lastMonotonic, _lastWall) = (monotonic, monotonic, wall);
+        (_excessDrift, _hasStarted) = (TimeSpan.Zero, true);
     }
 }

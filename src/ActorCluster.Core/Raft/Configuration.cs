@@ -1,11 +1,11 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// The members of the cluster and who of them counts (§6), as an entry of the log names them; the only place that counts anything. Immutable.
+/// The cluster's members and their voting status (§6), as a log entry records them. All quorums are computed here. Immutable.
 /// <para>
-/// Voters alone make quorums. While the voters change, the configuration is joint (C_old,new): the voters that go out count beside those that come in, and a
-/// quorum is a majority of each. For example, with voters a b d and outgoing a b c, {a, b} is a quorum; {a, d} is none, because c and b would be another
-/// majority of the old ones. Learners get everything and count for nothing.
+/// Only voters form quorums. While the set of voters changes, the configuration is joint (C_old,new), and a quorum needs a majority of the
+/// old voters and a majority of the new voters. For example, with voters a b d and outgoing voters a b c, {a, b} is a quorum. {a, d} is
+/// not, because b and c could form a separate majority of the old voters. Learners receive the whole log but never count toward a quorum.
 /// </para>
 /// </summary>
 public sealed class Configuration
@@ -13,7 +13,7 @@ public sealed class Configuration
     /// <summary>A leader adds no member beyond this many, voters and learners together.</summary>
     public static readonly int MaxMembers = 50;
 
-    /// <summary>No member at all: what a log without a configuration says. Nobody has a quorum in it.</summary>
+    /// <summary>The empty configuration, used for a log without a configuration entry. No set of nodes is a quorum in it.</summary>
     public static readonly Configuration None = new((IEnumerable<MemberInfo>)[]);
 
     private readonly NodeId[] _voters;
@@ -22,18 +22,22 @@ public sealed class Configuration
     private readonly NodeId[] _electorate;
     private readonly MemberInfo[] _members;
 
-    /// <summary>Founders of which only the names are known.</summary>
-    /// <param name="voters">Each at most once; any order.</param>
+    /// <summary>Creates a configuration of initial members from their names alone.</summary>
+    /// <param name="voters">The voters, in any order and without duplicates.</param>
     /// <exception cref="ArgumentException">A voter is named twice.</exception>
     public Configuration(IEnumerable<NodeId> voters)
         : this(voters.Select(MemberInfo.Founder))
     {
     }
 
-    /// <param name="voters">Who votes, and votes alone once the change that is under way is over. Each at most once; any order.</param>
-    /// <param name="outgoing">Who voted before the change that is under way; null or empty where none is. One who stays is named in both.</param>
-    /// <param name="learners">Who only learns. Nobody here is named in the others.</param>
-    /// <exception cref="ArgumentException">A member is named twice in one of them, or is a learner and votes, or two have one id.</exception>
+    /// <param name="voters">The voters (C_new during a change), in any order and without duplicates.</param>
+    /// <param name="outgoing">
+    /// The voters before the change in progress (C_old); null or empty if there is no change. A voter that stays is in both lists.
+    /// </param>
+    /// <param name="learners">The members without a vote. They must not be in the other lists.</param>
+    /// <exception cref="ArgumentException">
+    /// A member appears twice in one list, a learner is also a voter, or two members have the same ID.
+    /// </exception>
     public Configuration(IEnumerable<MemberInfo> voters, IEnumerable<MemberInfo>? outgoing = null, IEnumerable<MemberInfo>? learners = null)
     {
         MemberInfo[] incoming = [.. voters], old = [.. outgoing ?? []], learning = [.. learners ?? []];
@@ -51,49 +55,55 @@ public sealed class Configuration
         }
     }
 
-    /// <summary>Who votes, and votes alone once the change that is under way is over; in the order of their names.</summary>
+    /// <summary>The voters (C_new during a change), sorted by name.</summary>
     public IReadOnlyList<NodeId> Voters => _voters;
 
-    /// <summary>Who voted before the change that is under way, in the order of their names; empty where none is.</summary>
+    /// <summary>The voters before the change in progress (C_old), sorted by name; empty if there is no change.</summary>
     public IReadOnlyList<NodeId> Outgoing => _outgoing;
 
-    /// <summary>Who only learns, in the order of their names.</summary>
+    /// <summary>The members without a vote, sorted by name.</summary>
     public IReadOnlyList<NodeId> Learners => _learners;
 
-    /// <summary>Everybody whose vote counts now: voters and outgoing ones, in the order of their names.</summary>
+    /// <summary>All members whose vote counts now, sorted by name: the voters and the outgoing voters.</summary>
     public IReadOnlyList<NodeId> Electorate => _electorate;
 
-    /// <summary>Everybody who is to get the log, in the order of their names.</summary>
+    /// <summary>All members that receive the log, sorted by name.</summary>
     public IReadOnlyList<MemberInfo> Members => _members;
 
-    /// <summary>Whether the voters are about to change: a quorum then needs a majority of both.</summary>
+    /// <summary>Whether the set of voters is changing. A quorum then needs a majority of both the old and the new voters.</summary>
     public bool IsJoint => _outgoing.Length > 0;
 
     /// <summary>Whether the member's vote counts now.</summary>
     public bool IsVoter(NodeId node) => Array.IndexOf(_electorate, node) >= 0;
 
-    /// <summary>Whether the member only learns.</summary>
+    /// <summary>Whether the member is a learner, which receives the log but has no vote.</summary>
     public bool IsLearner(NodeId node) => Array.IndexOf(_learners, node) >= 0;
 
-    /// <summary>What is known of a member; null where it is none.</summary>
+    /// <summary>Finds a member by name; null if there is none.</summary>
     public MemberInfo? Find(NodeId node) => Array.Find(_members, member => member.Name == node);
 
-    /// <summary>What is known of the member with an id; null where there is none.</summary>
+    /// <summary>Finds a member by ID; null if there is none.</summary>
     public MemberInfo? Find(ulong id) => Array.Find(_members, member => member.Id == id);
 
-    /// <summary>Whether more than half of the voters are in the set, and of the outgoing ones too while there are any; others in it count for nothing.</summary>
+    /// <summary>
+    /// Whether the set contains a majority of the voters and, in a joint configuration, of the outgoing voters. Other nodes in the set are
+    /// ignored.
+    /// </summary>
     public bool IsQuorum(IReadOnlySet<NodeId> set) => IsQuorum(set.Contains);
 
-    /// <summary>Whether more than half of the voters are meant, and of the outgoing ones too while there are any.</summary>
-    /// <param name="isMeant">Asked for each of them.</param>
+    /// <summary>Whether a predicate holds for a majority of the voters and, in a joint configuration, of the outgoing voters.</summary>
+    /// <param name="isMeant">The predicate, called for each voter.</param>
     public bool IsQuorum(Func<NodeId, bool> isMeant) => IsMajority(_voters, isMeant) && (!IsJoint || IsMajority(_outgoing, isMeant));
 
-    /// <summary>The highest index that a quorum has; zero where nobody votes.</summary>
-    /// <param name="match">How far each voter has the log.</param>
+    /// <summary>The highest index that a quorum has stored; zero if there are no voters.</summary>
+    /// <param name="match">Returns a voter's match index.</param>
     public LogIndex CommittedIndex(Func<NodeId, LogIndex> match) => ReachedByQuorum(match);
 
-    /// <summary>The highest value that a quorum has reached: log indexes, or a leader's own moments. The default where nobody votes.</summary>
-    /// <param name="reached">How far each voter is.</param>
+    /// <summary>
+    /// The highest value that a quorum has reached, such as a log index or a time on the leader's clock; the default if there are no
+    /// voters.
+    /// </summary>
+    /// <param name="reached">Returns the value that a voter has reached.</param>
     public T ReachedByQuorum<T>(Func<NodeId, T> reached)
         where T : unmanaged, IComparable<T>
     {
@@ -116,7 +126,7 @@ public sealed class Configuration
     public ReadOnlyMemory<byte> Encode() => ConfigurationCoding.Encode(this);
 
     /// <summary>Reads what <see cref="Encode"/> wrote, in this version or an earlier one.</summary>
-    /// <exception cref="FormatException">The bytes are not a configuration of a version that is known here.</exception>
+    /// <exception cref="FormatException">The bytes are not a configuration in a known format version.</exception>
     public static Configuration Decode(ReadOnlySpan<byte> bytes) => ConfigurationCoding.Decode(bytes);
 
     public override string ToString()
@@ -130,10 +140,10 @@ public sealed class Configuration
         return _learners.Length == 0 ? text : $"{text} learners {string.Join(",", _learners)}";
     }
 
-    private static bool IsMajority(NodeId[] of, Func<NodeId, bool> isMeant)
+    private static bool IsMajority(NodeId[] voters, Func<NodeId, bool> isMeant)
     {
         var count = 0;
-        foreach (var node in of)
+        foreach (var node in voters)
         {
             if (isMeant(node))
             {
@@ -141,21 +151,23 @@ public sealed class Configuration
             }
         }
 
-        return count > of.Length / 2;
+        return count > voters.Length / 2;
     }
 
-    /// <summary>Sorted upwards, more than half have reached the value at the place (length - 1) / 2: of 1 3 5 7, it is 3.</summary>
-    private static T ReachedByMajority<T>(NodeId[] of, Func<NodeId, T> reached)
+    /// <summary>
+    /// The highest value that a majority has reached. In ascending order it is at index (length - 1) / 2: for 1 3 5 7, it is 3.
+    /// </summary>
+    private static T ReachedByMajority<T>(NodeId[] voters, Func<NodeId, T> reached)
         where T : unmanaged, IComparable<T>
     {
-        var values = of.Length <= 16 ? stackalloc T[of.Length] : new T[of.Length];
-        for (var i = 0; i < of.Length; i++)
+        var values = voters.Length <= 16 ? stackalloc T[voters.Length] : new T[voters.Length];
+        for (var i = 0; i < voters.Length; i++)
         {
-            values[i] = reached(of[i]);
+            values[i] = reached(voters[i]);
         }
 
         values.Sort();
-        return values[(of.Length - 1) / 2];
+        return values[(voters.Length - 1) / 2];
     }
 
     private static NodeId[] Names(MemberInfo[] members) => [.. members.Select(member => member.Name).Order()];

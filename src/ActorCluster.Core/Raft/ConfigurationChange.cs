@@ -1,99 +1,107 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>A change of the members that somebody asks the leader for (§6).</summary>
+/// <summary>A membership change that is requested from the leader (§6).</summary>
 public abstract record ConfigurationChange
 {
     private ConfigurationChange()
     {
     }
 
-    /// <summary>A new member, which begins with an empty log and has no vote until it is promoted (thesis §4.2.1).</summary>
+    /// <summary>Adds a member, which starts with an empty log and has no vote until it is promoted (thesis §4.2.1).</summary>
     public sealed record AddLearner(MemberInfo Member) : ConfigurationChange
     {
         public override string ToString() => $"add {Member.Name}";
     }
 
-    /// <summary>A learner that has caught up gets a vote.</summary>
-    /// <param name="Name">Who.</param>
-    /// <param name="DataId">The data that it has caught up with; all zeros leave what the configuration says.</param>
+    /// <summary>Gives a vote to a learner that has caught up.</summary>
+    /// <param name="Name">The learner.</param>
+    /// <param name="DataId">The data ID with which the learner caught up; all zeros keeps the one in the configuration.</param>
     public sealed record Promote(NodeId Name, Guid DataId = default) : ConfigurationChange
     {
         public override string ToString() => $"promote {Name}";
     }
 
-    /// <summary>A member goes: a voter, the leader itself too, or a learner; whether it is up or not.</summary>
+    /// <summary>Removes a voter, which may be the leader, or a learner. The member does not have to be running.</summary>
     public sealed record Remove(NodeId Name) : ConfigurationChange
     {
-        /// <summary>Set by the node: the members that can do without it. Among others it is refused; null accepts any.</summary>
+        /// <summary>
+        /// The configuration for which the node prepared this removal; the node sets it. The leader refuses the removal if the members have
+        /// changed since. Null skips that check.
+        /// </summary>
         public Configuration? Among { get; init; }
 
         public override string ToString() => $"remove {Name}";
     }
 
-    /// <summary>A member is found at other addresses.</summary>
-    /// <param name="Name">Who.</param>
-    /// <param name="Remoting">As in <see cref="MemberInfo"/>; empty leaves what the configuration says.</param>
-    /// <param name="Client">As in <see cref="MemberInfo"/>; empty leaves what the configuration says.</param>
-    /// <param name="Http">As in <see cref="MemberInfo"/>; empty leaves what the configuration says.</param>
+    /// <summary>Changes a member's addresses.</summary>
+    /// <param name="Name">The member.</param>
+    /// <param name="Remoting">As in <see cref="MemberInfo"/>; empty keeps the current address.</param>
+    /// <param name="Client">As in <see cref="MemberInfo"/>; empty keeps the current address.</param>
+    /// <param name="Http">As in <see cref="MemberInfo"/>; empty keeps the current address.</param>
     public sealed record ChangeAddress(NodeId Name, string Remoting, string Client, string Http) : ConfigurationChange
     {
         public override string ToString() => $"change the addresses of {Name}";
     }
 }
 
-/// <summary>Why a change of the members is not made.</summary>
+/// <summary>Why a membership change was refused.</summary>
 public enum ChangeRefusal
 {
-    /// <summary>Another change is not over yet.</summary>
+    /// <summary>Another change is still in progress.</summary>
     AnotherUnderWay,
 
-    /// <summary>The leader is new and has not committed anything yet: it cannot know that no other change is under way.</summary>
+    /// <summary>The leader has not yet committed an entry in its term, so it cannot rule out that another change is in progress.</summary>
     TermNotOpen,
 
-    /// <summary>The leader is about to hand its part over.</summary>
+    /// <summary>The leader is transferring leadership.</summary>
     HandingOver,
 
-    /// <summary>Nobody has that name.</summary>
+    /// <summary>No member has that name.</summary>
     NoSuchMember,
 
-    /// <summary>A member with that name, that id or that remoting address is there.</summary>
+    /// <summary>
+    /// A member already has that name, that ID or one of those addresses, or the cluster has <see cref="Configuration.MaxMembers"/>
+    /// members.
+    /// </summary>
     InUse,
 
     /// <summary>Only a learner can be promoted.</summary>
     NotALearner,
 
-    /// <summary>The learner is not heard, or its log is too far behind.</summary>
+    /// <summary>The learner is unreachable, or its log is too far behind.</summary>
     NotCaughtUp,
 
-    /// <summary>Nobody would be left to vote.</summary>
+    /// <summary>The change would remove the last voter.</summary>
     LastVoter,
 
-    /// <summary>Of those that would vote then, too few are heard to make a quorum.</summary>
+    /// <summary>Too few of the resulting voters are reachable to form a quorum.</summary>
     QuorumAtRisk,
 
     /// <summary>The members are no longer those of <see cref="ConfigurationChange.Remove.Among"/>.</summary>
     MembersChanged,
 }
 
-/// <summary>How a change of the members stands.</summary>
+/// <summary>The result of a membership change.</summary>
 public enum ChangeOutcome
 {
-    /// <summary>It is committed, and over.</summary>
+    /// <summary>The change is committed and complete.</summary>
     Done,
 
-    /// <summary>It was not begun.</summary>
+    /// <summary>The leader did not start the change.</summary>
     Refused,
 
-    /// <summary>This member does not lead.</summary>
+    /// <summary>This member is not the leader.</summary>
     NotLeader,
 
-    /// <summary>It was begun, and this member leads no more: the next leader may end it, or it may be gone.</summary>
+    /// <summary>
+    /// This member started the change and then lost leadership. The next leader may complete the change, or it may be lost.
+    /// </summary>
     Unknown,
 }
 
 /// <summary>The answer to <see cref="Input.ConfigurationProposed"/>.</summary>
-/// <param name="RequestId">The proposal's.</param>
-/// <param name="Outcome">How it ended.</param>
-/// <param name="Refusal">Refused: why.</param>
-/// <param name="Text">Refused: why, for people; otherwise empty.</param>
+/// <param name="RequestId">The proposal's request ID.</param>
+/// <param name="Outcome">How the change ended.</param>
+/// <param name="Refusal">The reason, if the change was refused.</param>
+/// <param name="Text">The reason as a human-readable message, if the change was refused; otherwise empty.</param>
 public sealed record ChangeDecision(long RequestId, ChangeOutcome Outcome, ChangeRefusal? Refusal, string Text);

@@ -4,9 +4,14 @@ using System.Text;
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// The bytes of a configuration in the log. Version 1, which is only read: a version byte, then each voter's name, with its length in two bytes. Version 2: a
-/// version byte, then each member with the length of all its fields in two bytes: its parts as one byte of flags, its id in eight, its data id in sixteen, then
-/// name, remoting, client and HTTP address, each with its length in two bytes. Integers have their highest byte first.
+/// Encodes a configuration for the log. Integers are big-endian, and each string is preceded by its length in two bytes.
+/// <para>
+/// Version 1, which is no longer written: a version byte, then each voter's name.
+/// </para>
+/// <para>
+/// Version 2: a version byte, then one record for each member. A record holds the total length of its fields (2 bytes), the member's flags
+/// (1 byte), its ID (8 bytes) and its data ID (16 bytes), then its name and its remoting, client and HTTP addresses.
+/// </para>
 /// </summary>
 internal static class ConfigurationCoding
 {
@@ -14,7 +19,7 @@ internal static class ConfigurationCoding
     private const int FixedBytes = 1 + 8 + 16;
 
     [Flags]
-    private enum Parts : byte
+    private enum MemberFlags : byte
     {
         Voter = 1,
         Outgoing = 2,
@@ -27,13 +32,13 @@ internal static class ConfigurationCoding
         var bytes = new List<byte> { Version };
         foreach (var member in configuration.Members)
         {
-            Write(bytes, member, PartsOf(configuration, member.Name));
+            Write(bytes, member, FlagsOf(configuration, member.Name));
         }
 
         return bytes.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are not a configuration of a version that is known here.</exception>
+    /// <exception cref="FormatException">The bytes are not a configuration in a known format version.</exception>
     public static Configuration Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length == 0)
@@ -49,18 +54,18 @@ internal static class ConfigurationCoding
         };
     }
 
-    private static Parts PartsOf(Configuration configuration, NodeId name) =>
-        (configuration.Voters.Contains(name) ? Parts.Voter : 0)
-        | (configuration.Outgoing.Contains(name) ? Parts.Outgoing : 0)
-        | (configuration.Learners.Contains(name) ? Parts.Learner : 0)
-        | (configuration.Find(name)!.IsToVote ? Parts.ToVote : 0);
+    private static MemberFlags FlagsOf(Configuration configuration, NodeId name) =>
+        (configuration.Voters.Contains(name) ? MemberFlags.Voter : 0)
+        | (configuration.Outgoing.Contains(name) ? MemberFlags.Outgoing : 0)
+        | (configuration.Learners.Contains(name) ? MemberFlags.Learner : 0)
+        | (configuration.Find(name)!.IsToVote ? MemberFlags.ToVote : 0);
 
-    private static void Write(List<byte> bytes, MemberInfo member, Parts parts)
+    private static void Write(List<byte> bytes, MemberInfo member, MemberFlags flags)
     {
         byte[][] texts = [.. new[] { member.Name.Name, member.Remoting, member.Client, member.Http }.Select(Encoding.UTF8.GetBytes)];
         Span<byte> head = stackalloc byte[2 + FixedBytes];
         BinaryPrimitives.WriteUInt16BigEndian(head, checked((ushort)(FixedBytes + texts.Sum(text => 2 + text.Length))));
-        head[2] = (byte)parts;
+        head[2] = (byte)flags;
         BinaryPrimitives.WriteUInt64BigEndian(head[3..], member.Id);
         member.DataId.TryWriteBytes(head[11..], bigEndian: true, out _);
         bytes.AddRange(head);
@@ -76,7 +81,7 @@ internal static class ConfigurationCoding
         var names = new List<NodeId>();
         while (rest.Length > 0)
         {
-            names.Add(new NodeId(Text(ref rest)));
+            names.Add(new NodeId(ReadText(ref rest)));
         }
 
         return new Configuration(names);
@@ -87,31 +92,41 @@ internal static class ConfigurationCoding
         List<MemberInfo> voters = [], outgoing = [], learners = [];
         while (rest.Length > 0)
         {
-            var fields = Block(ref rest);
+            var fields = ReadBlock(ref rest);
             if (fields.Length < FixedBytes)
             {
                 throw new FormatException("a configuration ends within a member");
             }
 
-            var (parts, id, data) = ((Parts)fields[0], BinaryPrimitives.ReadUInt64BigEndian(fields[1..]), new Guid(fields.Slice(9, 16), bigEndian: true));
+            var (flags, id, dataId) =
+                ((MemberFlags)fields[0], BinaryPrimitives.ReadUInt64BigEndian(fields[1..]), new Guid(fields.Slice(9, 16), bigEndian: true));
             fields = fields[FixedBytes..];
-            var member = new MemberInfo(new NodeId(Text(ref fields)), id, Text(ref fields), Text(ref fields), Text(ref fields), data, parts.HasFlag(Parts.ToVote));
-            if (fields.Length > 0 || (parts & ~Parts.ToVote) == 0 || parts > (Parts.Voter | Parts.Outgoing | Parts.Learner | Parts.ToVote))
+            var member = new MemberInfo(
+                new NodeId(ReadText(ref fields)),
+                id,
+                ReadText(ref fields),
+                ReadText(ref fields),
+                ReadText(ref fields),
+                dataId,
+                flags.HasFlag(MemberFlags.ToVote));
+            if (fields.Length > 0
+                || (flags & ~MemberFlags.ToVote) == 0
+                || flags > (MemberFlags.Voter | MemberFlags.Outgoing | MemberFlags.Learner | MemberFlags.ToVote))
             {
                 throw new FormatException($"a configuration says more of {member.Name} than is known here");
             }
 
-            if (parts.HasFlag(Parts.Voter))
+            if (flags.HasFlag(MemberFlags.Voter))
             {
                 voters.Add(member);
             }
 
-            if (parts.HasFlag(Parts.Outgoing))
+            if (flags.HasFlag(MemberFlags.Outgoing))
             {
                 outgoing.Add(member);
             }
 
-            if (parts.HasFlag(Parts.Learner))
+            if (flags.HasFlag(MemberFlags.Learner))
             {
                 learners.Add(member);
             }
@@ -120,9 +135,9 @@ internal static class ConfigurationCoding
         return new Configuration(voters, outgoing, learners);
     }
 
-    private static string Text(ref ReadOnlySpan<byte> rest) => Encoding.UTF8.GetString(Block(ref rest));
+    private static string ReadText(ref ReadOnlySpan<byte> rest) => Encoding.UTF8.GetString(ReadBlock(ref rest));
 
-    private static ReadOnlySpan<byte> Block(ref ReadOnlySpan<byte> rest)
+    private static ReadOnlySpan<byte> ReadBlock(ref ReadOnlySpan<byte> rest)
     {
         if (rest.Length < 2)
         {

@@ -1,20 +1,21 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>How entries look in bytes, between the nodes and on disk alike: what follows from the entry before is left out.</summary>
+/// <summary>Encodes entries for both the network and the disk. Values that follow from the previous entry are omitted.</summary>
 public static class EntryCoding
 {
-    /// <summary>Term and index.</summary>
+    /// <summary>Writes an entry's term and index.</summary>
     public static void Write(ref CompactWriter writer, EntryId id)
     {
         writer.Number(id.Term.Value);
         writer.Number(id.Index.Value);
     }
 
-    /// <summary>Term and index.</summary>
+    /// <summary>Reads an entry's term and index.</summary>
     public static EntryId ReadId(ref CompactReader reader) => new(new Term(reader.Number()), new LogIndex(reader.Number()));
 
     /// <summary>
-    /// The entry before, the count, and for each entry its kind, how much its term is above the one before, and its payload.
+    /// Writes the previous entry's ID and the number of entries, then each entry's kind, its term as the difference from the preceding
+    /// entry's term, and its payload.
     /// </summary>
     public static void Write(ref CompactWriter writer, EntryId previous, IReadOnlyList<Entry> entries)
     {
@@ -31,7 +32,10 @@ public static class EntryCoding
         }
     }
 
-    /// <summary>What <see cref="Write(ref CompactWriter, EntryId, IReadOnlyList{Entry})"/> wrote. The payloads share the bytes that are read.</summary>
+    /// <summary>
+    /// Reads what <see cref="Write(ref CompactWriter, EntryId, IReadOnlyList{Entry})"/> wrote. The payloads refer to the reader's buffer
+    /// and are not copied.
+    /// </summary>
     public static (EntryId Previous, IReadOnlyList<Entry> Entries) Read(ref CompactReader reader)
     {
         var previous = ReadId(ref reader);
@@ -48,7 +52,7 @@ public static class EntryCoding
         return (previous, entries);
     }
 
-    /// <summary>Last entry, configuration, size in bytes and checksum.</summary>
+    /// <summary>Writes a snapshot's last entry, configuration, size in bytes and checksum.</summary>
     public static void Write(ref CompactWriter writer, SnapshotInfo snapshot)
     {
         Write(ref writer, snapshot.Last);
@@ -57,16 +61,17 @@ public static class EntryCoding
         writer.Number(snapshot.Checksum);
     }
 
-    /// <summary>Last entry, configuration, size in bytes and checksum.</summary>
+    /// <summary>Reads a snapshot's last entry, configuration, size in bytes and checksum.</summary>
     public static SnapshotInfo ReadSnapshot(ref CompactReader reader)
     {
-        var (last, at, size, checksum) = (ReadId(ref reader), Configuration.Decode(reader.Bytes().Span), reader.Number(), reader.Number());
+        var (last, at, size, checksum) =
+            (ReadId(ref reader), Configuration.Decode(reader.Bytes().Span), reader.Number(), reader.Number());
         return new SnapshotInfo(new SnapshotId(last), at, size, (uint)checksum);
     }
 
-    /// <summary>A name; empty for none.</summary>
+    /// <summary>Writes a node's name, or an empty string for null.</summary>
     public static void Write(ref CompactWriter writer, NodeId? node) => writer.Text(node?.Name ?? "");
 
-    /// <summary>A name; empty for none.</summary>
+    /// <summary>Reads a node's name; null if the string is empty.</summary>
     public static NodeId? ReadNode(ref CompactReader reader) => reader.Text() is { Length: > 0 } name ? new NodeId(name) : null;
 }

@@ -1,6 +1,8 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>Takes what the leader says, votes, and stands for election after a silence (§5.2, §5.3).</summary>
+/// <summary>
+/// The role that replicates the leader's log, votes, and starts an election when its election timeout expires (§5.2, §5.3).
+/// </summary>
 public sealed class Follower : Role
 {
     private readonly List<(long ReadId, int Deadline, Instant AskedAt)> _reads = [];
@@ -43,7 +45,7 @@ public sealed class Follower : Role
     private protected override Role Tick()
     {
         _ticks++;
-        GiveUpLateReads();
+        ExpireReads();
         if (_ticks < _electionAt)
         {
             return this;
@@ -51,7 +53,8 @@ public sealed class Follower : Role
 
         if (!Member.MayStand)
         {
-            // Who has no vote does not stand; it waits for a leader as long as it takes, and asks whether it is a member still.
+            // A member that may not be a candidate waits for a leader indefinitely. It sends pre-vote requests only to learn whether it is
+            // still a member.
             foreach (var voter in Member.Configuration.Electorate.Where(voter => voter != Self))
             {
                 Outputs.Send(voter, new PreVoteRequest(Term.Next, Log.Last));
@@ -59,14 +62,14 @@ public sealed class Follower : Role
 
             Leave();
             _leader = null;
-            WaitAnew();
+            ResetElectionTimeout();
             return this;
         }
 
-        if (Member.Time.Promise.TicksLeft is > 0 and var bound)
+        if (Member.Time.Promise.TicksLeft is > 0 and var promiseTicks)
         {
-            // Spread out, because others' promises may end at the same moment.
-            _electionAt = _ticks + (int)bound + Member.HurriedTimeout(_leader);
+            // Stagger the elections, because other members' lease promises may expire at the same moment.
+            _electionAt = _ticks + (int)promiseTicks + Member.HurriedTimeout(_leader);
             return this;
         }
 
@@ -79,15 +82,15 @@ public sealed class Follower : Role
         switch (message)
         {
             case AppendRequest append:
-                TakeAppend(from, append);
+                HandleAppend(from, append);
                 return this;
             case SnapshotChunk chunk:
-                TakeChunk(from, chunk);
+                HandleChunk(from, chunk);
                 return this;
             case VoteRequest vote:
                 if (AnswerVote(from, vote))
                 {
-                    WaitAnew();
+                    ResetElectionTimeout();
                 }
 
                 return this;
@@ -95,23 +98,24 @@ public sealed class Follower : Role
                 AnswerPreVote(from, preVote);
                 return this;
             case ReadIndexRequest read:
-                // Not the leader: the sender should ask whom it now knows of.
+                // This member is not the leader. The sender should ask the leader that it now knows.
                 Outputs.Send(from, new ReadIndexReply(Term, read.ReadId, null));
                 return this;
             case ReadIndexReply reply:
-                TakeReadIndex(from, reply);
+                HandleReadIndexReply(from, reply);
                 return this;
             case TimeoutNow asked when Member.MayStand && !Member.Time.Promise.BindsAtTransfer(Term, asked.SentAt):
                 Leave();
                 return Candidate.StandAtOnce(Member, asked.SentAt);
             case TimeoutNow:
-                // Ignored: who has no vote cannot lead; and a leader that has given up handing over may rely on what was promised since.
+                // Ignored: either this member may not be a candidate, or a lease promise binds it. A leader that has abandoned the transfer
+                // may rely on promises made since.
                 return this;
-            case NotAMember gone:
-                Member.HearOfRemoval(gone);
+            case NotAMember removal:
+                Member.HearOfRemoval(removal);
                 return this;
             case PreVoteReply or VoteReply:
-                // Ignored: this member stood earlier in this term and does not any more.
+                // Ignored: this member was a candidate earlier in this term and no longer is.
                 return this;
             case AppendReply or SnapshotReply:
                 // Ignored: this member led this term, lost its quorum and stepped down.
@@ -121,10 +125,10 @@ public sealed class Follower : Role
         }
     }
 
-    /// <summary>Ignored: only a leader takes proposals. The shell sees that nothing was appended and says so to the client.</summary>
+    /// <summary>Ignored: only a leader takes proposals. The caller sees that nothing was appended and tells the client.</summary>
     private protected override Role Propose(Input.Proposed proposed) => this;
 
-    /// <summary>Ignored: what waits for the disk waits in <see cref="Output.SendAfterPersist"/>.</summary>
+    /// <summary>Ignored: messages that must wait for the disk are already held in <see cref="Output.SendAfterPersist"/>.</summary>
     private protected override Role Persisted(EntryId last) => this;
 
     private protected override Role Read(Input.ReadRequested read)
@@ -147,7 +151,8 @@ public sealed class Follower : Role
             return this;
         }
 
-        // A hint, and only that: the election comes sooner but still asks for pre-votes, and this member no longer stands by its leader.
+        // A lost connection is only a hint. This member stops supporting its leader and starts an election sooner, but that election still
+        // begins with a pre-vote.
         Leave();
         _leader = null;
         _electionAt = _ticks + Member.HurriedTimeout(peer);
@@ -159,7 +164,7 @@ public sealed class Follower : Role
         base.SnapshotReceived(snapshot, isWhole);
         if (_leader is { } known)
         {
-            Answer(known, snapshot);
+            ReplyToSnapshot(known, snapshot);
         }
 
         return this;
@@ -175,7 +180,7 @@ public sealed class Follower : Role
         _reads.Clear();
     }
 
-    private void TakeReadIndex(NodeId from, ReadIndexReply reply)
+    private void HandleReadIndexReply(NodeId from, ReadIndexReply reply)
     {
         var at = _reads.FindIndex(read => read.ReadId == reply.ReadId);
         if (at < 0)
@@ -185,7 +190,7 @@ public sealed class Follower : Role
 
         if (reply.Index is { } index)
         {
-            // All that was acknowledged before it was asked is at or below what the leader says after that.
+            // Every write acknowledged before the request was sent is at or below the index in the leader's reply.
             if (Member.Time.Clock.IsSteady && _reads[at].AskedAt >= Member.Time.Clock.SteadySince)
             {
                 Member.Time.Learn(index, _reads[at].AskedAt);
@@ -201,7 +206,7 @@ public sealed class Follower : Role
         _reads.RemoveAt(at);
     }
 
-    private void GiveUpLateReads()
+    private void ExpireReads()
     {
         if (_reads.Count == 0)
         {
@@ -219,9 +224,9 @@ public sealed class Follower : Role
         _reads.RemoveAll(read => _ticks >= read.Deadline);
     }
 
-    private void WaitAnew() => _electionAt = _ticks + Member.DrawElectionTimeout();
+    private void ResetElectionTimeout() => _electionAt = _ticks + Member.DrawElectionTimeout();
 
-    private void HearLeader(NodeId from)
+    private void RecordLeaderContact(NodeId from)
     {
         if (_leader is { } known && known != from)
         {
@@ -230,14 +235,14 @@ public sealed class Follower : Role
 
         _leader = from;
         _leaderHeardAt = _ticks;
-        WaitAnew();
+        ResetElectionTimeout();
     }
 
-    private void TakeAppend(NodeId from, AppendRequest append)
+    private void HandleAppend(NodeId from, AppendRequest append)
     {
-        HearLeader(from);
+        RecordLeaderContact(from);
         var stamps = Member.Time.Hear(from, append);
-        append = AboveBase(append);
+        append = TrimToBase(append);
         if (!Log.Holds(append.Previous))
         {
             Reject(from, append, stamps);
@@ -245,7 +250,7 @@ public sealed class Follower : Role
         }
 
         var match = append.Previous.Index + append.Entries.Count;
-        TakeEntries(append);
+        AppendNewEntries(append);
         var committed = append.Commit < match ? append.Commit : match;
         if (committed > Member.Commit)
         {
@@ -256,10 +261,12 @@ public sealed class Follower : Role
     }
 
     /// <summary>
-    /// The part of a request that is above the log's base. What is at and below it is committed, so that the leader's log holds the same there: it matches unseen (§7).
-    /// For example: the log begins after 3@2; of 2@1 3@2 4@2 after 1@1 what counts is 4@2 after 3@2, and of 2@1 alone that all through 3@2 is here.
+    /// Returns the part of a request that is above the log's base. Entries at or below the base are committed, so they match the leader's
+    /// log without a comparison (§7).
+    /// For example, the log begins after 3@2. A request with 2@1 3@2 4@2 after 1@1 becomes 4@2 after 3@2. A request with only 2@1 becomes
+    /// an empty request after 3@2, so the reply confirms the log through 3@2.
     /// </summary>
-    private AppendRequest AboveBase(AppendRequest append)
+    private AppendRequest TrimToBase(AppendRequest append)
     {
         var below = Log.Base.Index - append.Previous.Index;
         if (below < 0 || append.Previous == Log.Base)
@@ -286,12 +293,13 @@ public sealed class Follower : Role
     }
 
     /// <summary>
-    /// Takes a piece of the leader's snapshot (§7): stores it where it is the next one, and says which is the next one now. A new leader's piece may be of another
-    /// snapshot than the last leader's; an old one that arrives late may be too, but then this leader has offered a newer one.
+    /// Handles a chunk of the leader's snapshot (§7): stores the chunk if it is the next one, and replies with the offset to send next. A
+    /// chunk from a new leader may belong to a different snapshot, which then replaces the incoming one. A delayed chunk may also belong to
+    /// a different snapshot; it is ignored, because the same leader has since offered a newer one.
     /// </summary>
-    private void TakeChunk(NodeId from, SnapshotChunk chunk)
+    private void HandleChunk(NodeId from, SnapshotChunk chunk)
     {
-        HearLeader(from);
+        RecordLeaderContact(from);
         if (Log.Holds(chunk.Snapshot.Last) && chunk.Snapshot.Last.Index > Member.Commit)
         {
             Member.CommitThrough(chunk.Snapshot.Last.Index);
@@ -311,17 +319,20 @@ public sealed class Follower : Role
             }
 
             incoming.OfferedIn = Term;
-            if (incoming.Take(chunk) is { } piece)
+            if (incoming.Take(chunk) is { } store)
             {
-                Outputs.Store(piece);
+                Outputs.Store(store);
             }
         }
 
-        Answer(from, chunk.Snapshot);
+        ReplyToSnapshot(from, chunk.Snapshot);
     }
 
-    /// <summary>Says how much of a snapshot is here. That all through its last entry is here is a promise, and waits for the disk.</summary>
-    private void Answer(NodeId to, SnapshotInfo snapshot)
+    /// <summary>
+    /// Tells the leader how much of a snapshot this member has. A reply that it has everything through the snapshot's last entry is an
+    /// acknowledgement, so that reply waits for the disk.
+    /// </summary>
+    private void ReplyToSnapshot(NodeId to, SnapshotInfo snapshot)
     {
         if (snapshot.Last.Index <= Member.Commit)
         {
@@ -335,10 +346,11 @@ public sealed class Follower : Role
     }
 
     /// <summary>
-    /// Takes what is not here yet (figure 2, AppendEntries 3 and 4): an old request that arrives late must not cut off what a newer one brought.
-    /// For example: the log holds 1@1 2@1 3@2 and 2@1 3@2 4@2 arrive after 1@1; only 4@2 is new, and nothing is replaced.
+    /// Appends only the entries that the log lacks (figure 2, AppendEntries 3 and 4), so that a delayed request cannot truncate entries
+    /// from a newer one.
+    /// For example, the log holds 1@1 2@1 3@2, and a request brings 2@1 3@2 4@2 after 1@1. Only 4@2 is new, and nothing is replaced.
     /// </summary>
-    private void TakeEntries(AppendRequest append)
+    private void AppendNewEntries(AppendRequest append)
     {
         var known = 0;
         while (known < append.Entries.Count && Log.Holds(append.Entries[known].Id))
@@ -359,8 +371,8 @@ public sealed class Follower : Role
     {
         if (append.Entries.Count == 0 && !Member.IsFlushed)
         {
-            // A heartbeat is answered without waiting for the disk as well, so that a slow flush costs the leader neither its quorum nor its reads.
-            // That answer acknowledges nothing: what a crash could still take away must not look as if it were here for good.
+            // A heartbeat also gets an immediate reply, so that a slow flush does not cost the leader its quorum or delay its reads. That
+            // reply acknowledges no entries, because a crash could still lose those that are not on disk.
             var atOnce = stamps with { Promises = stamps.Promises && Member.KeepsPromises };
             Outputs.Send(from, new AppendReply(Term, true, LogIndex.Zero, Term.Zero, LogIndex.Zero, append.Round, atOnce));
         }
@@ -368,7 +380,10 @@ public sealed class Follower : Role
         Outputs.SendAfterPersist(from, new AppendReply(Term, true, match, Term.Zero, LogIndex.Zero, append.Round, stamps));
     }
 
-    /// <summary>Says where the logs part (§5.3): the whole conflicting term at once, instead of one index for each round trip.</summary>
+    /// <summary>
+    /// Rejects a request and reports where the logs diverge (§5.3). The leader can then skip the whole conflicting term instead of one
+    /// index per round trip.
+    /// </summary>
     private void Reject(NodeId from, AppendRequest append, ReplyStamps stamps)
     {
         var previous = append.Previous.Index;

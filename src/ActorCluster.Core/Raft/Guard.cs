@@ -1,9 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>The checks that more than one type makes; the numbers are those of <see cref="InvariantViolation"/>.</summary>
+/// <summary>Invariant checks that several types share. The rule numbers are those of <see cref="InvariantViolation"/>.</summary>
 internal static class Guard
 {
-    /// <summary>Rule 1: the term never goes back, a vote once given stays.</summary>
+    /// <summary>Rule 1: the term never decreases, and a vote never changes within its term.</summary>
     public static void HardState(HardState before, HardState after, Func<string> state)
     {
         if (after.Term < before.Term)
@@ -13,7 +13,8 @@ internal static class Guard
 
         if (after.Term == before.Term && before.VotedFor is { } vote && after.VotedFor != vote)
         {
-            throw new InvariantViolation(1, $"the vote in term {after.Term} changes from {vote} to {after.VotedFor?.Name ?? "none"}", state());
+            throw new InvariantViolation(
+                1, $"the vote in term {after.Term} changes from {vote} to {after.VotedFor?.Name ?? "none"}", state());
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>A term of office (§5.1): counted from 1; 0 stands before every election.</summary>
+/// <summary>A Raft term (§5.1). Terms count from 1; 0 precedes the first term.</summary>
 public readonly record struct Term(long Value) : IComparable<Term>
 {
     public static readonly Term Zero = new(0);
@@ -17,7 +17,7 @@ public readonly record struct Term(long Value) : IComparable<Term>
     public override string ToString() => Value.ToString();
 }
 
-/// <summary>A position in the log: the first entry is 1; 0 stands before it.</summary>
+/// <summary>A position in the log. The first entry is at 1; 0 is the position before it.</summary>
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static readonly LogIndex Zero = new(0);
@@ -38,7 +38,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 }
 
 /// <summary>
-/// One entry and no other: two entries with the same term and index are the same entry (log matching, §5.3).
+/// Identifies an entry: two entries with the same term and index are the same entry (log matching, §5.3).
 /// Ordered as §5.4.1 compares logs: by term, then by index.
 /// </summary>
 public readonly record struct EntryId(Term Term, LogIndex Index) : IComparable<EntryId>

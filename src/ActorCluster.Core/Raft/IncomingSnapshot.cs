@@ -1,24 +1,27 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// A snapshot that is on its way to this member, one piece after another. It outlives roles and terms, so that the next leader goes on where the last one
-/// stopped if it has the same file; a restart of the process begins anew.
+/// Tracks a snapshot that this member is receiving chunk by chunk. It survives changes of role and term, so a new leader with the same file
+/// can resume the transfer. After a process restart the transfer starts over.
 /// </summary>
-/// <param name="snapshot">Which one.</param>
+/// <param name="snapshot">The snapshot being received.</param>
 internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
 {
     public SnapshotInfo Snapshot => snapshot;
 
-    /// <summary>The term in which a leader last offered it.</summary>
+    /// <summary>The term in which a leader last offered this snapshot.</summary>
     public Term OfferedIn { get; set; }
 
-    /// <summary>The shell has everything before it.</summary>
+    /// <summary>The offset of the next chunk. The caller has all bytes before this offset.</summary>
     public long Next { get; private set; }
 
-    /// <summary>Whether the shell has all of it and is looking at its checksum.</summary>
+    /// <summary>Whether the caller has the whole file and is verifying its checksum.</summary>
     public bool IsAllHere => Next == snapshot.Size;
 
-    /// <summary>The first and the last piece are never skipped: they make the shell begin and check the file.</summary>
+    /// <summary>
+    /// Skips bytes that the caller already has. The first and the last chunk are never skipped, because they make the caller create and
+    /// verify the file.
+    /// </summary>
     public void Skip(Input.SnapshotSkipped skipped)
     {
         if (Next > 0 && snapshot.IsSameFile(skipped.Snapshot))
@@ -27,7 +30,7 @@ internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
         }
     }
 
-    /// <summary>Takes a piece; null where it is not the one that comes next.</summary>
+    /// <summary>Accepts a chunk and returns the request to store it; null if it is not the next chunk.</summary>
     public StoreChunk? Take(SnapshotChunk chunk)
     {
         if (chunk.Offset != Next || chunk.Data.Length == 0 || chunk.Data.Length > snapshot.Size - Next)

@@ -1,59 +1,66 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>What becomes of a message after a look at its sender's identity.</summary>
+/// <summary>How to handle a message, based on its sender's identity.</summary>
 internal enum IdentityVerdict
 {
-    /// <summary>It is heard.</summary>
+    /// <summary>Process the message.</summary>
     Hear,
 
-    /// <summary>Its sender is met for the first time at this start, which is written first.</summary>
+    /// <summary>This start of the sender is new to this member. Record the start, then process the message.</summary>
     Meet,
 
-    /// <summary>Its sender has started several times since it was last met: it must name these starts before it is heard.</summary>
+    /// <summary>
+    /// The sender has started several times since it was last seen. It must list those starts before its messages are processed.
+    /// </summary>
     Ask,
 
-    /// <summary>It is not heard, and its sender is told why.</summary>
+    /// <summary>Reject the message and tell the sender why.</summary>
     Refuse,
 }
 
 /// <summary>
-/// Who a member is by its journal, and whom of the others it has met: the fold over <see cref="JournalEvent.Started"/>, <see cref="JournalEvent.BelongsTo"/> and
-/// <see cref="JournalEvent.PeerStarted"/>. What it is for: a vote or an acknowledgement is worth nothing where the data that it rests on are not what they were.
+/// A member's own identity and the identities of the peers it has seen, built from its <see cref="JournalEvent.Started"/>,
+/// <see cref="JournalEvent.BelongsTo"/> and <see cref="JournalEvent.PeerStarted"/> events. Members check identities because a vote or an
+/// acknowledgement is worthless if the data behind it has been lost or replaced.
 /// <para>
-/// Each start of a member adds one to a chain of nonces in its journal. Whoever has met start 5 hears of start 7 only from data whose chain has that very start 5 in
-/// it. For example: data are copied after start 4, go on to 5 and are lost, and the copy is started in their place. It calls that start 5 too, with another nonce; and its
-/// starts 6 and 7 know nothing of the right 5. Everybody who has met the right 5 refuses all of them.
+/// Each start of a member adds a nonce to a chain in its journal. A peer that has seen start 5 accepts start 7 only if the chain contains
+/// that same start 5. For example, a member's data is copied after start 4. The member starts a fifth time and loses its data, and the copy
+/// is started instead. The copy also calls that start 5, but with a different nonce, so the chains of its starts 6 and 7 lack the real
+/// start 5. Every peer that has seen the real start 5 rejects all three starts.
 /// </para>
 /// <para>
-/// What no protocol can see: a copy that is put in the place of the data, where of what was promised since it was made nobody knows who is there to be asked. A copy that was made
-/// in the middle of a start, and brought back before another one was met, is told from the right data only by a leader whose term lasts, and which had counted what the
-/// copy lacks.
+/// No protocol can detect a restored copy if no reachable member knows of the promises made since the copy was taken. If a copy was taken
+/// while the member was running and is restored before any peer has seen a later start, only a leader can detect it. That leader must have
+/// counted entries that the copy lacks, and must still be in the same term.
 /// </para>
 /// </summary>
 public sealed class KnownPeers
 {
-    /// <summary>So many of its last starts a member can name. Who has not met it for longer believes it.</summary>
+    /// <summary>
+    /// How many of its latest starts a member can list. A peer that last saw an earlier start accepts the member without checking the
+    /// chain.
+    /// </summary>
     internal const int NamedStarts = 100;
 
     private readonly Dictionary<ulong, JournalEvent.PeerStarted> _peers = [];
     private readonly List<Boot> _starts = [];
 
-    /// <summary>The data in this journal; all zeros before the first start that is written in it.</summary>
+    /// <summary>This journal's data ID; all zeros until the first start is recorded.</summary>
     public Guid DataId { get; private set; }
 
-    /// <summary>The cluster that the data belong to; 0 where the journal does not say.</summary>
+    /// <summary>The ID of the cluster that the data belongs to; 0 if the journal does not record one.</summary>
     public ulong ClusterId { get; private set; }
 
-    /// <summary>The last start; the default where none is written.</summary>
+    /// <summary>The latest start; the default if none is recorded.</summary>
     public Boot Boot => _starts.Count == 0 ? default : _starts[^1];
 
-    /// <summary>The nonce of the start before the last; 0 where there is none.</summary>
+    /// <summary>The nonce of the start before the latest; 0 if there is none.</summary>
     internal ulong Before => _starts.Count < 2 ? 0 : _starts[^2].Nonce;
 
-    /// <summary>The nonces of the last starts, the last one at the end.</summary>
+    /// <summary>The nonces of the latest starts, oldest first.</summary>
     internal IReadOnlyList<ulong> Nonces => [.. _starts.Select(start => start.Nonce)];
 
-    /// <summary>Events that say all of it again.</summary>
+    /// <summary>Events that rebuild this state when they are replayed.</summary>
     public IReadOnlyList<JournalEvent> Events =>
     [
         .. _starts.Select(start => new JournalEvent.Started(DataId, start)),
@@ -61,22 +68,25 @@ public sealed class KnownPeers
         .. _peers.Values.OrderBy(peer => peer.MemberId),
     ];
 
-    /// <summary>The event of the next start.</summary>
-    /// <param name="dataId">The data's id, should the journal not say it yet.</param>
-    /// <param name="nonce">Drawn for this start.</param>
-    public JournalEvent.Started Start(Guid dataId, ulong nonce) => new(DataId == Guid.Empty ? dataId : DataId, new Boot(Boot.Count + 1, nonce));
+    /// <summary>Creates the event for the next start.</summary>
+    /// <param name="dataId">The data ID to use if the journal has none yet.</param>
+    /// <param name="nonce">A random number for this start.</param>
+    public JournalEvent.Started Start(Guid dataId, ulong nonce) =>
+        new(DataId == Guid.Empty ? dataId : DataId, new Boot(Boot.Count + 1, nonce));
 
-    /// <summary>As whom the member of an id speaks with these data; the default where they were never started.</summary>
-    public MemberIdentity IdentityOf(ulong memberId) => DataId == Guid.Empty ? default : new MemberIdentity(ClusterId, memberId, DataId, Boot, Before);
+    /// <summary>The identity of the given member when it runs with this data; the default if no start is recorded.</summary>
+    public MemberIdentity IdentityOf(ulong memberId) =>
+        DataId == Guid.Empty ? default : new MemberIdentity(ClusterId, memberId, DataId, Boot, Before);
 
-    /// <summary>The data of a member as it was last met; all zeros where it was not.</summary>
+    /// <summary>The data ID with which a peer was last seen; all zeros if it has not been seen.</summary>
     public Guid DataOf(ulong memberId) => _peers.TryGetValue(memberId, out var known) ? known.DataId : Guid.Empty;
 
     public override string ToString() =>
-        $"cluster {ClusterId:x16}, data {DataId:n}, {Boot}, has met {string.Join(", ", _peers.Values.OrderBy(peer => peer.Name).Select(peer => $"{peer.Name} at its {peer.Boot}"))}";
+        $"cluster {ClusterId:x16}, data {DataId:n}, {Boot}, has met "
+        + $"{string.Join(", ", _peers.Values.OrderBy(peer => peer.Name).Select(peer => $"{peer.Name} at its {peer.Boot}"))}";
 
-    /// <summary>Takes the journal's next event that is about this.</summary>
-    /// <exception cref="InvariantViolation">The data would come to have another name.</exception>
+    /// <summary>Applies the journal's next identity event.</summary>
+    /// <exception cref="InvariantViolation">The event would change the data ID.</exception>
     public void Apply(JournalEvent journalEvent)
     {
         switch (journalEvent)
@@ -95,7 +105,10 @@ public sealed class KnownPeers
         }
     }
 
-    /// <summary>Takes events that say all of it again; where there are none the version that wrote the journal did not know of it.</summary>
+    /// <summary>
+    /// Restores the state from a saved copy of <see cref="Events"/>. An empty list changes nothing: it comes from a version that did not
+    /// track identities.
+    /// </summary>
     internal void Become(IReadOnlyList<JournalEvent> events)
     {
         if (events.Count == 0)
@@ -130,18 +143,17 @@ public sealed class KnownPeers
         }
     }
 
-    /// <summary>What is known of a member with an id; the default where it was not met.</summary>
+    /// <summary>The identity with which a peer was last seen; the default if it has not been seen.</summary>
     internal MemberIdentity Known(ulong memberId) =>
         _peers.TryGetValue(memberId, out var known) ? new MemberIdentity(ClusterId, memberId, known.DataId, known.Boot) : default;
 
-    /// <summary>What becomes of a message.</summary>
+    /// <summary>Checks a sender's identity and decides how to handle its message.</summary>
     internal (IdentityVerdict Verdict, RefusalReason Reason) Judge(NodeId from, in MemberIdentity identity, Configuration configuration)
     {
         if (ClusterId != 0 && identity.ClusterId != 0 && identity.ClusterId != ClusterId)
         {
             return (IdentityVerdict.Refuse, RefusalReason.OtherCluster);
         }
-
 
         if (configuration.Find(from) is { } info && info.Id == identity.MemberId && info.DataId != Guid.Empty)
         {
@@ -180,9 +192,12 @@ public sealed class KnownPeers
         };
     }
 
-    /// <summary>Whether the starts that a member names have in them the one at which it was last met.</summary>
-    /// <param name="identity">The member's.</param>
-    /// <param name="nonces">Of its last starts; the last is the identity's.</param>
+    /// <summary>
+    /// Whether the starts that a peer lists include the start at which it was last seen. Also true if that start is older than the whole
+    /// list, or if the peer has not been seen with this data ID.
+    /// </summary>
+    /// <param name="identity">The peer's identity.</param>
+    /// <param name="nonces">The nonces of the peer's latest starts. The last one must be the identity's nonce.</param>
     internal bool Follows(in MemberIdentity identity, IReadOnlyList<ulong> nonces)
     {
         if (nonces.Count == 0 || nonces[^1] != identity.Boot.Nonce)
