@@ -1,17 +1,18 @@
 namespace ActorCluster.Core.Raft;
 
-/// <content>What a leader knows of its members' data.</content>
+/// <content>The leader's checks of its members' data.</content>
 public sealed partial class Leader
 {
     private protected override void Restarted(NodeId peer) => Find(peer)?.Restarted();
 
     /// <summary>
-    /// Whether a member says that its log lacks what it had acknowledged to this very leader at an earlier start: its data are a copy that was made before that. Nothing of it
-    /// counts any more, and it is told. For example: n2 acknowledged all through 9, is started again and refuses 7 for lack of the entry before.
+    /// Whether a peer's log lacks entries that the peer acknowledged to this leader before a restart. If so, the peer runs on an older copy
+    /// of its data: the leader no longer counts its replies and sends it a refusal. For example, n2 acknowledges everything through index
+    /// 9, restarts, and then rejects entry 7 because it lacks entry 6.
     /// </summary>
     private bool HasLost(Progress peer, AppendReply reply)
     {
-        // An answer to a message of an earlier term names no index.
+        // A reply to a request of an earlier term has a match index of zero, which says nothing about the log.
         if (!reply.Accepted && reply.Match > LogIndex.Zero && reply.Match <= peer.Promised)
         {
             peer.HasLost = true;
@@ -25,9 +26,12 @@ public sealed partial class Leader
         return peer.HasLost;
     }
 
-    /// <summary>A learner gets its vote together with the data that it has caught up with.</summary>
-    private ConfigurationChange WithData(ConfigurationChange change) =>
-        change is ConfigurationChange.Promote { DataId: var data } promote && data == Guid.Empty && Member.Configuration.Find(promote.Name) is { } learner
+    /// <summary>
+    /// Adds the learner's data ID to a promotion that has none, so that the vote is tied to the data with which the learner caught up.
+    /// </summary>
+    private ConfigurationChange WithDataId(ConfigurationChange change) =>
+        change is ConfigurationChange.Promote { DataId: var data } promote && data == Guid.Empty
+        && Member.Configuration.Find(promote.Name) is { } learner
             ? promote with { DataId = Member.Identities.All.DataOf(learner.Id) }
             : change;
 }

@@ -3,41 +3,45 @@ using static ActorCluster.Core.Raft.ConfigurationChange;
 namespace ActorCluster.Core.Raft;
 
 /// <content>
-/// Changes of the members (§6, thesis chapter 4). The last configuration in the log counts from the moment it is appended, committed or not. One change at a
-/// time: each begins only once the one before, and this term's own first entry, is committed.
+/// Membership changes (§6, thesis chapter 4). The latest configuration in the log takes effect as soon as it is appended, committed or not.
+/// Changes run one at a time: a change starts only after the previous change and the first entry of this term are committed.
 /// </content>
 public sealed partial class Leader
 {
-    /// <summary>A learner whose log is this much shorter has not caught up, nor has one that lacks a tenth of it.</summary>
-    private const long MaxLagOfPromoted = 1000;
+    /// <summary>A learner has not caught up if it lacks more than this many entries, or more than a tenth of the log.</summary>
+    private const long MaxPromotionLagEntries = 1000;
 
-    private long? _changing;
+    private long? _changeRequestId;
 
     private protected override Role Change(Input.ConfigurationProposed proposed)
     {
-        var (next, refusal, text) = Begin(proposed.Change);
+        var (next, refusal, text) = PlanChange(proposed.Change);
         if (next is null)
         {
             Outputs.Decide(new ChangeDecision(proposed.RequestId, ChangeOutcome.Refused, refusal, text));
             return this;
         }
 
-        _changing = proposed.RequestId;
+        _changeRequestId = proposed.RequestId;
         AppendConfiguration(next);
         return this;
     }
 
-    /// <summary>A learner that was added to vote gets its vote as soon as it has caught up; a change that cannot begin now begins with a later answer of its.</summary>
+    /// <summary>
+    /// Promotes a learner that was added as a future voter, as soon as it has caught up. If the change cannot start now, a later reply from
+    /// the learner triggers another attempt.
+    /// </summary>
     private void PromoteIfDue(NodeId learner)
     {
-        var now = Member.Configuration;
-        if (now.Learners.Count > 0 && now.IsLearner(learner) && now.Find(learner)!.IsToVote && Begin(new Promote(learner)).Next is { } next)
+        var configuration = Member.Configuration;
+        if (configuration.Learners.Count > 0 && configuration.IsLearner(learner) && configuration.Find(learner)!.IsToVote
+            && PlanChange(new Promote(learner)).Next is { } next)
         {
             AppendConfiguration(next);
         }
     }
 
-    private (Configuration? Next, ChangeRefusal? Refusal, string Text) Begin(ConfigurationChange change)
+    private (Configuration? Next, ChangeRefusal? Refusal, string Text) PlanChange(ConfigurationChange change)
     {
         if (_successor is not null)
         {
@@ -59,21 +63,22 @@ public sealed partial class Leader
             return (null, ChangeRefusal.NotCaughtUp, why);
         }
 
-        var begun = MembershipRules.Next(Member.Configuration, WithData(change));
-        if (begun.Next is { IsJoint: true } joint && !MembershipRules.EndOf(joint).IsQuorum(IsHeardLately))
+        var planned = MembershipRules.Next(Member.Configuration, WithDataId(change));
+        if (planned.Next is { IsJoint: true } joint && !MembershipRules.EndOf(joint).IsQuorum(HasRepliedRecently))
         {
-            var silent = joint.Voters.Where(voter => !IsHeardLately(voter));
-            return (null, ChangeRefusal.QuorumAtRisk, $"of {string.Join(",", joint.Voters)} too few would be left to decide: {string.Join(", ", silent)} cannot be reached");
+            var silent = joint.Voters.Where(voter => !HasRepliedRecently(voter));
+            return (null, ChangeRefusal.QuorumAtRisk,
+                $"of {string.Join(",", joint.Voters)} too few would be left to decide: {string.Join(", ", silent)} cannot be reached");
         }
 
-        return begun;
+        return planned;
     }
 
-    private bool IsHeardLately(NodeId node) => node == Self || Find(node) is { HasBeenHeard: true } peer && !peer.IsSilent;
+    private bool HasRepliedRecently(NodeId node) => node == Self || Find(node) is { HasBeenHeard: true } peer && !peer.IsSilent;
 
     private string? WhyNotCaughtUp(NodeId learner)
     {
-        if (!IsHeardLately(learner))
+        if (!HasRepliedRecently(learner))
         {
             return $"{learner} cannot be reached";
         }
@@ -81,8 +86,8 @@ public sealed partial class Leader
         var match = Find(learner)!.Match;
         var last = Log.Last.Index;
 
-        // It must know that it is a member: before that it does not vote (rule of newcomers, see Member).
-        return match < Log.ConfigurationIndex || last - match > Math.Min(MaxLagOfPromoted, last.Value / 10)
+        // The learner must have the configuration entry: it does not vote until its log lists it as a member (see Member.IsNewcomer).
+        return match < Log.ConfigurationIndex || last - match > Math.Min(MaxPromotionLagEntries, last.Value / 10)
             ? $"{learner} has not caught up: it has {match} of {last} entries"
             : null;
     }
@@ -93,12 +98,13 @@ public sealed partial class Leader
         MemberInfo[] added = [.. next.Members.Where(member => member.Name != Self && Find(member.Name) is null)];
         if (added.Length > 0)
         {
-            // What an earlier member of that name may still have to say is of earlier rounds.
+            // Start a new round, so that late replies from an earlier member with the same name can be recognized by their older round.
             _reads.Renew();
-            _peers = [.. _peers, .. added.Select(ProgressOf)];
+            _peers = [.. _peers, .. added.Select(NewProgress)];
         }
 
-        // Those that go stay among the peers until that is committed: they get the entry that says so; what they answer counts for nothing.
+        // Removed members stay in _peers until their removal is committed, so they receive this entry. Their replies count toward no quorum
+        // of a configuration that omits them.
         Append([entry]);
         foreach (var peer in _peers)
         {
@@ -110,8 +116,9 @@ public sealed partial class Leader
     }
 
     /// <summary>
-    /// Goes on with the change that is under way, if one is: after the joint configuration the new one, by itself; after the new one it is over. A leader that was elected
-    /// in between does the same with what it found in its log.
+    /// Continues the membership change in progress, if any. Once the joint configuration is committed, the leader appends the new
+    /// configuration. Once the new one is committed, the change is complete. A leader that was elected during a change continues it from
+    /// its log in the same way.
     /// </summary>
     private void AdvanceChange()
     {
@@ -130,13 +137,13 @@ public sealed partial class Leader
             return;
         }
 
-        if (_changing is { } requestId)
+        if (_changeRequestId is { } requestId)
         {
             Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Done, null, ""));
         }
 
-        _changing = null;
-        // The last word to those that are gone: their removal is committed. One that misses it is told once it asks for votes.
+        _changeRequestId = null;
+        // A final request tells removed members that their removal is committed. A member that misses it is told when it asks for votes.
         if (Array.TrueForAll(_peers, IsMember))
         {
             return;
@@ -153,10 +160,11 @@ public sealed partial class Leader
     private bool IsMember(Progress peer) => Member.Configuration.Find(peer.Peer) is not null;
 
     /// <summary>
-    /// A leader that is no voter any more leads until that is committed (§6), and not longer: it says so to everybody, and asks the one whose log is nearest to its own to take
-    /// over. It relies on no promise any more, so that none that was given until now keeps that one from it.
+    /// Steps down if this member is no longer a voter and that change is committed (§6). The leader first sends the commit index to all
+    /// peers and asks the most up-to-date voter to take over. It no longer relies on its lease, so lease promises given until now do not
+    /// block that election.
     /// </summary>
-    private Role RetireIfRemoved()
+    private Role StepDownIfRemoved()
     {
         if (Log.ConfigurationIndex > Member.Commit || Member.Configuration.IsVoter(Self) || Member.Commit < _termStart)
         {
@@ -168,7 +176,7 @@ public sealed partial class Leader
             SendEmpty(peer);
         }
 
-        if (Nearest() is { } next)
+        if (MostUpToDateVoter() is { } next)
         {
             Outputs.Send(next.Peer, new TimeoutNow(Term, Member.Time.Clock.Stamp));
         }

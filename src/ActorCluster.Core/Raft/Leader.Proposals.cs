@@ -1,19 +1,20 @@
 namespace ActorCluster.Core.Raft;
 
 /// <content>
-/// What it takes from clients, and how much of it. A leader whose followers are slow to answer, or silent while it has not noticed yet, goes on appending; so that its
-/// memory does not grow with that, it refuses what is above a limit.
+/// Accepts client commands, up to a limit. A leader keeps appending while its followers are slow, or are down and it has not noticed yet.
+/// To bound its memory, it refuses commands that would exceed the limit on uncommitted bytes.
 /// </content>
 public sealed partial class Leader
 {
     private long _uncommittedBytes;
 
     /// <summary>
-    /// Whether a command could be appended after others that wait for it already. Something is always taken where nothing else is on its way, however large it is.
-    /// For example: of 100 bytes 60 are not committed yet, and 30 wait; one of 10 still has its place, one of 11 has not.
+    /// Whether a command fits under the limit on uncommitted bytes, after the commands that are already waiting. A command of any size fits
+    /// if nothing else is uncommitted or waiting. For example, with a limit of 100 bytes, 60 uncommitted and 30 waiting, a command of 10
+    /// bytes fits and one of 11 does not.
     /// </summary>
-    /// <param name="waiting">The bytes of those that wait.</param>
-    /// <param name="command">The command's bytes.</param>
+    /// <param name="waiting">The total size of the waiting commands, in bytes.</param>
+    /// <param name="command">The size of the command, in bytes.</param>
     public bool HasRoomFor(long waiting, int command)
     {
         var before = _uncommittedBytes + waiting;
@@ -22,7 +23,7 @@ public sealed partial class Leader
 
     private protected override Role Propose(Input.Proposed proposed)
     {
-        // Whoever is about to take over has this log as it is: nothing is added to it any more.
+        // The successor needs the whole log to take over, so the leader appends no commands during a leadership transfer.
         if (_successor is not null)
         {
             return this;
@@ -51,8 +52,11 @@ public sealed partial class Leader
         return this;
     }
 
-    /// <summary>What is committed now does not count any more. What earlier terms left never did: nobody could refuse it.</summary>
-    private void Free(LogIndex committed)
+    /// <summary>
+    /// Subtracts newly committed entries from the uncommitted bytes. Entries of earlier terms were never counted, because this leader could
+    /// not refuse them.
+    /// </summary>
+    private void ReleaseCommitted(LogIndex committed)
     {
         for (var index = Member.Commit < _termStart ? _termStart : Member.Commit.Next; index <= committed; index = index.Next)
         {

@@ -1,9 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
-/// <content>What goes out to the members: entries, words without entries, and snapshots to those whose next entries are gone (§5.3, §7).</content>
+/// <content>Sends entries and heartbeats to the peers, and snapshots to peers whose next entries have been compacted (§5.3, §7).</content>
 public sealed partial class Leader
 {
-    private void TakeReply(NodeId from, SnapshotReply reply)
+    private void HandleReply(NodeId from, SnapshotReply reply)
     {
         if (Find(from) is not { } peer)
         {
@@ -13,7 +13,8 @@ public sealed partial class Leader
         peer.Heard();
         if (reply.IsComplete && peer.SinceRound > 0)
         {
-            // An earlier member of that name may have said it: it carries no round. What the member holds it says in its answer to an append.
+            // A snapshot reply carries no round, so it may come from an earlier member with the same name. The leader therefore sends an
+            // empty append request and takes the match index from the reply to that.
             if (peer.SaysItStored(reply.Snapshot))
             {
                 SendEmpty(peer);
@@ -21,7 +22,8 @@ public sealed partial class Leader
         }
         else if (reply.IsComplete)
         {
-            // It may be one that an earlier leader sent, of more than this one knows to be committed yet; its log holds it then (§5.4.3).
+            // The snapshot may come from an earlier leader and reach beyond this leader's commit index. In that case this leader's log must
+            // contain the snapshot's last entry (§5.4.3).
             var last = reply.Snapshot.Last;
             if (last.Index > Member.Commit && !Log.Holds(last))
             {
@@ -42,7 +44,7 @@ public sealed partial class Leader
 
     private void Replicate(Progress peer)
     {
-        BeginTransferIfBehind(peer);
+        BeginSnapshotIfBehind(peer);
         while (peer.MaySendEntries && peer.Next <= Log.Last.Index)
         {
             if (peer.Next > Member.Commit)
@@ -57,15 +59,17 @@ public sealed partial class Leader
                 return;
             }
 
-            SendTo(peer, bytes < Member.Options.MaxAppendBytes ? RequestAfter(peer.Next.Previous, bytes, Entry.Overhead) : RequestAfter(peer.Next.Previous));
+            SendTo(peer, bytes < Member.Options.MaxAppendBytes
+                ? RequestAfter(peer.Next.Previous, bytes, Entry.Overhead)
+                : RequestAfter(peer.Next.Previous));
         }
     }
 
-    /// <summary>One request object serves every member that is at the same place, which is the rule.</summary>
+    /// <summary>Reuses one request object for all peers at the same log position, which is the usual case.</summary>
     private AppendRequest RequestAfter(LogIndex previous)
     {
-        if (_lastRequest is not { } same || same.Previous.Index != previous || same.Entries[^1].Index != Log.Last.Index
-            || same.Commit != Member.Commit || same.Round != _reads.Round)
+        if (_lastRequest is not { } cached || cached.Previous.Index != previous || cached.Entries[^1].Index != Log.Last.Index
+            || cached.Commit != Member.Commit || cached.Round != _reads.Round)
         {
             _lastRequest = RequestAfter(previous, Member.Options.MaxAppendBytes, bytesOfEntry: 0);
         }
@@ -77,17 +81,19 @@ public sealed partial class Leader
         new(Term, Log.IdAt(previous), Log.EntriesAfter(previous, maxBytes, bytesOfEntry), Member.Commit, _reads.Round);
 
     /// <summary>
-    /// A heartbeat, a probe, a word about the commit index, a round for reads: all the same message. A member that is being sent a snapshot is asked whether it has
-    /// what the log begins with.
+    /// Sends an append request without entries. This one message serves as a heartbeat, a probe, a commit index update and a confirmation
+    /// round for reads. If the peer is receiving a snapshot, the request asks whether the peer has the log's base entry.
     /// </summary>
     private void SendEmpty(Progress peer)
     {
-        BeginTransferIfBehind(peer);
+        BeginSnapshotIfBehind(peer);
         var previous = peer.Transfer is null ? Log.IdAt(peer.Next.Previous) : Log.Base;
         SendTo(peer, new AppendRequest(Term, previous, [], Member.Commit, _reads.Round));
     }
 
-    /// <summary>A word to everybody who was heard lately. The others get it with their next heartbeat.</summary>
+    /// <summary>
+    /// Sends an empty request to every peer that has replied recently. The other peers get the same information with their next heartbeat.
+    /// </summary>
     private void SendEmptyToAll()
     {
         foreach (var peer in _peers)
@@ -99,18 +105,18 @@ public sealed partial class Leader
         }
     }
 
-    /// <summary>What the member needs next is compacted away: it gets the newest snapshot first (§7).</summary>
-    private void BeginTransferIfBehind(Progress peer)
+    /// <summary>Starts sending the newest snapshot if the peer's next entry has been compacted (§7).</summary>
+    private void BeginSnapshotIfBehind(Progress peer)
     {
         if (peer.Transfer is null && peer.Next <= Log.Base.Index)
         {
-            peer.Begin(Newest());
+            peer.Begin(NewestSnapshot());
         }
     }
 
     /// <summary>
-    /// The next piece of the snapshot, once it is due and only to a member that was heard lately. Where several in a row found no answer, a newer snapshot takes the
-    /// place of the one that was begun: its file may be gone.
+    /// Sends the next snapshot chunk if one is due and the peer has replied recently. If several chunks in a row got no reply, the transfer
+    /// switches to a newer snapshot, because the file of the old one may have been deleted.
     /// </summary>
     private void SendChunk(Progress peer)
     {
@@ -119,7 +125,7 @@ public sealed partial class Leader
             return;
         }
 
-        if (transfer.MayBeReplaced && Newest() is { } newest && newest != transfer.Snapshot)
+        if (transfer.MayBeReplaced && NewestSnapshot() is { } newest && newest != transfer.Snapshot)
         {
             transfer = peer.Begin(newest);
         }
@@ -135,11 +141,11 @@ public sealed partial class Leader
         peer.Sent(chunk);
     }
 
-    private SnapshotInfo Newest() => Member.Newest ?? throw Member.Broken(12, "a log that was compacted has no snapshot");
+    private SnapshotInfo NewestSnapshot() => Member.Newest ?? throw Member.Broken(12, "a log that was compacted has no snapshot");
 
     private void SendTo(Progress peer, AppendRequest request)
     {
-        var stamps = _lease.Stamps(peer.Stamps, _successor is not null, VouchesForEarlierTerms);
+        var stamps = _lease.Stamps(peer.Stamps, _successor is not null, HasCommittedInTerm);
         Outputs.Send(peer.Peer, request.Stamps == stamps ? request : request with { Stamps = stamps });
         peer.Sent(request);
     }

@@ -1,14 +1,14 @@
 namespace ActorCluster.Core.Raft;
 
-/// <content>Hands its part over (thesis §3.10): to whom it is told, or to the follower whose log is nearest to its own.</content>
+/// <content>Leadership transfer (thesis §3.10), to a named voter or else to the most up-to-date one.</content>
 public sealed partial class Leader
 {
     private Progress? _successor;
     private int _transferTicks;
     private int _flushTicks;
-    private Progress? _rather;
+    private Progress? _preferredLeader;
     private int _calmTicks;
-    private LogIndex _committedBefore;
+    private LogIndex _commitAtLastCheck;
 
     /// <inheritdoc/>
     public override NodeId? TransferringTo => _successor?.Peer;
@@ -21,7 +21,7 @@ public sealed partial class Leader
         {
             if (_successor is null)
             {
-                var calm = _rather is null ? int.MaxValue : Member.Options.CalmTicks - _calmTicks;
+                var calm = _preferredLeader is null ? int.MaxValue : Member.Options.CalmTicks - _calmTicks;
                 return IsFlushing ? Math.Min(Member.Options.MaxFlushStallTicks - _flushTicks, calm) : calm;
             }
 
@@ -37,20 +37,21 @@ public sealed partial class Leader
             return this;
         }
 
-        _successor = to is { } named && Member.Configuration.Voters.Contains(named) ? Find(named) : to is null ? Nearest() : null;
+        _successor = to is { } named && Member.Configuration.Voters.Contains(named) ? Find(named) : to is null ? MostUpToDateVoter() : null;
         _transferTicks = 0;
-        AskSuccessor();
+        SendTimeoutNowIfCaughtUp();
         return this;
     }
 
-    /// <summary>The follower whose log is nearest to this one, of those that were heard lately.</summary>
-    private Progress? Nearest() =>
+    /// <summary>The voter with the highest match index among those that have replied recently. Priority breaks ties.</summary>
+    private Progress? MostUpToDateVoter() =>
         _peers.Where(peer => Member.Configuration.Voters.Contains(peer.Peer) && !peer.IsSilent)
             .OrderByDescending(peer => peer.Match.Value).ThenByDescending(peer => Member.Options.PriorityOf(peer.Peer)).FirstOrDefault();
 
     /// <summary>
-    /// Asks again with each heartbeat; gives up after the time in which an election is over. A leader whose disk stalls begins by itself, again and again while it does: the others
-    /// hold what it has appended, and can go on without it. Where its flush ends meanwhile this is a hand-over like any other.
+    /// Advances a leadership transfer by one tick: repeats the request to the successor at each heartbeat, and gives up after the minimum
+    /// election timeout. A leader whose disk stalls starts a transfer by itself, and keeps retrying while the stall lasts, because the
+    /// followers have its entries and can continue without it. If the flush completes meanwhile, the transfer continues like any other.
     /// </summary>
     private void TransferTick()
     {
@@ -59,19 +60,19 @@ public sealed partial class Leader
         var isCalm = _calmTicks >= Member.Options.CalmTicks;
         if (Member.Options.Priorities.Count > 0 && (_calmTicks % Member.Options.HeartbeatTicks == 0 || isCalm))
         {
-            LookForRather();
+            FindPreferredLeader();
         }
 
         if (_successor is null)
         {
-            isCalm = isCalm && _rather is not null && _calmTicks > 0;
+            isCalm = isCalm && _preferredLeader is not null && _calmTicks > 0;
             if (!isCalm && _flushTicks < Member.Options.MaxFlushStallTicks)
             {
                 return;
             }
 
             (_flushTicks, _calmTicks) = (0, 0);
-            Transfer(isCalm ? _rather!.Peer : null);
+            Transfer(isCalm ? _preferredLeader!.Peer : null);
             return;
         }
 
@@ -83,28 +84,31 @@ public sealed partial class Leader
         }
         else if (_transferTicks % Member.Options.HeartbeatTicks == 0)
         {
-            AskSuccessor();
+            SendTimeoutNowIfCaughtUp();
         }
     }
 
     /// <summary>
-    /// A voter that is to lead rather than this member: it gets the part once it has answered all the time and never lacked what was committed a heartbeat before, for so
-    /// long that it is surely well. Whoever comes and goes does not move the leadership to and fro.
+    /// Looks for a voter with a higher priority than this member. That voter becomes the successor only after it has kept up for
+    /// <see cref="RaftOptions.CalmTicks"/> without a break: it kept replying, and always had the entries that were committed a heartbeat
+    /// earlier. The wait keeps an unstable member from moving leadership back and forth.
     /// </summary>
-    private void LookForRather()
+    private void FindPreferredLeader()
     {
-        var best = _peers.Where(peer => Member.IsRather(peer.Peer) && Member.Configuration.IsVoter(peer.Peer) && !peer.IsSilent && peer.Match >= _committedBefore)
+        var best = _peers
+            .Where(peer => Member.IsRather(peer.Peer) && Member.Configuration.IsVoter(peer.Peer)
+                && !peer.IsSilent && peer.Match >= _commitAtLastCheck)
             .MaxBy(peer => Member.Options.PriorityOf(peer.Peer));
-        if (best is null || best != _rather)
+        if (best is null || best != _preferredLeader)
         {
             _calmTicks = 0;
         }
 
-        (_rather, _committedBefore) = (best, Member.Commit);
+        (_preferredLeader, _commitAtLastCheck) = (best, Member.Commit);
     }
 
-    /// <summary>Once the successor holds all of this log it may stand, and wins.</summary>
-    private void AskSuccessor()
+    /// <summary>Tells the successor to start an election once it has the whole log, which it needs to win.</summary>
+    private void SendTimeoutNowIfCaughtUp()
     {
         if (_successor is not { } peer || peer.Match != Log.Last.Index)
         {

@@ -1,8 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// Takes proposals, replicates them, commits what a majority has persisted (§5.3, §5.4), confirms reads. Its own disk counts like any other member's: only once
-/// the journal says so, and in parallel with the others'.
+/// Accepts proposals, replicates them, commits the entries that a majority has persisted (§5.3, §5.4), and confirms reads. The leader
+/// writes to its own disk in parallel with the followers. Its copy counts like any other member's: only after the journal confirms the
+/// write.
 /// </summary>
 public sealed partial class Leader : Role
 {
@@ -30,14 +31,14 @@ public sealed partial class Leader : Role
         _peers =
         [
             .. member.Configuration.Members.Where(other => other.Name != member.Self)
-                .Select(ProgressOf),
+                .Select(NewProgress),
         ];
         _lease = new LeaderLease(member, node => Find(node)?.Stamps);
         _matchOf = node => node == Self ? _persisted : Find(node)?.Counted ?? LogIndex.Zero;
         _isHeard = node => node == Self || Find(node)?.SilentTicks <= Member.Options.MaxElectionTimeoutTicks;
     }
 
-    /// <summary>Itself.</summary>
+    /// <summary>Always this member.</summary>
     public override NodeId? KnownLeader => Self;
 
     public override int TicksUntilDue
@@ -56,18 +57,28 @@ public sealed partial class Leader : Role
 
     /// <inheritdoc/>
     public override Freshness? Freshness =>
-        VouchesForEarlierTerms && _lease.ConfirmedAt is var at && at != Instant.Never ? new Freshness(Member.Commit, at, Member.Time.Clock.Steady) : Member.Time.Freshness;
+        HasCommittedInTerm && _lease.ConfirmedAt is var at && at != Instant.Never
+            ? new Freshness(Member.Commit, at, Member.Time.Clock.Steady)
+            : Member.Time.Freshness;
 
-    /// <summary>The other members, each with the last entry of this log that it is known to have on its disk. Any thread may ask.</summary>
+    /// <summary>
+    /// The other members, each with the last index of this log that it is known to have persisted. Safe to read from any thread.
+    /// </summary>
     public IEnumerable<(NodeId Name, LogIndex Match)> Followers => _peers.Select(peer => (peer.Peer, peer.Match));
 
-    /// <summary>Only once something of this term is committed does the commit index cover all that earlier leaders acknowledged (thesis §6.4).</summary>
-    private bool VouchesForEarlierTerms => Member.Commit >= _termStart;
+    /// <summary>
+    /// Whether an entry of this term is committed. Only then does the commit index cover every entry that earlier leaders acknowledged
+    /// (thesis §6.4).
+    /// </summary>
+    private bool HasCommittedInTerm => Member.Commit >= _termStart;
 
-    /// <summary>A leader that had lost its quorum would have stepped down.</summary>
+    /// <summary>Always true, because a leader steps down when it loses its quorum.</summary>
     private protected override bool StandsByItsLeader => true;
 
-    /// <summary>Opens the term with an entry of its own: only with it can what earlier terms left be committed (§5.4.2, §8).</summary>
+    /// <summary>
+    /// Starts the term with a no-op entry. Entries of earlier terms can only be committed together with an entry of the current term
+    /// (§5.4.2, §8).
+    /// </summary>
     internal static Leader Open(Member member)
     {
         var leader = new Leader(member);
@@ -99,12 +110,12 @@ public sealed partial class Leader : Role
             }
 
             Replicate(peer);
-            TellCommit(peer);
+            SendCommitIndex(peer);
         }
 
         TransferTick();
 
-        // Without a quorum it may have been replaced already: better to say that there is no leader (thesis §6.2).
+        // Without a quorum this leader may already have been replaced, so it steps down and reports no leader (thesis §6.2).
         return Member.Configuration.IsQuorum(_isHeard) ? this : Follow(null);
     }
 
@@ -113,18 +124,18 @@ public sealed partial class Leader : Role
         switch (message)
         {
             case AppendReply reply:
-                TakeReply(from, reply);
-                return RetireIfRemoved();
+                HandleReply(from, reply);
+                return StepDownIfRemoved();
             case SnapshotReply reply:
-                TakeReply(from, reply);
-                return RetireIfRemoved();
+                HandleReply(from, reply);
+                return StepDownIfRemoved();
             case ReadIndexRequest read:
                 Read(new ReadIndexQueue.Waiting(from, read.ReadId), read.MayUseLease);
                 return this;
             case AppendRequest or SnapshotChunk:
                 throw Member.Broken(2, $"{Self} and {from} both lead term {Term}");
             case VoteRequest vote:
-                // In this term the vote is its own; in a higher one it stands by itself and does not answer.
+                // The leader has voted for itself in this term. A request of a higher term gets no reply while this member leads.
                 AnswerVote(from, vote);
                 return this;
             case PreVoteRequest preVote:
@@ -136,7 +147,7 @@ public sealed partial class Leader : Role
                 // Ignored: the election is won.
                 return this;
             case ReadIndexReply:
-                // Ignored: the follower that asked gave its reads up when it stood.
+                // Ignored: this member sent the request as a follower, and abandoned those reads when it became a candidate.
                 return this;
             default:
                 throw new ArgumentOutOfRangeException(nameof(message), message, "a message that no leader knows");
@@ -145,7 +156,7 @@ public sealed partial class Leader : Role
 
     private protected override Role Persisted(EntryId last)
     {
-        // Of an earlier term: it may name an entry that was rewritten since, and it could commit nothing anyway (§5.4.2).
+        // Ignored: an entry of an earlier term may have been overwritten since, and could not advance the commit index anyway (§5.4.2).
         if (last.Term != Term)
         {
             return this;
@@ -162,7 +173,7 @@ public sealed partial class Leader : Role
         }
 
         AdvanceCommit();
-        return RetireIfRemoved();
+        return StepDownIfRemoved();
     }
 
     private protected override Role Read(Input.ReadRequested read)
@@ -218,15 +229,18 @@ public sealed partial class Leader : Role
             Answer(read, null);
         }
 
-        if (_changing is { } requestId)
+        if (_changeRequestId is { } requestId)
         {
             Outputs.Decide(new ChangeDecision(requestId, ChangeOutcome.Unknown, null, ""));
         }
 
-        _changing = null;
+        _changeRequestId = null;
     }
 
-    /// <summary>By the lease where it holds. Where it does not, by a round: its requests ask for the lease, too.</summary>
+    /// <summary>
+    /// Answers a read from the lease if the read allows that and the lease is valid. Otherwise a quorum must confirm the read, normally in
+    /// a round of heartbeats. If the read allows the lease, those heartbeats also request the lease.
+    /// </summary>
     private void Read(ReadIndexQueue.Waiting read, bool mayUseLease)
     {
         if (mayUseLease)
@@ -234,7 +248,7 @@ public sealed partial class Leader : Role
             _lease.Want();
         }
 
-        if (mayUseLease && VouchesForEarlierTerms && _successor is null && _lease.Holds())
+        if (mayUseLease && HasCommittedInTerm && _successor is null && _lease.Holds())
         {
             Answer(read, Member.Commit, fromLease: true);
             if (_lease.IsToBeRenewed())
@@ -245,9 +259,9 @@ public sealed partial class Leader : Role
             return;
         }
 
-        // The asker knew no later term after its read began, and this member knows none now. If the two are a quorum, as among three,
-        // no later leader was elected before the read began: that is all a round would prove.
-        if (read.From != Self && !mayUseLease && VouchesForEarlierTerms && SpeakerCounts(read.From)
+        // The follower knew of no later term after its read began, and this member knows of none now. If the two form a quorum, as they do
+        // among three voters, no later leader was elected before the read began. A round of heartbeats would prove nothing more.
+        if (read.From != Self && !mayUseLease && HasCommittedInTerm && SpeakerCounts(read.From)
             && Find(read.From) is { HasLost: false, IsReplicating: true }
             && Member.Configuration.IsQuorum(node => node == Self || node == read.From))
         {
@@ -281,9 +295,9 @@ public sealed partial class Leader : Role
         }
     }
 
-    private void TakeReply(NodeId from, AppendReply reply)
+    private void HandleReply(NodeId from, AppendReply reply)
     {
-        // No member here, or an earlier one of that name; what it says counts for nothing.
+        // Ignored: the sender is not a member, is an earlier member with the same name, or has lost acknowledged entries.
         if (Find(from) is not { } peer || reply.Round < peer.SinceRound || HasLost(peer, reply))
         {
             return;
@@ -304,7 +318,7 @@ public sealed partial class Leader : Role
             Replicate(peer);
             if (peer == _successor)
             {
-                AskSuccessor();
+                SendTimeoutNowIfCaughtUp();
             }
 
             PromoteIfDue(from);
@@ -315,11 +329,13 @@ public sealed partial class Leader : Role
         }
 
         AdvanceReads();
-        TellCommit(peer);
+        SendCommitIndex(peer);
         SendChunk(peer);
     }
 
-    /// <summary>Commits what a majority has persisted, and never by counting entries of an earlier term (figure 8).</summary>
+    /// <summary>
+    /// Commits the entries that a majority has persisted. Never commits an entry of an earlier term by counting its replicas (figure 8).
+    /// </summary>
     private void AdvanceCommit()
     {
         var majority = Member.Configuration.CommittedIndex(_matchOf);
@@ -333,18 +349,18 @@ public sealed partial class Leader : Role
             throw Member.Broken(6, $"{Log.IdAt(majority)} would be committed by counting");
         }
 
-        Free(majority);
+        ReleaseCommitted(majority);
         Member.CommitThrough(majority);
         AdvanceReads();
         AdvanceChange();
         foreach (var peer in _peers)
         {
-            TellCommit(peer);
+            SendCommitIndex(peer);
         }
     }
 
-    /// <summary>Where nothing that is on its way to the member tells it.</summary>
-    private void TellCommit(Progress peer)
+    /// <summary>Sends the new commit index to a peer that is idle. A busy peer learns the index from a later request.</summary>
+    private void SendCommitIndex(Progress peer)
     {
         if (peer.IsIdle && !peer.IsSilent && peer.CommitTold < Member.Commit)
         {
@@ -352,7 +368,10 @@ public sealed partial class Leader : Role
         }
     }
 
-    /// <summary>Answers reads whose round is confirmed and begins the next round where some wait and this term has committed something (thesis §6.4).</summary>
+    /// <summary>
+    /// Answers the reads whose round is confirmed. Starts the next round if reads are waiting and an entry of this term is committed
+    /// (thesis §6.4).
+    /// </summary>
     private void AdvanceReads()
     {
         while (true)
@@ -366,7 +385,7 @@ public sealed partial class Leader : Role
                 }
             }
 
-            if (_reads.IsUnderWay || !_reads.HasQueued || !VouchesForEarlierTerms)
+            if (_reads.IsUnderWay || !_reads.HasQueued || !HasCommittedInTerm)
             {
                 return;
             }
@@ -388,7 +407,7 @@ public sealed partial class Leader : Role
         }
     }
 
-    private Progress ProgressOf(MemberInfo member) => new(member.Name, _termStart, _reads.Round, Member.Options);
+    private Progress NewProgress(MemberInfo member) => new(member.Name, _termStart, _reads.Round, Member.Options);
 
     private Progress? Find(NodeId node) => Array.Find(_peers, peer => peer.Peer == node);
 }

@@ -1,9 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// What a leader knows of when it was confirmed, and the lease that follows. Every request carries its stamp and every answer gives it
-/// back: a quorum of answers to requests sent at or after a moment confirms that it led at that moment. A lease is asked for only while
-/// somebody wants to read by one.
+/// Tracks when a quorum last confirmed the leader, and the lease that follows from that. Every request carries the leader's timestamp, and
+/// every reply echoes it. If a quorum has replied to requests sent at or after some time, this member was still the leader at that time.
+/// The leader requests a lease only while clients ask for lease reads.
 /// </summary>
 internal sealed class LeaderLease
 {
@@ -15,7 +15,7 @@ internal sealed class LeaderLease
     private Instant _givenUpAt = Instant.Never;
 
     /// <param name="member">The leader.</param>
-    /// <param name="stampsOf">What it has of each peer.</param>
+    /// <param name="stampsOf">Returns the timestamps that the leader has recorded for a peer.</param>
     public LeaderLease(Member member, Func<NodeId, PeerStamps?> stampsOf)
     {
         _member = member;
@@ -29,26 +29,29 @@ internal sealed class LeaderLease
 
     private bool IsWanted => Options.LeaseTicks > 0 && Clock.IsSteady && Clock.Now <= _wantedUntil;
 
-    /// <summary>The latest moment at which it surely led; never, where there is none yet, or time cannot be told.</summary>
-    public Instant ConfirmedAt => Quorum(_answeredAt);
+    /// <summary>
+    /// The latest time at which this member is known to have been the leader. <see cref="Instant.Never"/> if no quorum has confirmed it
+    /// yet, or if the clock is not steady.
+    /// </summary>
+    public Instant ConfirmedAt => QuorumInstant(_answeredAt);
 
-    /// <summary>The first moment at which the lease does not hold any more.</summary>
+    /// <summary>The first instant at which the lease is no longer valid.</summary>
     private Instant EndsAt
     {
         get
         {
-            var promised = Quorum(_promisedAt);
+            var promised = QuorumInstant(_promisedAt);
             return promised > _givenUpAt ? promised + Options.LeaseTicksOfLeader : Instant.Never;
         }
     }
 
-    /// <summary>Somebody wants to read by it: it is asked for from now on, for a while.</summary>
+    /// <summary>Records a lease read. The leader then requests the lease for the length of one maximum election timeout.</summary>
     public void Want() => _wantedUntil = Clock.Now + _member.Options.MaxElectionTimeoutTicks;
 
-    /// <summary>Whether it holds now.</summary>
+    /// <summary>Whether the lease is valid now.</summary>
     public bool Holds() => Clock.IsSteady && Clock.Now < EndsAt;
 
-    /// <summary>True, once in a tick, where half of it is over and it should be asked for again.</summary>
+    /// <summary>Whether half of the lease has passed, so that the leader should renew it. Returns true at most once per tick.</summary>
     public bool IsToBeRenewed()
     {
         if (_renewedAt == Clock.Now || EndsAt - Clock.Now > Options.LeaseTicksOfLeader / 2)
@@ -60,12 +63,15 @@ internal sealed class LeaderLease
         return true;
     }
 
-    /// <summary>A successor is asked to stand: whoever promised until now is free.</summary>
+    /// <summary>
+    /// Gives up the lease when the leader tells a successor to start an election. The leader no longer relies on the promises that it has
+    /// requested so far.
+    /// </summary>
     public void GiveUp() => _givenUpAt = Clock.Now;
 
-    /// <summary>What a request to a peer says of time.</summary>
-    /// <param name="isTransferring">A lease is not asked for while the leader is about to hand over.</param>
-    /// <param name="mayVouch">The request's commit index holds all that was acknowledged before this leader's term.</param>
+    /// <summary>Builds the timestamps for a request to a peer.</summary>
+    /// <param name="isTransferring">Whether a leadership transfer is in progress. If so, the request asks for no lease.</param>
+    /// <param name="mayVouch">Whether the request's commit index covers everything acknowledged before this leader's term.</param>
     public RequestStamps Stamps(PeerStamps peer, bool isTransferring, bool mayVouch)
     {
         var lease = IsWanted && !isTransferring ? Options.LeaseTicks : 0;
@@ -75,7 +81,7 @@ internal sealed class LeaderLease
             : new RequestStamps(Clock.Stamp, lease, peer.Theirs, Clock.Now - confirmed);
     }
 
-    /// <summary>A peer has answered.</summary>
+    /// <summary>Records the timestamps in a peer's reply.</summary>
     public void Take(PeerStamps peer, ReplyStamps stamps)
     {
         peer.Theirs = stamps.SentAt;
@@ -91,7 +97,7 @@ internal sealed class LeaderLease
         }
     }
 
-    private Instant Quorum(Func<NodeId, Instant> of)
+    private Instant QuorumInstant(Func<NodeId, Instant> of)
     {
         if (!Clock.IsSteady)
         {
@@ -103,15 +109,15 @@ internal sealed class LeaderLease
     }
 }
 
-/// <summary>The stamps that a leader has of one peer.</summary>
+/// <summary>The timestamps that a leader has recorded for one peer.</summary>
 internal sealed class PeerStamps
 {
-    /// <summary>The leader's own moment of the latest request that the peer has answered.</summary>
+    /// <summary>When the leader sent the latest request that the peer has answered, on the leader's clock.</summary>
     public Instant AnsweredAt { get; set; } = Instant.Never;
 
-    /// <summary>The leader's own moment of the latest request whose promise the peer has given.</summary>
+    /// <summary>When the leader sent the latest request for which the peer gave a lease promise, on the leader's clock.</summary>
     public Instant PromisedAt { get; set; } = Instant.Never;
 
-    /// <summary>The peer's own stamp in the last answer that came in.</summary>
+    /// <summary>The peer's own timestamp from the last reply received.</summary>
     public Stamp Theirs { get; set; }
 }

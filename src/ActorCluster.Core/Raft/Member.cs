@@ -1,16 +1,18 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>What of a member outlives its roles: who it is, what it has put out for the journal, how far it knows the log to be committed.</summary>
-/// <param name="self">Its name.</param>
-/// <param name="recovered">What it had persisted.</param>
-/// <param name="newest">The newest snapshot on its disk, from which its state machine begins.</param>
-/// <param name="options">The measures.</param>
-/// <param name="seed">Of its chance.</param>
+/// <summary>
+/// The state of a member that survives role changes: its identity, the state that it has sent to the journal, and its commit index.
+/// </summary>
+/// <param name="self">The member's name.</param>
+/// <param name="recovered">The state recovered from its journal.</param>
+/// <param name="newest">The newest snapshot on its disk, from which its state machine starts.</param>
+/// <param name="options">Timeouts and limits.</param>
+/// <param name="seed">The seed for its random numbers.</param>
 internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo? newest, RaftOptions options, ulong seed)
 {
     private readonly Queue<EntryId> _unflushed = [];
     private readonly ulong _id = recovered.IdOf(self);
-    private Configuration? _judged;
+    private Configuration? _checkedConfiguration;
 
     public NodeId Self => self;
 
@@ -18,7 +20,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
 
     public RaftLog Log => recovered.Log;
 
-    /// <summary>The term and the vote. A change is put out for the journal by the step that makes it.</summary>
+    /// <summary>The term and the vote. The step that changes them also sends the change to the journal.</summary>
     public HardState HardState { get; set; } = recovered.HardState;
 
     public LogIndex Commit { get; private set; } = newest?.Last.Index ?? LogIndex.Zero;
@@ -26,99 +28,116 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// <summary>The newest snapshot on this member's disk.</summary>
     public SnapshotInfo? Newest { get; private set; } = newest;
 
-    /// <summary>A snapshot of a leader's that is on its way to this member.</summary>
+    /// <summary>The snapshot that this member is receiving from a leader, if any.</summary>
     public IncomingSnapshot? Incoming { get; set; }
 
-    /// <summary>Gathers what the current step asks for.</summary>
+    /// <summary>Collects the outputs of the current step.</summary>
     public OutputBuilder Outputs { get; } = new();
 
     public Configuration Configuration => Log.Configuration;
 
-    /// <summary>An entry that it had applied, as long as its log ends before that.</summary>
+    /// <summary>
+    /// An entry that this member had applied before it started, while its log still ends before that entry; otherwise null.
+    /// </summary>
     public EntryId? Missing => recovered.Applied.CompareTo(Log.Last) > 0 ? recovered.Applied : null;
 
-    /// <summary>Its clock, and what rests on it.</summary>
+    /// <summary>This member's clock and the state that depends on it.</summary>
     public MemberTime Time { get; } = new(options, recovered.HardState, seed);
 
-    /// <summary>As whom it speaks; the default where its journal holds no start.</summary>
+    /// <summary>The identity that this member sends with its messages; the default value if its journal records no start.</summary>
     public MemberIdentity Identity { get; } = recovered.KnownPeers.IdentityOf(recovered.IdOf(self));
 
-    /// <summary>Whom of the others it has met.</summary>
+    /// <summary>The identities of the peers that this member has met.</summary>
     public PeerIdentityTracker Identities { get; } = new(recovered.KnownPeers);
 
-    /// <summary>Its data are not what they should be.</summary>
-    public Refusal? Refused { get; set; } = OwnContradiction(self, recovered.IdOf(self), recovered);
+    /// <summary>Why this member must stop because its data is wrong; null if no such problem is known.</summary>
+    public Refusal? Refused { get; set; } = CheckOwnDataId(self, recovered.IdOf(self), recovered);
 
-    /// <summary>Whether it has said hello after this start, where there is anything to say.</summary>
+    /// <summary>
+    /// Whether this member has sent <see cref="Hello"/> since it started. True from the start if it has no data ID to announce.
+    /// </summary>
     public bool HasGreeted { get; set; } = recovered.KnownPeers.DataId == Guid.Empty;
 
-    /// <summary>As whom the member speaks that is being heard; the default where it does not say.</summary>
+    /// <summary>The identity of the sender of the message being handled; the default value if the message carries none.</summary>
     public MemberIdentity Speaker { get; set; }
 
-    /// <summary>Where it was removed, once that is known to be committed.</summary>
+    /// <summary>The index of a configuration that omits this member, once its removal is known to be committed.</summary>
     public LogIndex? RemovedAt { get; private set; }
 
     /// <summary>
-    /// Whether its own log does not say yet that it is a member. Then it votes for nobody: an earlier member of its name may have voted in the same term, and only
-    /// an entry of its own admission, which no candidate of that term has, keeps it from voting again.
+    /// Whether this member's own log does not yet list it as a member. A newcomer grants no votes, because an earlier member with the same
+    /// name may have voted in the same term. Only the entry that added this member prevents a second vote: no candidate of that term has
+    /// the entry, so their logs are not up to date.
     /// </summary>
     public bool IsNewcomer => Log.LastConfigurationWith(self, _id) is null;
 
     /// <summary>
-    /// Whether it may stand for election: a voter may, and one that its log's last configuration has removed may as long as that is not known to be committed,
-    /// because it may be the only one that can commit it (thesis §4.2.2). Its own vote does not count then.
+    /// Whether this member may become a candidate. A voter may. So may a voter that the latest configuration in its log removes, until the
+    /// removal is known to be committed, because it may be the only member that can commit the removal (thesis §4.2.2). Its own vote does
+    /// not count in that case.
     /// </summary>
     public bool MayStand => RemovedAt is null && Missing is null
         && (IsVoterIn(Configuration) || (Configuration.Find(self) is null && IsVoterIn(Log.ConfigurationBefore)));
 
     /// <summary>
-    /// Whether this very member votes in a configuration. One that was added again under its old name and is still reading how the log began finds its name there,
-    /// and is not meant.
+    /// Whether this member is a voter in a configuration, by both name and ID. A member that was added again under its old name finds that
+    /// name in old configurations while it catches up, but those refer to the earlier member.
     /// </summary>
     private bool IsVoterIn(Configuration configuration) => configuration.IsVoter(self) && configuration.Find(self)!.Id == _id;
 
-    /// <summary>Whether nothing that was put out for the journal still waits for the disk, as far as this member can tell; false is always safe.</summary>
+    /// <summary>Whether every journal write is on disk, as far as this member knows. False is always safe.</summary>
     public bool IsFlushed => _unflushed.Count == 0;
 
-    /// <summary>Whether a start from what is on this member's disk would wait out what it has promised by then. Before that it promises nothing that does not wait for the disk.</summary>
+    /// <summary>
+    /// Whether this member would wait out its lease promises if it restarted from the state now on its disk. Until then, it gives promises
+    /// only in replies that wait for the disk.
+    /// </summary>
     public bool KeepsPromises { get; private set; } = MemberTime.MayHavePromised(recovered.HardState);
 
     private Rng Rng { get; } = new(seed);
 
     /// <summary>
-    /// How long to wait this time before standing for election (§5.2): drawn anew every time, so that split votes do not repeat. Where another voter is to lead rather than
-    /// this one, that one comes first, if it can.
+    /// Picks a new random election timeout, so that split votes do not repeat (§5.2). The timeout is longer if another voter has a higher
+    /// priority, so that the other voter starts its election first if it can.
     /// </summary>
     public int DrawElectionTimeout()
     {
         var timeout = Rng.Between(options.MinElectionTimeoutTicks, options.MaxElectionTimeoutTicks);
-        return Configuration.Voters.Any(IsRather) ? timeout + (options.MaxElectionTimeoutTicks - options.MinElectionTimeoutTicks) : timeout;
+        return Configuration.Voters.Any(IsRather)
+            ? timeout + (options.MaxElectionTimeoutTicks - options.MinElectionTimeoutTicks)
+            : timeout;
     }
 
-    /// <summary>Whether another member is to lead rather than this one.</summary>
+    /// <summary>Whether another member has a higher leadership priority than this one.</summary>
     public bool IsRather(NodeId other) => options.PriorityOf(other) > options.PriorityOf(self);
 
     /// <summary>
-    /// How long to wait where the leader is known to be gone: short, and another time for each voter, of the highest priority first, of the same one the next by name after
-    /// the lost one. Drawn times would now and then be the same, and a vote that is split costs a whole election time-out more.
+    /// A short election timeout for when the leader is known to be gone. Each voter gets a different one: voters go in order of priority,
+    /// and those of equal priority in order of name, starting after the lost leader. Random timeouts would sometimes be equal, and a split
+    /// vote costs another full election timeout.
     /// </summary>
     public int HurriedTimeout(NodeId? lost)
     {
         var voters = Configuration.Voters;
-        var turn = voters.Count(voter => voter != lost && (IsRather(voter) || (options.PriorityOf(voter) == options.PriorityOf(self) && Place(voter) < Place(self))));
+        var turn = voters.Count(voter => voter != lost
+            && (IsRather(voter) || (options.PriorityOf(voter) == options.PriorityOf(self) && Place(voter) < Place(self))));
         return Math.Min(1 + (turn * Math.Max(1, options.MinElectionTimeoutTicks / 5)), options.MinElectionTimeoutTicks);
 
         int Place(NodeId voter)
         {
-            var before = voters.Count(other => other.CompareTo(voter) < 0) - (lost is { } gone ? voters.Count(other => other.CompareTo(gone) <= 0) : 0);
+            var before = voters.Count(other => other.CompareTo(voter) < 0)
+                - (lost is { } gone ? voters.Count(other => other.CompareTo(gone) <= 0) : 0);
             return before < 0 ? before + voters.Count : before;
         }
     }
 
-    /// <summary>How long to wait in a cluster that was founded just now: each voter in its turn, as in a hurry, once all have met, which takes each of them a write.</summary>
+    /// <summary>
+    /// The first election timeout after bootstrap. It leaves time for all voters to meet, which takes one journal write on each. After that
+    /// the voters take turns as in <see cref="HurriedTimeout"/>.
+    /// </summary>
     public int FirstTimeout() => (options.MinElectionTimeoutTicks / 5) + HurriedTimeout(null);
 
-    /// <summary>Appends to the log, in the place of what stood after the event's previous entry.</summary>
+    /// <summary>Appends entries to the log, replacing any entries after the event's previous entry.</summary>
     public void Append(JournalEvent.EntriesAppended appended)
     {
         if (appended.Previous.Index < Commit)
@@ -130,12 +149,18 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         Outputs.Append(appended);
     }
 
-    /// <summary>A snapshot of what is committed is on this member's disk: the log keeps its tail and what the snapshot does not hold (§7).</summary>
+    /// <summary>
+    /// Compacts the log once a snapshot of committed entries is on this member's disk. The log keeps its tail and the entries that the
+    /// snapshot does not cover (§7).
+    /// </summary>
     /// <param name="snapshot">The snapshot.</param>
-    /// <param name="needed">What follows this index is needed by somebody, if it is not too much.</param>
+    /// <param name="needed">
+    /// A follower still needs the entries after this index. The log keeps them unless they exceed
+    /// <see cref="CompactionOptions.HeldBytes"/>.
+    /// </param>
     public void Take(SnapshotInfo snapshot, LogIndex? needed = null)
     {
-        // While it was written the leader's own, a newer one, came in its place.
+        // Ignored: a newer snapshot from the leader was installed while this one was being written.
         if (snapshot.Last.Index < Log.Base.Index)
         {
             return;
@@ -164,12 +189,18 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
             return;
         }
 
-        var compacted = new JournalEvent.Compacted(Log.IdAt(end), Log.ConfigurationAt(end), HardState, recovered.MemberId) { Met = recovered.KnownPeers.Events };
+        var compacted = new JournalEvent.Compacted(Log.IdAt(end), Log.ConfigurationAt(end), HardState, recovered.MemberId)
+        {
+            Met = recovered.KnownPeers.Events,
+        };
         Log.Compact(compacted);
         Outputs.Append(compacted);
     }
 
-    /// <summary>The leader's snapshot is on this member's disk and takes the place of a log that lacks its last entry (§7).</summary>
+    /// <summary>
+    /// Replaces the log with the leader's snapshot, which is already on this member's disk. Used if the log lacks the snapshot's last entry
+    /// (§7).
+    /// </summary>
     public void Install(SnapshotInfo snapshot)
     {
         var last = snapshot.Last;
@@ -186,7 +217,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         Outputs.Restore(snapshot);
     }
 
-    /// <summary>Everything through the index is committed.</summary>
+    /// <summary>Advances the commit index, and checks whether a newly committed configuration removes this member.</summary>
     public void CommitThrough(LogIndex index)
     {
         if (index < Commit || index > Log.Last.Index)
@@ -195,19 +226,22 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         }
 
         Commit = index;
-        if (Configuration == _judged || Log.ConfigurationIndex > Commit)
+        if (Configuration == _checkedConfiguration || Log.ConfigurationIndex > Commit)
         {
             return;
         }
 
-        _judged = Configuration;
+        _checkedConfiguration = Configuration;
         if (Configuration.Find(self)?.Id != _id)
         {
             HearOfRemoval(Log.IdAt(Log.ConfigurationIndex));
         }
     }
 
-    /// <summary>It is told that it is no member. Not if that was said to another of its name, whose question came late.</summary>
+    /// <summary>
+    /// Handles a notice that this member was removed. Ignores the notice if it answers a late request from another member with the same
+    /// name.
+    /// </summary>
     public void HearOfRemoval(NotAMember gone)
     {
         if (gone.Member == 0 || gone.Member == _id)
@@ -216,17 +250,20 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         }
     }
 
-    /// <summary>A configuration is committed and has no member of this name. Whether that is this one its log knows: it may be new and not know yet.</summary>
+    /// <summary>
+    /// Handles a committed configuration that omits this member. That means removal only if this member's log lists it in an earlier
+    /// configuration; otherwise the member may have been added later and not know it yet.
+    /// </summary>
     public void HearOfRemoval(EntryId configuration)
     {
-        // By term first: what it knows may stand further on, in a log of an earlier term that never was committed.
+        // Compare terms first: the known configuration may have a higher index, in an uncommitted log of an earlier term.
         if (Log.LastConfigurationWith(self, _id) is { } known && Log.IdAt(known).CompareTo(configuration) < 0)
         {
             RemovedAt ??= configuration.Index;
         }
     }
 
-    /// <summary>A step has put something out for the journal.</summary>
+    /// <summary>Records that a step has sent a write to the journal.</summary>
     public void PutOut()
     {
         _unflushed.Enqueue(Log.Last);
@@ -234,8 +271,8 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     }
 
     /// <summary>
-    /// The journal calls everything through an entry persisted. The same entry may end several writes (a vote adds none; a rewritten one may
-    /// come back): then only the first of them is surely meant.
+    /// Records that the journal has persisted everything through an entry. Several writes may end with the same entry, because a vote adds
+    /// no entry and an overwritten entry may be appended again. In that case only the first of those writes is known to be on disk.
     /// </summary>
     public void Flushed(EntryId last)
     {
@@ -254,16 +291,19 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         KeepsPromises |= IsFlushed && MemberTime.MayHavePromised(HardState);
     }
 
-    /// <summary>What its own log knows of its data.</summary>
-    private static Refusal? OwnContradiction(NodeId self, ulong id, PersistedState recovered)
+    /// <summary>
+    /// Returns a refusal if the configuration in this member's own log lists it with a different data ID than its journal has.
+    /// </summary>
+    private static Refusal? CheckOwnDataId(NodeId self, ulong id, PersistedState recovered)
     {
-        var met = recovered.KnownPeers;
-        if (met.DataId == Guid.Empty || recovered.Log.Configuration.Find(self) is not { } info || info.Id != id || info.DataId == Guid.Empty || info.DataId == met.DataId)
+        var knownPeers = recovered.KnownPeers;
+        if (knownPeers.DataId == Guid.Empty || recovered.Log.Configuration.Find(self) is not { } info
+            || info.Id != id || info.DataId == Guid.Empty || info.DataId == knownPeers.DataId)
         {
             return null;
         }
 
-        return new Refusal(RefusalReason.OtherData, self, new MemberIdentity(met.ClusterId, id, info.DataId, default));
+        return new Refusal(RefusalReason.OtherData, self, new MemberIdentity(knownPeers.ClusterId, id, info.DataId, default));
     }
 
     public InvariantViolation Broken(int rule, string what) => new(rule, what, ToString());

@@ -1,27 +1,27 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>A member's own clock as its rules see it: they are told, and never look themselves.</summary>
+/// <summary>A member's clock as the Raft rules see it. Inputs advance it; the rules never read a real clock.</summary>
 internal sealed class MemberClock(ulong seed)
 {
-    private readonly long _life = (long)((new Rng(seed ^ 0x9C10C4).Next() >> (65 - Stamp.TickBits)) | 1) << Stamp.TickBits;
+    private readonly long _stampBase = (long)((new Rng(seed ^ 0x9C10C4).Next() >> (65 - Stamp.TickBits)) | 1) << Stamp.TickBits;
 
     public Instant Now { get; private set; } = new(0);
 
-    /// <summary>Whether what it counts may be believed.</summary>
+    /// <summary>Whether the clock can be trusted to measure elapsed time.</summary>
     public bool IsSteady { get; private set; } = true;
 
-    /// <summary>What was counted before it cannot be believed any more.</summary>
+    /// <summary>The start of the current steady period. Earlier instants can no longer be trusted.</summary>
     public Instant SteadySince { get; private set; } = new(0);
 
-    /// <summary>Names the time since then.</summary>
-    public Stamp Steady => new(_life + SteadySince.Ticks);
+    /// <summary>Identifies the current steady period.</summary>
+    public Stamp Steady => new(_stampBase + SteadySince.Ticks);
 
-    /// <summary>This moment, for others to give back.</summary>
-    public Stamp Stamp => new(_life + Now.Ticks);
+    /// <summary>The current time, as a timestamp for peers to echo.</summary>
+    public Stamp Stamp => new(_stampBase + Now.Ticks);
 
     public void Tick() => Now += 1;
 
-    /// <summary>True where the clock was believed until now and is not any more.</summary>
+    /// <summary>Takes a new clock reading. Returns true if the clock was steady until now and no longer is.</summary>
     public bool Show(Instant now, bool isSteady)
     {
         if (now > Now)
@@ -39,10 +39,13 @@ internal sealed class MemberClock(ulong seed)
         return wasSteady && !isSteady;
     }
 
-    /// <summary>The moment that a stamp is of; never, where it is none of this life's or is of a time that cannot be believed.</summary>
+    /// <summary>
+    /// Converts one of this member's timestamps back to an instant. Returns <see cref="Instant.Never"/> if the timestamp is not from this
+    /// start of the member, or not from the current steady period.
+    /// </summary>
     public Instant Of(Stamp stamp)
     {
-        var moment = new Instant(stamp.Value - _life);
+        var moment = new Instant(stamp.Value - _stampBase);
         return moment >= SteadySince && moment <= Now && IsSteady ? moment : Instant.Never;
     }
 }

@@ -2,7 +2,10 @@ using System.Buffers.Binary;
 
 namespace ActorCluster.Core.Raft;
 
-/// <summary>How an identity looks in bytes: what was drawn or hashed in all its bytes, the highest first, and the count of the starts as a number.</summary>
+/// <summary>
+/// The binary encoding of a member identity. Random and hashed values are written at full width, big-endian. The start count is written as
+/// a variable-length number.
+/// </summary>
 public static class MemberIdentityCoding
 {
     /// <summary>Writes an identity.</summary>
@@ -16,9 +19,10 @@ public static class MemberIdentityCoding
     }
 
     /// <summary>Reads what <see cref="Write(ref CompactWriter, in MemberIdentity)"/> wrote.</summary>
-    public static MemberIdentity Read(ref CompactReader reader) => new(ReadId(ref reader), ReadId(ref reader), ReadData(ref reader), ReadBoot(ref reader), ReadId(ref reader));
+    public static MemberIdentity Read(ref CompactReader reader) =>
+        new(ReadId(ref reader), ReadId(ref reader), ReadData(ref reader), ReadBoot(ref reader), ReadId(ref reader));
 
-    /// <summary>Writes an id.</summary>
+    /// <summary>Writes a 64-bit ID or nonce.</summary>
     public static void Write(ref CompactWriter writer, ulong id)
     {
         for (var shift = 56; shift >= 0; shift -= 8)
@@ -27,7 +31,7 @@ public static class MemberIdentityCoding
         }
     }
 
-    /// <summary>Reads an id.</summary>
+    /// <summary>Reads a 64-bit ID or nonce.</summary>
     public static ulong ReadId(ref CompactReader reader)
     {
         ulong id = 0;
@@ -39,7 +43,7 @@ public static class MemberIdentityCoding
         return id;
     }
 
-    /// <summary>Writes the name of data.</summary>
+    /// <summary>Writes a data ID.</summary>
     public static void Write(ref CompactWriter writer, Guid dataId)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -48,7 +52,7 @@ public static class MemberIdentityCoding
         Write(ref writer, BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]));
     }
 
-    /// <summary>Reads the name of data.</summary>
+    /// <summary>Reads a data ID.</summary>
     public static Guid ReadData(ref CompactReader reader)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -57,13 +61,13 @@ public static class MemberIdentityCoding
         return new Guid(bytes, bigEndian: true);
     }
 
-    /// <summary>Writes a start.</summary>
+    /// <summary>Writes the count and nonce of a start.</summary>
     public static void Write(ref CompactWriter writer, in Boot boot)
     {
         writer.Number(boot.Count);
         Write(ref writer, boot.Nonce);
     }
 
-    /// <summary>Reads a start.</summary>
+    /// <summary>Reads the count and nonce of a start.</summary>
     public static Boot ReadBoot(ref CompactReader reader) => new(reader.Number(), ReadId(ref reader));
 }

@@ -1,6 +1,8 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>What of time outlives a member's roles: its clock, what it has promised by it, and what it can prove about the age of its state.</summary>
+/// <summary>
+/// The time-related state that survives a member's role changes: its clock, its lease promise, and its proof of how fresh its state is.
+/// </summary>
 internal sealed class MemberTime
 {
     private readonly TimeOptions _options;
@@ -21,16 +23,18 @@ internal sealed class MemberTime
 
     public LeasePromise Promise { get; }
 
-    /// <summary>The latest that is known of the age of this member's state.</summary>
+    /// <summary>The latest proof of how fresh this member's state is; null if there is none.</summary>
     public Freshness? Freshness { get; private set; }
 
     /// <summary>
-    /// Whether a start with this on disk has promises to wait out. In term 1, the term of every new cluster's journal, nobody leads: what has never been further has
-    /// promised nothing.
+    /// Whether a member that starts with this hard state on disk must wait out earlier lease promises. The journal of every new cluster
+    /// starts in term 1, which has no leader, so a member that never got past term 1 has promised nothing.
     /// </summary>
     public static bool MayHavePromised(HardState onDisk) => onDisk.Term > new Term(1);
 
-    /// <summary>The shell has looked at the clock.</summary>
+    /// <summary>
+    /// Takes a new clock reading. If the clock has just become unsteady, extends the lease promise and discards the freshness proof.
+    /// </summary>
     public void Show(Input.Clock clock)
     {
         if (!Clock.Show(clock.Now, clock.IsSteady))
@@ -42,11 +46,11 @@ internal sealed class MemberTime
         Freshness = null;
     }
 
-    /// <summary>A leader's request has come in: the stamps of the answer.</summary>
+    /// <summary>Handles the timestamps in a leader's request and returns the timestamps for the reply.</summary>
     public ReplyStamps Hear(NodeId leader, AppendRequest request)
     {
-        // The leader had this member's stamp when it sent the request, and was confirmed so long before that: in the worst case the request came at once, and
-        // all that has passed since the stamp passed before it was sent.
+        // The request echoes a timestamp of this member, so the leader sent it after that time. A quorum confirmed the leader AgeTicks
+        // before it sent the request. Assume the earliest case: the leader sent the request at the echoed time.
         var echoed = Clock.Of(request.Stamps.Echo);
         if (echoed != Instant.Never)
         {
@@ -56,7 +60,7 @@ internal sealed class MemberTime
         return new ReplyStamps(request.Stamps.SentAt, Clock.Stamp, Promise.Give(leader, request.Term, request.Stamps));
     }
 
-    /// <summary>Everything that was acknowledged before a moment stands at or below an index.</summary>
+    /// <summary>Records that every entry acknowledged before <paramref name="at"/> is at or below <paramref name="index"/>.</summary>
     public void Learn(LogIndex index, Instant at)
     {
         if (Freshness is not { } known || at > known.At)

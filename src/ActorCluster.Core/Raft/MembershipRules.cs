@@ -3,15 +3,17 @@ using static ActorCluster.Core.Raft.ConfigurationChange;
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// Which configuration follows which (§6, thesis §4.3). Where the voters change, the joint one comes first, with the voters of before as outgoing ones, and once it is
-/// committed the new one by itself. Learners and addresses change in one step: they alter no quorum.
+/// Computes the next configuration for a membership change (§6, thesis §4.3). A change of voters first produces a joint configuration, with
+/// the previous voters as the outgoing ones. Once that is committed, the new configuration follows. Changes of learners and addresses take
+/// one step, because they affect no quorum.
 /// </summary>
 internal static class MembershipRules
 {
-    /// <summary>The configuration that begins a change; or why it cannot be.</summary>
-    /// <param name="now">The last configuration in the log, which is not joint.</param>
-    /// <param name="change">What is asked for.</param>
-    public static (Configuration? Next, ChangeRefusal? Refusal, string Text) Next(Configuration now, ConfigurationChange change) => change switch
+    /// <summary>Returns the first configuration of a change, or the reason why the change is refused.</summary>
+    /// <param name="now">The latest configuration in the log, which is not joint.</param>
+    /// <param name="change">The requested change.</param>
+    public static (Configuration? Next, ChangeRefusal? Refusal, string Text) Next(
+        Configuration now, ConfigurationChange change) => change switch
     {
         AddLearner add => Add(now, add.Member),
         Promote promote => Promoted(now, promote),
@@ -22,14 +24,14 @@ internal static class MembershipRules
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "a change that nobody knows"),
     };
 
-    /// <summary>What follows a joint configuration once it is committed: those that come in vote alone.</summary>
-    public static Configuration EndOf(Configuration joint) => new(Of(joint, joint.Voters), null, Of(joint, joint.Learners));
+    /// <summary>The configuration that follows a joint one once that is committed: only the incoming voters still vote.</summary>
+    public static Configuration EndOf(Configuration joint) => new(MembersOf(joint, joint.Voters), null, MembersOf(joint, joint.Learners));
 
     private static (Configuration?, ChangeRefusal?, string) Add(Configuration now, MemberInfo member)
     {
         if (now.Members.Count >= Configuration.MaxMembers)
         {
-            // A member of the release before could not read a new kind of refusal.
+            // Reuses InUse, because a member that runs the previous release could not decode a new kind of refusal.
             return Refuse(ChangeRefusal.InUse, $"a cluster has at most {Configuration.MaxMembers} members: remove one first");
         }
 
@@ -48,7 +50,7 @@ internal static class MembershipRules
             return Refuse(ChangeRefusal.InUse, taken);
         }
 
-        return (new Configuration(Of(now, now.Voters), null, [.. Of(now, now.Learners), member]), null, "");
+        return (new Configuration(MembersOf(now, now.Voters), null, [.. MembersOf(now, now.Learners), member]), null, "");
     }
 
     private static (Configuration?, ChangeRefusal?, string) Promoted(Configuration now, Promote promote)
@@ -64,8 +66,8 @@ internal static class MembershipRules
         }
 
         var promoted = learner with { DataId = promote.DataId == default ? learner.DataId : promote.DataId, IsToVote = false };
-        var voters = Of(now, now.Voters);
-        return (new Configuration([.. voters, promoted], voters, Of(now, now.Learners).Where(other => other != learner)), null, "");
+        var voters = MembersOf(now, now.Voters);
+        return (new Configuration([.. voters, promoted], voters, MembersOf(now, now.Learners).Where(other => other != learner)), null, "");
     }
 
     private static (Configuration?, ChangeRefusal?, string) Removed(Configuration now, NodeId name)
@@ -75,10 +77,10 @@ internal static class MembershipRules
             return NoSuch(name);
         }
 
-        var voters = Of(now, now.Voters);
+        var voters = MembersOf(now, now.Voters);
         if (now.IsLearner(name))
         {
-            return (new Configuration(voters, null, Of(now, now.Learners).Where(other => other != gone)), null, "");
+            return (new Configuration(voters, null, MembersOf(now, now.Learners).Where(other => other != gone)), null, "");
         }
 
         if (voters.Count == 1)
@@ -86,7 +88,7 @@ internal static class MembershipRules
             return Refuse(ChangeRefusal.LastVoter, $"{name} is the last voter");
         }
 
-        return (new Configuration(voters.Where(other => other != gone), voters, Of(now, now.Learners)), null, "");
+        return (new Configuration(voters.Where(other => other != gone), voters, MembersOf(now, now.Learners)), null, "");
     }
 
     private static (Configuration?, ChangeRefusal?, string) Moved(Configuration now, ChangeAddress address)
@@ -107,11 +109,15 @@ internal static class MembershipRules
             Client = address.Client.Length > 0 ? address.Client : before.Client,
             Http = address.Http.Length > 0 ? address.Http : before.Http,
         };
-        IEnumerable<MemberInfo> With(IReadOnlyList<NodeId> names) => Of(now, names).Select(member => member == before ? after : member);
+        IEnumerable<MemberInfo> With(IReadOnlyList<NodeId> names) =>
+            MembersOf(now, names).Select(member => member == before ? after : member);
         return (new Configuration(With(now.Voters), null, With(now.Learners)), null, "");
     }
 
-    /// <summary>Names another member that has one of these addresses, for whatever use. Empty addresses are not known yet.</summary>
+    /// <summary>
+    /// Returns an error text if another member uses one of these addresses for any purpose; otherwise null. Empty addresses are not known
+    /// yet and are skipped.
+    /// </summary>
     private static string? TakenAddress(Configuration now, NodeId name, params string[] addresses)
     {
         var taken =
@@ -123,12 +129,15 @@ internal static class MembershipRules
         return taken.FirstOrDefault();
     }
 
-    private static bool HasSameMembers(Configuration now, Configuration seen) => !seen.IsJoint && now.Voters.SequenceEqual(seen.Voters)
+    private static bool HasSameMembers(Configuration now, Configuration seen) =>
+        !seen.IsJoint && now.Voters.SequenceEqual(seen.Voters)
         && now.Members.Select(member => member.Id).SequenceEqual(seen.Members.Select(member => member.Id));
 
-    private static List<MemberInfo> Of(Configuration configuration, IReadOnlyList<NodeId> names) => [.. names.Select(name => configuration.Find(name)!)];
+    private static List<MemberInfo> MembersOf(Configuration configuration, IReadOnlyList<NodeId> names) =>
+        [.. names.Select(name => configuration.Find(name)!)];
 
-    private static (Configuration?, ChangeRefusal?, string) NoSuch(NodeId name) => Refuse(ChangeRefusal.NoSuchMember, $"no member is called {name}");
+    private static (Configuration?, ChangeRefusal?, string) NoSuch(NodeId name) =>
+        Refuse(ChangeRefusal.NoSuchMember, $"no member is called {name}");
 
     private static (Configuration?, ChangeRefusal?, string) Refuse(ChangeRefusal refusal, string text) => (null, refusal, text);
 }

@@ -1,8 +1,8 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// How the messages of the rules look in bytes: a number for the kind, the term, and the message's own fields in their order. What a later
-/// version says more stands at a message's end: an earlier one does not look there, and where it is missing it is as if nothing was said.
+/// The binary encoding of Raft messages: a number for the kind, the term, and then the message's own fields in order. A later version adds
+/// its new fields at the end of a message. An earlier version does not read them, and a field that is missing gets its default value.
 /// </summary>
 public static class MessageCoding
 {
@@ -26,7 +26,7 @@ public static class MessageCoding
         IdentityRefused = 23,
     }
 
-    /// <summary>Writes a message as this version does.</summary>
+    /// <summary>Writes a message in this version's format.</summary>
     public static void Write(ref CompactWriter writer, RaftMessage message)
     {
         writer.Octet((byte)KindOf(message));
@@ -112,8 +112,8 @@ public static class MessageCoding
         }
     }
 
-    /// <summary>Reads a message of this version or an earlier one; what follows it is left where it is.</summary>
-    /// <exception cref="FormatException">The bytes are no message that this version knows.</exception>
+    /// <summary>Reads a message written by this version or an earlier one. Any bytes after the message stay unread.</summary>
+    /// <exception cref="FormatException">The bytes are not a message that this version knows.</exception>
     public static RaftMessage Read(ref CompactReader reader)
     {
         var kind = (Kind)reader.Octet();
@@ -132,7 +132,8 @@ public static class MessageCoding
                 return new VoteReply(term, reader.Flag());
             case Kind.AppendRequest:
                 var (previous, entries) = EntryCoding.Read(ref reader);
-                return new AppendRequest(term, previous, entries, new LogIndex(reader.Number()), reader.Number(), ReadRequestStamps(ref reader));
+                return new AppendRequest(
+                    term, previous, entries, new LogIndex(reader.Number()), reader.Number(), ReadRequestStamps(ref reader));
             case Kind.AppendReply:
                 return new AppendReply(
                     term,
@@ -158,7 +159,8 @@ public static class MessageCoding
             case Kind.WhoAreYou:
                 return new WhoAreYou(term);
             case Kind.IdentityRefused:
-                return new IdentityRefused(term, (RefusalReason)reader.Octet(), MemberIdentityCoding.Read(ref reader), MemberIdentityCoding.Read(ref reader));
+                return new IdentityRefused(
+                    term, (RefusalReason)reader.Octet(), MemberIdentityCoding.Read(ref reader), MemberIdentityCoding.Read(ref reader));
             case Kind.NotAMember:
                 return new NotAMember(term, EntryCoding.ReadId(ref reader), unchecked((ulong)reader.Number()));
             case Kind.TimeoutNow:
@@ -173,9 +175,11 @@ public static class MessageCoding
         }
     }
 
-    // What an earlier version did not write: at a message's end, and nothing where it is not there.
+    // Fields that earlier versions did not write. They come at the end of a message and get their default values if missing.
     private static RequestStamps ReadRequestStamps(ref CompactReader reader) =>
-        reader.IsAtEnd ? default : new RequestStamps(new Stamp(reader.Number()), checked((int)reader.Number()), new Stamp(reader.Number()), reader.Number());
+        reader.IsAtEnd
+            ? default
+            : new RequestStamps(new Stamp(reader.Number()), checked((int)reader.Number()), new Stamp(reader.Number()), reader.Number());
 
     private static ReplyStamps ReadReplyStamps(ref CompactReader reader) =>
         reader.IsAtEnd ? default : new ReplyStamps(new Stamp(reader.Number()), new Stamp(reader.Number()), reader.Flag());

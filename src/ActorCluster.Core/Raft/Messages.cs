@@ -1,119 +1,148 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>What members say to each other. Every message carries its sender's term, every reply is told apart by it and by its sender.</summary>
-/// <param name="Term">The sender's current term; in <see cref="PreVoteRequest"/> the term it would stand in.</param>
+/// <summary>
+/// A message between members. Every message carries its sender's term. A reply is matched to its request by that term and by its sender.
+/// </summary>
+/// <param name="Term">The sender's current term; in <see cref="PreVoteRequest"/>, the term in which it would be a candidate.</param>
 public abstract record RaftMessage(Term Term);
 
-/// <summary>Asks whether an election in <paramref name="Term"/> could be won, without a change of anyone's term (Ongaro's thesis, §9.6).</summary>
-/// <param name="Term">The term the sender would stand in.</param>
+/// <summary>
+/// Asks whether the sender could win an election in <paramref name="Term"/>, without changing any member's term (Ongaro's thesis, §9.6).
+/// </summary>
+/// <param name="Term">The term in which the sender would be a candidate.</param>
 /// <param name="Last">The sender's last entry.</param>
 public sealed record PreVoteRequest(Term Term, EntryId Last) : RaftMessage(Term);
 
-/// <param name="Term">The term that was asked about where granted, the responder's own term where not.</param>
-/// <param name="Granted">The responder would vote for the sender.</param>
+/// <param name="Term">The requested term if the pre-vote is granted; otherwise the responder's own term.</param>
+/// <param name="Granted">Whether the responder would vote for the candidate.</param>
 public sealed record PreVoteReply(Term Term, bool Granted) : RaftMessage(Term);
 
 /// <summary>RequestVote (figure 2).</summary>
 /// <param name="Term">The candidate's term.</param>
 /// <param name="Last">The candidate's last entry.</param>
-/// <param name="IsTransfer">The term's leader asked for this election: nobody is to stand by that leader against it (thesis §4.2.3).</param>
-/// <param name="Transfer">When it asked, on that leader's clock.</param>
+/// <param name="IsTransfer">
+/// Whether the previous term's leader requested this election. If so, members vote even if they have heard from that leader recently
+/// (thesis §4.2.3).
+/// </param>
+/// <param name="Transfer">When that leader requested the election, on its own clock.</param>
 public sealed record VoteRequest(Term Term, EntryId Last, bool IsTransfer = false, Stamp Transfer = default) : RaftMessage(Term);
 
 /// <param name="Term">The responder's term.</param>
-/// <param name="Granted">The vote is the sender's; persisted before it was sent.</param>
+/// <param name="Granted">Whether the candidate gets the vote. The vote is persisted before this reply is sent.</param>
 public sealed record VoteReply(Term Term, bool Granted) : RaftMessage(Term);
 
-/// <summary>AppendEntries (figure 2); without entries a heartbeat.</summary>
+/// <summary>AppendEntries (figure 2). A request without entries is a heartbeat.</summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="Previous">The entry that the entries follow.</param>
-/// <param name="Entries">What to append, in order, without gaps.</param>
+/// <param name="Previous">The entry just before the new entries.</param>
+/// <param name="Entries">The entries to append, in order and without gaps.</param>
 /// <param name="Commit">The leader's commit index.</param>
-/// <param name="Round">Counts the leader's rounds of confirmation for reads (§6.4 of the thesis); echoed by the reply.</param>
-/// <param name="Stamps">What the leader says of time.</param>
+/// <param name="Round">The number of the leader's confirmation round for reads (thesis §6.4). The reply echoes it.</param>
+/// <param name="Stamps">The leader's timestamps and lease request.</param>
 public sealed record AppendRequest(
     Term Term, EntryId Previous, IReadOnlyList<Entry> Entries, LogIndex Commit, long Round, RequestStamps Stamps = default)
     : RaftMessage(Term);
 
 /// <summary>
-/// The answer to an <see cref="AppendRequest"/>; sent after what it accepts is persisted. A heartbeat that finds a flush under way is answered twice:
-/// at once with match zero, for the round, and with the match once it is persisted.
+/// The reply to an <see cref="AppendRequest"/>, sent after the accepted entries are persisted. A heartbeat that arrives during a flush gets
+/// two replies: one at once with a match index of zero, which confirms the round, and one with the real match index after the flush.
 /// </summary>
 /// <param name="Term">The responder's term.</param>
-/// <param name="Accepted">The responder's log holds <paramref name="Match"/> and all before it as the leader's does, on disk.</param>
-/// <param name="Match">
-/// Accepted: the last index known to match. Rejected: the previous index that did not, or zero where the request was of an earlier term.
+/// <param name="Accepted">
+/// Whether the responder's log matches the leader's through <paramref name="Match"/> and is on disk that far.
 /// </param>
-/// <param name="ConflictTerm">Rejected: the term of the entry that stands at the previous index; zero where the log is too short.</param>
-/// <param name="ConflictIndex">Rejected: the first index of that term, or the index after the log's end (§5.3's hint).</param>
-/// <param name="Round">The request's round; zero where the request was of an earlier term.</param>
-/// <param name="Stamps">What the responder says of time; nothing where the request was of an earlier term.</param>
+/// <param name="Match">
+/// If accepted, the last index known to match. If rejected, the request's previous index, which did not match, or zero if the request was
+/// from an earlier term.
+/// </param>
+/// <param name="ConflictTerm">If rejected, the term of the responder's entry at the previous index; zero if its log is too short.</param>
+/// <param name="ConflictIndex">If rejected, the first index of that term, or the index after the end of the log (the hint of §5.3).</param>
+/// <param name="Round">The request's round; zero if the request was from an earlier term.</param>
+/// <param name="Stamps">The responder's timestamps and lease promise; the default value if the request was from an earlier term.</param>
 public sealed record AppendReply(
     Term Term, bool Accepted, LogIndex Match, Term ConflictTerm, LogIndex ConflictIndex, long Round, ReplyStamps Stamps = default)
     : RaftMessage(Term);
 
-/// <summary>The leader hands its part over: the receiver, which has all of its log, is to stand for election at once (TimeoutNow, thesis §3.10).</summary>
+/// <summary>
+/// Transfers leadership: the receiver, which has the leader's whole log, should start an election at once (TimeoutNow, thesis §3.10).
+/// </summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="SentAt">On the leader's clock: promises that it asked for later bind against this.</param>
+/// <param name="SentAt">
+/// When the leader sent this message, on its own clock. Lease promises that it requested later still forbid the election.
+/// </param>
 public sealed record TimeoutNow(Term Term, Stamp SentAt = default) : RaftMessage(Term);
 
 /// <summary>
-/// Said beside the answer to one that asks for votes and is no member in the responder's committed configuration. True in whatever term it is heard; it is about the
-/// receiver only if its own log knows of its membership from before that configuration.
+/// Sent in addition to the reply if a node asks for votes and is not in the responder's committed configuration. The message is valid in
+/// any term. It applies to the receiver only if the receiver's own log lists it as a member before that configuration.
 /// </summary>
 /// <param name="Term">The responder's term.</param>
-/// <param name="Configuration">The entry of the configuration.</param>
-/// <param name="Member">The id of the one that asked: another of its name, which may hear this, is not meant. Zero where it is not known.</param>
+/// <param name="Configuration">The log entry that holds the configuration.</param>
+/// <param name="Member">
+/// The ID of the member that asked, so that another member with the same name ignores the message. Zero if unknown.
+/// </param>
 public sealed record NotAMember(Term Term, EntryId Configuration, ulong Member = 0) : RaftMessage(Term);
 
 /// <summary>
-/// Names the sender's last starts, to a member that may not have met it at its present one: said to everybody once after a start, and to whoever asks. Like <see
-/// cref="WhoAreYou"/> and <see cref="IdentityRefused"/> it moves no term.
+/// Lists the sender's latest starts for a member that may not have met it since its current start. A member sends this to all others once
+/// after it starts, and to any member that asks. Like <see cref="WhoAreYou"/> and <see cref="IdentityRefused"/>, it never changes a term.
 /// </summary>
 /// <param name="Term">The sender's term.</param>
-/// <param name="Nonces">Of its last starts with these data, the present one at the end.</param>
+/// <param name="Nonces">The nonces of the sender's latest starts on this data, with the current start last.</param>
 public sealed record Hello(Term Term, IReadOnlyList<ulong> Nonces) : RaftMessage(Term);
 
-/// <summary>The receiver has said something that was not heard, because it has started several times since it was last met: it is to say hello.</summary>
+/// <summary>
+/// Asks the receiver to send <see cref="Hello"/>. The sender ignored a message from the receiver, because the receiver has started several
+/// times since the two last met.
+/// </summary>
 public sealed record WhoAreYou(Term Term) : RaftMessage(Term);
 
-/// <summary>What the receiver has said is not heard. It concerns the receiver only as long as it speaks with that very identity.</summary>
+/// <summary>
+/// Tells the receiver that its messages are refused. This applies only while the receiver still has exactly the refused identity.
+/// </summary>
 /// <param name="Term">The sender's term.</param>
-/// <param name="Reason">Why.</param>
-/// <param name="Refused">As whom the receiver spoke.</param>
-/// <param name="Known">What the sender knows of the member of that id, and of its cluster.</param>
+/// <param name="Reason">Why the messages are refused.</param>
+/// <param name="Refused">The identity that the receiver sent.</param>
+/// <param name="Known">The identity that the sender expects for that member ID, including the cluster ID.</param>
 public sealed record IdentityRefused(Term Term, RefusalReason Reason, MemberIdentity Refused, MemberIdentity Known) : RaftMessage(Term);
 
-/// <summary>A follower asks the leader from which index on a linearizable read may be answered.</summary>
+/// <summary>Asks the leader for a read index: the follower may answer a linearizable read once it has applied that index.</summary>
 /// <param name="Term">The follower's term.</param>
-/// <param name="ReadId">The follower's own name for all reads that wait for this answer; never used twice, not even after a restart.</param>
-/// <param name="MayUseLease">The leader's lease is enough.</param>
+/// <param name="ReadId">The follower's ID for all reads that wait for this reply. Never reused, even after a restart.</param>
+/// <param name="MayUseLease">Whether the leader may answer from its lease.</param>
 public sealed record ReadIndexRequest(Term Term, long ReadId, bool MayUseLease = false) : RaftMessage(Term);
 
-/// <param name="Term">The leader's term.</param>
-/// <param name="ReadId">The request's.</param>
-/// <param name="Index">Answer once this is applied; null where the responder cannot confirm (it is not the leader, or no longer).</param>
-/// <param name="FromLease">The leader's lease says so, and no round.</param>
+/// <param name="Term">The responder's term.</param>
+/// <param name="ReadId">The read ID from the request.</param>
+/// <param name="Index">
+/// The index to apply before answering the reads; null if the responder cannot confirm one because it is not, or is no longer, the leader.
+/// </param>
+/// <param name="FromLease">Whether the leader answered from its lease, without a confirmation round.</param>
 public sealed record ReadIndexReply(Term Term, long ReadId, LogIndex? Index, bool FromLease = false) : RaftMessage(Term);
 
 /// <summary>
-/// InstallSnapshot (§7): a piece of the leader's snapshot for a member that needs entries which the leader's log does not hold any more.
+/// InstallSnapshot (§7): a chunk of the leader's snapshot, for a member that needs entries which the leader's log no longer holds.
 /// </summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="Snapshot">Which snapshot.</param>
-/// <param name="Offset">Where the bytes belong. At the end, with no bytes: has the member all of it?</param>
-/// <param name="Length">
-/// How many bytes the rules want sent; the shell fills in as many, and sends nothing where it cannot. It keeps a file open from its first piece until a piece of another
-/// one goes to the same member: the file may be deleted meanwhile, and a busy leader's often is.
+/// <param name="Snapshot">The snapshot that the chunk belongs to.</param>
+/// <param name="Offset">
+/// The chunk's position in the snapshot. An empty chunk at the end asks whether the member has the whole snapshot.
 /// </param>
-/// <param name="Data">The bytes; empty as the rules put it out.</param>
-public sealed record SnapshotChunk(Term Term, SnapshotInfo Snapshot, long Offset, int Length, ReadOnlyMemory<byte> Data) : RaftMessage(Term);
+/// <param name="Length">
+/// The number of bytes to send. The code that runs the rules reads that many from the file, and sends nothing if it cannot. It keeps the
+/// file open from the first chunk until it sends the same member a chunk of another snapshot, because the file may be deleted meanwhile, as
+/// often happens on a busy leader.
+/// </param>
+/// <param name="Data">The bytes; still empty when the rules emit the message.</param>
+public sealed record SnapshotChunk(Term Term, SnapshotInfo Snapshot, long Offset, int Length, ReadOnlyMemory<byte> Data)
+    : RaftMessage(Term);
 
 /// <param name="Term">The responder's term.</param>
-/// <param name="Snapshot">The chunk's.</param>
-/// <param name="Next">Where the next piece belongs; promises nothing.</param>
-/// <param name="IsComplete">The responder's log holds the snapshot's last entry and what is before it, on disk, one way or another.</param>
+/// <param name="Snapshot">The snapshot that the chunk belongs to.</param>
+/// <param name="Next">The offset of the next chunk that the responder expects. It does not promise that earlier chunks are on disk.</param>
+/// <param name="IsComplete">
+/// Whether the responder has everything through the snapshot's last entry on disk, either in its log or in a snapshot.
+/// </param>
 public sealed record SnapshotReply(Term Term, SnapshotId Snapshot, long Next, bool IsComplete) : RaftMessage(Term);
 
-/// <summary>A message on its way.</summary>
+/// <summary>An outgoing message and its recipient.</summary>
 public sealed record Envelope(NodeId To, RaftMessage Message);
