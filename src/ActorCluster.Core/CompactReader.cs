@@ -2,26 +2,26 @@ using System.Text;
 
 namespace ActorCluster.Core;
 
-/// <summary>Reads numbers that are varints and bytes that stand after their length. Bytes stay where they are: what is given out shares them.</summary>
-/// <exception cref="FormatException">From every method: the bytes end too early.</exception>
+/// <summary>Reads varints and length-prefixed bytes. Bytes are not copied: the returned memory is a slice of the input.</summary>
+/// <exception cref="FormatException">Every method throws this if the input ends too early.</exception>
 public struct CompactReader(ReadOnlyMemory<byte> bytes)
 {
-    private int _at;
+    private int _position;
 
     /// <summary>Whether all bytes are read.</summary>
-    public readonly bool IsAtEnd => _at == bytes.Length;
+    public readonly bool IsAtEnd => _position == bytes.Length;
 
-    /// <summary>One byte.</summary>
-    public byte Octet() => _at < bytes.Length ? bytes.Span[_at++] : throw TooShort();
+    /// <summary>Reads one byte.</summary>
+    public byte Octet() => _position < bytes.Length ? bytes.Span[_position++] : throw TooShort();
 
-    /// <summary>A varint; a negative number takes ten bytes.</summary>
+    /// <summary>Reads a varint. A negative number takes ten bytes.</summary>
     public long Number()
     {
         var span = bytes.Span;
         ulong value = 0;
-        for (var shift = 0; shift < 70 && _at < span.Length; shift += 7)
+        for (var shift = 0; shift < 70 && _position < span.Length; shift += 7)
         {
-            var octet = span[_at++];
+            var octet = span[_position++];
             value |= (ulong)(octet & 0x7f) << shift;
             if (octet < 0x80)
             {
@@ -32,30 +32,32 @@ public struct CompactReader(ReadOnlyMemory<byte> bytes)
         throw TooShort();
     }
 
-    /// <summary>A number of things that follow: each takes a byte at least.</summary>
+    /// <summary>
+    /// Reads the number of items that follow. Each item takes at least one byte, so the count must not exceed the remaining bytes.
+    /// </summary>
     public int Count()
     {
         var count = Number();
-        return count >= 0 && count <= bytes.Length - _at ? (int)count : throw TooShort();
+        return count >= 0 && count <= bytes.Length - _position ? (int)count : throw TooShort();
     }
 
-    /// <summary>A byte that is 0 or not.</summary>
+    /// <summary>Reads one byte, and returns true unless it is 0.</summary>
     public bool Flag() => Octet() != 0;
 
-    /// <summary>UTF-8 after its length in bytes.</summary>
+    /// <summary>Reads a UTF-8 string that is prefixed with its length in bytes.</summary>
     public string Text() => Encoding.UTF8.GetString(Bytes().Span);
 
-    /// <summary>Bytes after their length.</summary>
+    /// <summary>Reads length-prefixed bytes.</summary>
     public ReadOnlyMemory<byte> Bytes()
     {
         var length = Number();
-        if (length < 0 || length > bytes.Length - _at)
+        if (length < 0 || length > bytes.Length - _position)
         {
             throw TooShort();
         }
 
-        var found = bytes.Slice(_at, (int)length);
-        _at += (int)length;
+        var found = bytes.Slice(_position, (int)length);
+        _position += (int)length;
         return found;
     }
 

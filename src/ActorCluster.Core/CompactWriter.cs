@@ -3,23 +3,23 @@ using System.Text;
 namespace ActorCluster.Core;
 
 /// <summary>
-/// Writes numbers as varints and bytes with their length. Used twice for one message: first without a target, to count, then into an
+/// Writes varints and length-prefixed bytes. A message is written in two passes: the first only counts bytes, and the second writes into an
 /// array of exactly that size, so that payloads are copied once.
 /// </summary>
 public ref struct CompactWriter(Span<byte> target, bool counts)
 {
     private readonly Span<byte> _target = target;
 
-    /// <summary>How many bytes it was so far.</summary>
+    /// <summary>The number of bytes written or counted so far.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Only counts.</summary>
+    /// <summary>Creates a writer that only counts bytes.</summary>
     public static CompactWriter Counting() => new(default, true);
 
-    /// <summary>Writes into a span that has room for all.</summary>
+    /// <summary>Creates a writer for a span, which must be large enough for the whole message.</summary>
     public static CompactWriter Into(Span<byte> target) => new(target, false);
 
-    /// <summary>One byte.</summary>
+    /// <summary>Writes one byte.</summary>
     public void Octet(byte value)
     {
         if (!counts)
@@ -30,7 +30,7 @@ public ref struct CompactWriter(Span<byte> target, bool counts)
         Length++;
     }
 
-    /// <summary>A varint; a negative number takes ten bytes.</summary>
+    /// <summary>Writes a varint. A negative number takes ten bytes.</summary>
     public void Number(long value)
     {
         var rest = (ulong)value;
@@ -42,10 +42,10 @@ public ref struct CompactWriter(Span<byte> target, bool counts)
         Octet((byte)rest);
     }
 
-    /// <summary>A byte that is 0 or 1.</summary>
+    /// <summary>Writes one byte: 1 for true, 0 for false.</summary>
     public void Flag(bool value) => Octet(value ? (byte)1 : (byte)0);
 
-    /// <summary>UTF-8 after its length in bytes.</summary>
+    /// <summary>Writes a UTF-8 string, prefixed with its length in bytes.</summary>
     public void Text(string value)
     {
         var size = Encoding.UTF8.GetByteCount(value);
@@ -58,7 +58,7 @@ public ref struct CompactWriter(Span<byte> target, bool counts)
         Length += size;
     }
 
-    /// <summary>Bytes after their length.</summary>
+    /// <summary>Writes bytes, prefixed with their length.</summary>
     public void Bytes(ReadOnlySpan<byte> value)
     {
         Number(value.Length);
@@ -70,7 +70,9 @@ public ref struct CompactWriter(Span<byte> target, bool counts)
         Length += value.Length;
     }
 
-    /// <summary>Room for something of this size that writes itself.</summary>
+    /// <summary>
+    /// Writes a length prefix, and returns <paramref name="size"/> bytes for the caller to fill. A counting writer returns an empty span.
+    /// </summary>
     public Span<byte> Room(int size)
     {
         Number(size);

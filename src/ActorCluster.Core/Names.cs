@@ -4,7 +4,8 @@ using System.Text;
 namespace ActorCluster.Core;
 
 /// <summary>
-/// The names of topics, groups and sagas: 1 to 200 letters, digits and ". - _ :". They stand in addresses, actor paths and log lines.
+/// Validates the names of topics, groups and sagas: 1 to 200 ASCII letters, digits and ". - _ :". The names appear in addresses, actor
+/// paths and log lines.
 /// </summary>
 public static class Names
 {
@@ -14,8 +15,8 @@ public static class Names
     private static readonly SearchValues<char> Allowed =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:");
 
-    /// <summary>What is wrong with a name, or null.</summary>
-    /// <param name="what">What the name is of, for the message.</param>
+    /// <summary>Returns a rejection if the name is invalid; otherwise null.</summary>
+    /// <param name="what">The kind of thing that is named, such as "topic", for the message.</param>
     /// <param name="name">The name.</param>
     public static Rejection? Check(string what, string name) =>
         name.Length is > 0 and <= MaxLength && !name.AsSpan().ContainsAnyExcept(Allowed)

@@ -1,37 +1,40 @@
 namespace ActorCluster.Core;
 
-/// <summary>One thing that a command does to the replicated state. Each feature has its own vocabulary of them.</summary>
+/// <summary>One change that a command makes to the replicated state. Each feature defines its own operations.</summary>
 public abstract record Operation;
 
-/// <summary>What an operation gave.</summary>
+/// <summary>The result of an operation.</summary>
 public abstract record OperationResult;
 
-/// <summary>A question to the replicated state; changes nothing.</summary>
+/// <summary>A read-only request to the replicated state.</summary>
 public abstract record Query;
 
-/// <summary>What a query gave.</summary>
+/// <summary>The result of a query.</summary>
 public abstract record QueryResult;
 
-/// <summary>An operation or a query that cannot be done: an expected answer, the same on every node. A rejected command changes nothing.</summary>
-/// <param name="Reason">What rule it breaks.</param>
+/// <summary>
+/// The refusal of an operation or a query. A rejection is an expected result, and is the same on every node. A rejected command changes
+/// nothing.
+/// </summary>
+/// <param name="Reason">The kind of rule that the request breaks.</param>
 /// <param name="Message">What happened, where, and what to do.</param>
 public sealed record Rejection(RejectionReason Reason, string Message);
 
-/// <summary>Why the state machine refuses.</summary>
+/// <summary>Why the state machine rejects an operation or a query.</summary>
 public enum RejectionReason
 {
-    /// <summary>It breaks a rule of its form; repeating it is no use.</summary>
+    /// <summary>The request is malformed; a retry does not help.</summary>
     Invalid,
 
-    /// <summary>What it names does not exist.</summary>
+    /// <summary>The request names something that does not exist.</summary>
     NotFound,
 
-    /// <summary>It exists already, or has moved on meanwhile.</summary>
+    /// <summary>The target of the request already exists, or has changed in the meantime.</summary>
     Conflict,
 
-    /// <summary>The revision asked for is compacted away.</summary>
+    /// <summary>The requested revision has been compacted.</summary>
     Compacted,
 
-    /// <summary>The revision asked for is not there yet.</summary>
+    /// <summary>The requested revision does not exist yet.</summary>
     FutureRevision,
 }

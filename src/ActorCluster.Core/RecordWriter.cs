@@ -2,20 +2,22 @@ using System.Text;
 
 namespace ActorCluster.Core;
 
-/// <summary>Writes what <see cref="CompactReader"/> reads, one block after another. A block that was taken is its taker's own.</summary>
+/// <summary>
+/// Writes blocks in the format that <see cref="CompactReader"/> reads. The caller of <see cref="Take"/> owns the returned block.
+/// </summary>
 internal sealed class RecordWriter
 {
     private byte[] _bytes = [];
 
-    /// <summary>The bytes of the block so far.</summary>
+    /// <summary>The current length of the block, in bytes.</summary>
     public int Length { get; private set; }
 
     /// <summary>The block so far. Later writes do not change these bytes.</summary>
     public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, Length);
 
     /// <summary>Begins a block.</summary>
-    /// <param name="capacity">Bytes that it will probably have.</param>
-    /// <param name="reserve">Bytes at its start that are left as they are, for a header.</param>
+    /// <param name="capacity">The expected size of the block, in bytes.</param>
+    /// <param name="reserve">The number of bytes to leave uninitialized at the start of the block, for a header.</param>
     public void Begin(int capacity, int reserve)
     {
         _bytes = GC.AllocateUninitializedArray<byte>(capacity);
@@ -39,14 +41,14 @@ internal sealed class RecordWriter
         }
     }
 
-    public void Octet(byte value) => Room(1)[0] = value;
+    public void Octet(byte value) => Reserve(1)[0] = value;
 
-    /// <summary>Bytes without their length.</summary>
-    public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Room(value.Length));
+    /// <summary>Writes bytes without a length prefix.</summary>
+    public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Reserve(value.Length));
 
     public void Number(long value)
     {
-        var room = Room(10);
+        var room = Reserve(10);
         var size = 0;
         var rest = (ulong)value;
         for (; rest >= 0x80; rest >>= 7)
@@ -61,17 +63,17 @@ internal sealed class RecordWriter
     public void Bytes(ReadOnlySpan<byte> value)
     {
         Number(value.Length);
-        value.CopyTo(Room(value.Length));
+        value.CopyTo(Reserve(value.Length));
     }
 
     public void Text(string value)
     {
         var size = Encoding.UTF8.GetByteCount(value);
         Number(size);
-        Encoding.UTF8.GetBytes(value, Room(size));
+        Encoding.UTF8.GetBytes(value, Reserve(size));
     }
 
-    private Span<byte> Room(int size)
+    private Span<byte> Reserve(int size)
     {
         if (_bytes.Length - Length < size)
         {

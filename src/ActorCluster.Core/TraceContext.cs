@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace ActorCluster.Core;
 
-/// <summary>A place in a distributed trace, as the headers of W3C's Trace Context name it.</summary>
+/// <summary>A position in a distributed trace, as given by the W3C Trace Context headers.</summary>
 public sealed record TraceContext
 {
-    /// <summary>A longer tracestate is left out.</summary>
+    /// <summary>The maximum length of <c>tracestate</c>, in characters. A longer value is dropped.</summary>
     public const int MaxStateLength = 512;
 
     private const int ParentLength = 55;
@@ -15,21 +15,24 @@ public sealed record TraceContext
     /// <summary>The header <c>traceparent</c>, in version 00.</summary>
     public string Parent { get; }
 
-    /// <summary>The header <c>tracestate</c>; empty where there is none.</summary>
+    /// <summary>The header <c>tracestate</c>; empty if there is none.</summary>
     public string State { get; }
 
     /// <summary>Reads both headers.</summary>
-    /// <returns>Null where the first is missing or malformed. A malformed second one alone is left out.</returns>
+    /// <returns>
+    /// Null if <paramref name="traceparent"/> is missing or malformed. A malformed <paramref name="tracestate"/> is only dropped.
+    /// </returns>
     public static TraceContext? Parse(string? traceparent, string? tracestate) =>
         traceparent is not null && IsParent(traceparent)
             ? new TraceContext(Version00(traceparent), IsState(tracestate) ? tracestate! : "")
             : null;
 
-    /// <summary>The same for <see cref="ActivitySource"/>.</summary>
+    /// <summary>Converts this context for use with <see cref="ActivitySource"/>.</summary>
     public ActivityContext ToActivityContext() =>
         ActivityContext.TryParse(Parent, State.Length == 0 ? null : State, isRemote: true, out var context) ? context : default;
 
     /// <summary>
+    /// Whether the text is a valid <c>traceparent</c>. Versions after 00 may append fields:
     /// <code>
     /// 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01
     /// cc-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-what later versions add
@@ -49,7 +52,7 @@ public sealed record TraceContext
 
     private static bool IsState(string? text) => text is { Length: <= MaxStateLength } && !text.AsSpan().ContainsAnyExceptInRange(' ', '~');
 
-    /// <summary>Of the flags of a later version only the first is known: sampled.</summary>
+    /// <summary>Converts a <c>traceparent</c> to version 00. Of a later version's flags, only "sampled" is known and kept.</summary>
     private static string Version00(string parent)
     {
         if (parent.StartsWith("00", StringComparison.Ordinal))

@@ -3,8 +3,8 @@ using ActorCluster.Core.Events;
 namespace ActorCluster.Core;
 
 /// <summary>
-/// The traces of events and sagas while a state is written out: they stand apart from their records, whose readers of earlier releases know no
-/// such field.
+/// Collects the traces of events and sagas while a state is written out. Traces are stored apart from the records of events and sagas,
+/// because earlier releases know no trace field in those records.
 /// <code>
 /// record := 1 topic offset traceparent tracestate
 ///         | 2 saga traceparent tracestate
@@ -32,15 +32,16 @@ internal sealed class TraceRecords
         Add(trace);
     }
 
-    /// <summary>All of them; nothing is kept.</summary>
+    /// <summary>Returns all records and empties this collection.</summary>
     public ReadOnlyMemory<byte> Take() => _records.Take();
 
-    /// <summary>Reads all of them.</summary>
-    /// <param name="records">What <see cref="Take"/> gave.</param>
-    /// <param name="ofEvent">Takes the trace of an event.</param>
-    /// <param name="ofSaga">Takes the trace of a saga.</param>
-    /// <exception cref="FormatException">They are none.</exception>
-    public static void Read(ReadOnlyMemory<byte> records, Action<string, Offset, TraceContext?> ofEvent, Action<string, TraceContext?> ofSaga)
+    /// <summary>Reads all trace records.</summary>
+    /// <param name="records">The bytes that <see cref="Take"/> returned.</param>
+    /// <param name="ofEvent">Receives the trace of each event.</param>
+    /// <param name="ofSaga">Receives the trace of each saga.</param>
+    /// <exception cref="FormatException">The bytes are not valid trace records.</exception>
+    public static void Read(
+        ReadOnlyMemory<byte> records, Action<string, Offset, TraceContext?> ofEvent, Action<string, TraceContext?> ofSaga)
     {
         for (var reader = new CompactReader(records); !reader.IsAtEnd;)
         {

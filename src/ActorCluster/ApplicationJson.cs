@@ -8,25 +8,23 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActorCluster;
 
-/// <summary>
-/// JSON for an application's own types: the defaults for the web, and members that those drop without an error.
-/// </summary>
+/// <summary>JSON options for an application's own types: the web defaults, plus the members that those defaults silently drop.</summary>
 internal static class ApplicationJson
 {
     public static readonly JsonSerializerOptions Writing = new(JsonSerializerDefaults.Web)
     {
         IncludeFields = true,
         AllowOutOfOrderMetadataProperties = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { type => AddSetters(type, privateToo: true) } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { type => AddSetters(type, includePrivate: true) } },
     };
 
-    /// <summary>Also takes the names of enums. They are written as numbers, which is all that earlier releases read.</summary>
+    /// <summary>Also accepts enum names. Enums are still written as numbers, because earlier releases read only numbers.</summary>
     public static readonly JsonSerializerOptions Reading = new(Writing) { Converters = { new EnumNames() } };
 
-    /// <summary>For what callers send: it must not reach a private setter, such as that of <c>IsApproved</c>.</summary>
+    /// <summary>Reads input from callers, which must not reach a private setter, such as that of <c>IsApproved</c>.</summary>
     public static readonly JsonSerializerOptions ReadingInput = new(Reading)
     {
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { type => AddSetters(type, privateToo: false) } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { type => AddSetters(type, includePrivate: false) } },
     };
 
     private static readonly Type[] s_collections =
@@ -35,20 +33,25 @@ internal static class ApplicationJson
         typeof(Dictionary<,>), typeof(IDictionary<,>),
     ];
 
-    /// <summary>Read only if their elements are not abstract: a failure would cost stored states all other added members.</summary>
-    private static readonly Type[] s_rarer =
+    /// <summary>
+    /// These collections are read only if their elements are not abstract. A failure would fall back to the plain options, and a stored
+    /// state would lose all other members that those options drop.
+    /// </summary>
+    private static readonly Type[] s_rareCollections =
     [
         typeof(Collection<>), typeof(LinkedList<>), typeof(Queue<>), typeof(ConcurrentDictionary<,>),
     ];
 
-    /// <summary>They are read without their comparer, so their keys need an order of their own.</summary>
-    private static readonly Type[] s_sorted = [typeof(SortedSet<>), typeof(SortedDictionary<,>), typeof(SortedList<,>)];
+    /// <summary>Sorted collections are read without their comparer, so their keys must implement <see cref="IComparable"/>.</summary>
+    private static readonly Type[] s_sortedCollections = [typeof(SortedSet<>), typeof(SortedDictionary<,>), typeof(SortedList<,>)];
 
     /// <summary>
-    /// Converts with the first options, or else with the plain ones. A type may work only because those ignore a member, such as a list
-    /// of an interface. If both fail, the first failure is thrown.
+    /// Converts with <paramref name="options"/>, and falls back to <paramref name="plain"/> if that fails. Some types work only because the
+    /// plain options ignore a member, such as a list of an interface. If both attempts fail, the first failure is thrown.
     /// </summary>
-    /// <param name="isNew">The data can still be refused, so a value that does not fit its member is a failure.</param>
+    /// <param name="isNew">
+    /// Whether the data can still be refused. If so, a value that does not fit its member fails without the fallback.
+    /// </param>
     public static T Convert<T>(
         Func<JsonSerializerOptions, T> convert, JsonSerializerOptions options, JsonSerializerOptions plain, bool isNew = false)
     {
@@ -56,29 +59,29 @@ internal static class ApplicationJson
         {
             return convert(options);
         }
-        catch (Exception first) when (IsOfJson(first) && !(isNew && first is JsonException))
+        catch (Exception first) when (IsJsonFailure(first) && !(isNew && first is JsonException))
         {
             try
             {
                 return convert(plain);
             }
-            catch (Exception second) when (IsOfJson(second))
+            catch (Exception second) when (IsJsonFailure(second))
             {
                 ExceptionDispatchInfo.Throw(first);
                 throw;
             }
         }
 
-        static bool IsOfJson(Exception cause) =>
+        static bool IsJsonFailure(Exception cause) =>
             cause is JsonException or NotSupportedException or InvalidOperationException or ArgumentException or TargetInvocationException;
     }
 
-    private static void AddSetters(JsonTypeInfo type, bool privateToo)
+    private static void AddSetters(JsonTypeInfo type, bool includePrivate)
     {
         foreach (var property in type.Properties)
         {
             if (property is { Get: not null, Set: null, AttributeProvider: PropertyInfo member }
-                && (privateToo || !member.CanWrite)
+                && (includePrivate || !member.CanWrite)
                 && !member.IsDefined(typeof(JsonIgnoreAttribute))
                 && (property.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling) is null)
             {
@@ -98,7 +101,8 @@ internal static class ApplicationJson
     {
         var kind when s_collections.Contains(kind) => true,
         _ when Array.Exists(type.GenericTypeArguments, element => element.IsAbstract) => false,
-        var kind => s_rarer.Contains(kind) || (s_sorted.Contains(kind) && type.GenericTypeArguments[0].IsAssignableTo(typeof(IComparable))),
+        var kind => s_rareCollections.Contains(kind)
+            || (s_sortedCollections.Contains(kind) && type.GenericTypeArguments[0].IsAssignableTo(typeof(IComparable))),
     };
 
     private static object? Replacement(object? present, object? items) =>
@@ -107,7 +111,7 @@ internal static class ApplicationJson
             ? Activator.CreateInstance(type, items, comparer)
             : items ?? present;
 
-    /// <summary>Leaves an enum with a converter of its own alone.</summary>
+    /// <summary>Reads enum names, except for enums that have their own converter.</summary>
     private sealed class EnumNames : JsonConverterFactory
     {
         public override bool CanConvert(Type typeToConvert) =>

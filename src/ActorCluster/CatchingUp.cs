@@ -4,7 +4,9 @@ internal static class CatchingUp
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(1);
 
-    /// <summary>Brings a node up to date if that takes less than a second. Otherwise its own state has to do.</summary>
+    /// <summary>
+    /// Brings a node up to date if that takes less than a second. Otherwise the caller continues with the node's local state.
+    /// </summary>
     public static async Task TryCatchUpAsync(this IReplica replica, TimeProvider time, CancellationToken cancellation)
     {
         // Any cheap query will do.

@@ -5,8 +5,8 @@ using Akka.Actor;
 namespace ActorCluster;
 
 /// <summary>
-/// The time of day at a node: the machine's, unless that is far from the other members'. The log's time never goes back, so one command
-/// from a machine that is a month ahead would expire events early and then stop all timers for a month.
+/// A node's time of day: the machine's time, or the cluster's if the two are far apart. The log's time never goes back, so one command from
+/// a machine that is a month ahead would expire events early and then stop all timers for a month.
 /// </summary>
 /// <param name="machine">This machine's clocks.</param>
 internal sealed class ClusterClock(TimeProvider machine)
@@ -16,28 +16,33 @@ internal sealed class ClusterClock(TimeProvider machine)
 
     private readonly AgreedTime _agreed = new();
 
-    // The cluster's time less the monotonic clock, for other threads.
+    // The cluster's time minus the monotonic clock, in milliseconds. Other threads read this field.
     private long _offset = Unknown;
 
-    /// <summary>Any thread may ask.</summary>
+    /// <summary>The current time of day. Safe to read from any thread.</summary>
     public DateTimeOffset Now => AheadMs is var ahead and not 0 ? MachineNow.AddMilliseconds(-ahead) : MachineNow;
 
-    /// <summary>The cluster's time; null while no other member has told its own.</summary>
+    /// <summary>The cluster's time; null until another member has reported its time.</summary>
     public long? AgreedUnixMs => Volatile.Read(ref _offset) is var offset and not Unknown ? offset + MonotonicMs : null;
 
     public DateTimeOffset MachineNow => machine.GetUtcNow();
 
     public long MachineUnixMs => MachineNow.ToUnixTimeMilliseconds();
 
-    /// <summary>Zero within the tolerance.</summary>
+    /// <summary>How far this machine's clock is ahead of the cluster's time (negative if behind); zero within the tolerance.</summary>
     private long AheadMs => MachineUnixMs - AgreedUnixMs is { } ahead && Math.Abs(ahead) > ToleranceMs ? ahead : 0;
 
     private long MonotonicMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
 
-    /// <summary>The node's own scheduler tells this time to all features. Schedulers of tests keep their own.</summary>
+    /// <summary>
+    /// Returns the clock of a <see cref="SleepingScheduler"/>, which gives this time to all features. Any other scheduler, such as a
+    /// test's, keeps its own time and gets a new clock.
+    /// </summary>
     public static ClusterClock Of(IScheduler scheduler) => (scheduler as SleepingScheduler)?.Clock ?? new(new SchedulerTime(scheduler));
 
-    /// <summary>A member has told its time, or none. Called by the role's actor, as are the next two.</summary>
+    /// <summary>
+    /// Records the time that a member has reported, if any. The role's actor calls this, <see cref="Follow"/> and <see cref="Lead"/>.
+    /// </summary>
     public void Hear(NodeId peer, long? unixMs) => _agreed.Hear(peer, unixMs, MonotonicMs);
 
     public void Follow(NodeId leader)
@@ -52,7 +57,7 @@ internal sealed class ClusterClock(TimeProvider machine)
         Volatile.Write(ref _offset, _agreed.UnixMsAt(0) ?? Unknown);
     }
 
-    /// <summary>What an operator should know of this clock and of the log's time.</summary>
+    /// <summary>Warnings for an operator about this machine's clock and the log's time.</summary>
     public IEnumerable<string> Warnings(long logUnixMs)
     {
         if (AheadMs is var ahead and not 0)

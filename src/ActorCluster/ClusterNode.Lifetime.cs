@@ -22,45 +22,41 @@ public sealed partial class ClusterNode
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(8);
 
     private Task? _stopping;
-    private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxMetricsDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Reads the settings, makes the data directory and starts the actors. Returns before the node serves: see <see
-    /// cref="WhenServing"/>.
+    /// Reads the settings, creates the data directory and starts the actors. Returns before the node serves requests: see
+    /// <see cref="WhenServing"/>.
     /// </summary>
     /// <param name="config">
-    /// The deployment's HOCON: <c>actorcluster</c>, and <c>akka</c> where that is to be other than reference.conf has it.
+    /// The deployment's HOCON: the <c>actorcluster</c> section, and any <c>akka</c> settings that override reference.conf.
     /// </param>
-    /// <param name="name">Which of the members this is.</param>
-    /// <param name="sagas">Saga definitions written in C#; the same at every node.</param>
+    /// <param name="name">The name of the member that this node runs.</param>
+    /// <param name="sagas">Saga definitions written in C#. They must be the same at every node.</param>
     /// <exception cref="SettingsException">
-    /// The settings are wrong, a saga's file is no definition, or the data directory cannot be written or is in use.
+    /// The settings are invalid, a saga file is not a valid definition, or the data directory cannot be written or is in use.
     /// </exception>
     /// <exception cref="RemoteTransportException">Remoting cannot listen at its address.</exception>
-    /// <exception cref="ArgumentException">Two saga definitions have one name, or one has no steps.</exception>
+    /// <exception cref="ArgumentException">Two saga definitions have the same name, or a definition has no steps.</exception>
     public static ClusterNode Start(Config config, NodeId name, params IEnumerable<SagaDefinition> sagas) =>
         Start(config, name, null, sagas);
 
-    /// <summary>Starts a node as the other overload does, which may be one that was added to a cluster.</summary>
-    /// <param name="config">As there.</param>
-    /// <param name="name">As there.</param>
+    /// <summary>
+    /// Starts a node, which may have been added to an existing cluster, with a custom way to look up that cluster's members. Returns before
+    /// the node serves requests: see <see cref="WhenServing"/>.
+    /// </summary>
     /// <param name="lookup">
-    /// Asks the members of a cluster that is there, where this node's journal is still empty: those that <c>actorcluster.join</c> names,
-    /// or that answer its greeting. Also asks whether this node was removed, if the others no longer talk to it.
-    /// Null: it asks at their client addresses.
+    /// Asks an existing cluster for its members if this node's journal is still empty. The request goes to the members that
+    /// <c>actorcluster.join</c> names, or to those that answer this node's greeting. If the other members no longer talk to this node, the
+    /// lookup also finds out whether it was removed. If null, the node asks at the members' client addresses.
     /// </param>
-    /// <param name="sagas">As there.</param>
-    /// <exception cref="SettingsException">As there.</exception>
+    /// <inheritdoc cref="Start(Config, NodeId, IEnumerable{SagaDefinition})"/>
     public static ClusterNode Start(Config config, NodeId name, MemberLookup? lookup, params IEnumerable<SagaDefinition> sagas) =>
         Start(config, name, lookup, sagas, [], []);
 
-    /// <summary>Starts a node as the other overloads do.</summary>
-    /// <param name="config">As there.</param>
-    /// <param name="name">As there.</param>
-    /// <param name="lookup">As there.</param>
-    /// <param name="sagas">As there.</param>
-    /// <param name="projections">Read models that are classes of the application's.</param>
-    /// <param name="setups">What else its actor system is to know.</param>
+    /// <inheritdoc cref="Start(Config, NodeId, MemberLookup, IEnumerable{SagaDefinition})"/>
+    /// <param name="projections">Read models that the application defines as classes.</param>
+    /// <param name="setups">Additional setups for the node's actor system.</param>
     internal static ClusterNode Start(
         Config config,
         NodeId name,
@@ -73,7 +69,7 @@ public sealed partial class ClusterNode
         var features = new NodeFeatures(settings, sagas, projections);
         var claim = DataDirectory.Claim(settings);
 
-        // What begins here runs as long as the node, and must not wait for the caller's UI thread.
+        // The tasks started here run as long as the node, and must not wait for the caller's UI thread.
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         try
@@ -89,7 +85,7 @@ public sealed partial class ClusterNode
 
             lookup ??= new ClusterLookup(system.Log).MembersAsync;
 
-            // Before the node, which may end the system as soon as it has read its data.
+            // Start these actors before the node, which may terminate the system as soon as it has read its data.
             ClusterNode? node = null;
             features.StartShared(system, () => node?.Members ?? Configuration.None, () => node?.View.MemberId ?? 0);
             system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
@@ -121,9 +117,9 @@ public sealed partial class ClusterNode
     }
 
     /// <summary>
-    /// Hands leadership over where this node has it, leaves the cluster's gossip and stops all actors; what waits is told that its
-    /// outcome is unknown. Takes a few seconds. If an actor is blocked, for example in a projection, it returns after half a minute at
-    /// most, and the folder stays claimed.
+    /// Transfers leadership if this node is the leader, leaves the cluster's gossip and stops all actors. Pending requests fail with an
+    /// unknown outcome. Stopping takes a few seconds. If an actor is blocked, for example in a projection, the task completes after half a
+    /// minute at most, and the data folder stays locked.
     /// </summary>
     public Task StopAsync() => LazyInitializer.EnsureInitialized(ref _stopping, () => Task.Run(StopOnceAsync));
 
@@ -146,7 +142,10 @@ public sealed partial class ClusterNode
         await ended;
     }
 
-    /// <summary>Not on the system's termination: Akka.NET does not wait for what was registered there.</summary>
+    /// <summary>
+    /// Releases the data folder after the actor system has terminated. This is not a termination callback, because Akka.NET does not wait
+    /// for those.
+    /// </summary>
     private async Task ReleaseAsync(IDisposable claim, AppliedMark mark)
     {
         using (claim)
@@ -155,7 +154,7 @@ public sealed partial class ClusterNode
         }
     }
 
-    /// <summary>Once this node serves: at its start it has better things to do.</summary>
+    /// <summary>Warms up the JIT once this node serves, so that the warm-up does not delay the start.</summary>
     private async Task WarmUpAsync()
     {
         await Task.WhenAny(WhenServing, WhenTerminated);
@@ -168,13 +167,16 @@ public sealed partial class ClusterNode
         {
             JitWarmup.Play(Settings.Raft.Options);
         }
-        catch (InvariantViolation broken)
+        catch (InvariantViolation violation)
         {
-            _fault.Report("the rules contradict themselves, in a rehearsal that touches no data", broken);
+            _fault.Report("the rules contradict themselves, in a rehearsal that touches no data", violation);
         }
     }
 
-    /// <summary>Asks as soon as the cluster has a group. When another node dies and its consumers come here, it is too late.</summary>
+    /// <summary>
+    /// Asks the members for consent to revised receives as soon as the cluster has a consumer group. It would be too late to ask when
+    /// another node dies and its consumers move here.
+    /// </summary>
     private async Task AskForConsentAsync()
     {
         var consent = Topics.Calls.RevisedReceives!;
@@ -188,14 +190,14 @@ public sealed partial class ClusterNode
         }
     }
 
-    /// <summary>Once this node serves, or does not for so long that somebody must hear of it.</summary>
+    /// <summary>Publishes the metrics once this node serves, or once its start has taken so long that an operator should know.</summary>
     private async Task PublishMetricsAsync()
     {
-        await Task.WhenAny(WhenServing, Task.Delay(LongestStart));
+        await Task.WhenAny(WhenServing, Task.Delay(MaxMetricsDelay));
         Metrics.Publish();
     }
 
-    private async Task ServeAsync()
+    private async Task WaitUntilServingAsync()
     {
         while (true)
         {

@@ -7,21 +7,24 @@ using Akka.Actor;
 
 namespace ActorCluster;
 
-/// <content>The cluster's members: their changes, their releases, and handing leadership to one of them.</content>
+/// <content>Membership changes, the members' releases, and leadership transfer.</content>
 public sealed partial class ClusterNode
 {
-    /// <summary>The members, as the last configuration in this node's log has them; nobody, before its log is read.</summary>
+    /// <summary>The members in the latest configuration of this node's log; empty until the log is read.</summary>
     public Configuration Members => _view.Member.Configuration;
 
-    /// <summary>A member's number on etcd's wire, as the configuration has it; a founder's where that does not name it.</summary>
+    /// <summary>
+    /// Returns a member's ID in etcd's API, taken from the configuration. If the configuration lacks the member, returns the ID that an
+    /// initial member of that name has.
+    /// </summary>
     public ulong MemberId(NodeId member) => Members.Find(member)?.Id ?? MemberInfo.FounderId(member);
 
     /// <summary>
-    /// Has this node, which must lead, hand its part to another member. That member is brought up to date first; meanwhile commands
-    /// wait, and then go there.
+    /// Transfers leadership from this node, which must be the leader, to another member. The target is brought up to date first. Commands
+    /// wait during the transfer and then go to the new leader.
     /// </summary>
-    /// <param name="to">To whom; null: to the voter whose log is nearest to this one's.</param>
-    /// <returns>How it ended; at the latest after twice the longest election time-out.</returns>
+    /// <param name="to">The new leader; null selects the voter whose log is most up to date.</param>
+    /// <returns>The outcome, at the latest after twice the longest election timeout.</returns>
     public async Task<TransferAnswer> TransferLeadershipAsync(NodeId? to)
     {
         var request = new TransferRequest(to);
@@ -32,12 +35,12 @@ public sealed partial class ClusterNode
     }
 
     /// <summary>
-    /// Changes the members. The leader does it, wherever that is; while none is known, or it cannot begin yet, the request waits.
-    /// Ends at the latest after <see cref="RequestSettings.Timeout"/>; a removal first copies registers and shared data.
+    /// Changes the cluster's membership. The leader makes the change, whichever node that is. The request waits while no leader is known or
+    /// the leader cannot begin yet, at most for <see cref="RequestSettings.Timeout"/>. A removal first copies registers and shared data.
     /// </summary>
-    /// <param name="change">What is to change; a new member's id must be fresh.</param>
-    /// <param name="cancellationToken">Ends the wait, not the change.</param>
-    /// <exception cref="ArgumentException">An address is not "host:port", or a name is none.</exception>
+    /// <param name="change">The change to make. A new member's ID must not have been used before.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="ArgumentException">An address is not "host:port", or a name is invalid.</exception>
     public Task<MembershipAnswer> ChangeMembersAsync(ConfigurationChange change, CancellationToken cancellationToken)
     {
         MemberAddress.Check(change);
@@ -52,8 +55,8 @@ public sealed partial class ClusterNode
     }
 
     /// <summary>
-    /// Two members that go at once must not rely on each other. So the leader refuses a removal that was prepared among other members, and
-    /// it is prepared again.
+    /// Two members that are removed concurrently must not rely on each other to keep their data. So the leader refuses a removal that was
+    /// prepared under a different configuration, and this method prepares the removal again.
     /// </summary>
     private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange.Remove change, CancellationToken cancellationToken)
     {
@@ -78,7 +81,7 @@ public sealed partial class ClusterNode
         }
     }
 
-    /// <summary>Before a member may go, others must have what it holds beside the log: shared data, tables and registers.</summary>
+    /// <summary>Removes a member once the others have the data that it holds outside the log: shared data, tables and registers.</summary>
     private async Task<MembershipAnswer> PrepareAndRemoveAsync(
         ConfigurationChange.Remove change, ulong? id, CancellationToken cancellationToken)
     {
@@ -109,7 +112,10 @@ public sealed partial class ClusterNode
         return cancellationToken.CanBeCanceled ? request.Task.WaitAsync(cancellationToken) : request.Task;
     }
 
-    /// <summary>Hands leadership over where this node has it: the first step of a stop that no client notices.</summary>
+    /// <summary>
+    /// Transfers leadership if this node is the leader and there is another voter. This is the first step of a stop that clients do not
+    /// notice.
+    /// </summary>
     public async Task StepAsideAsync()
     {
         if (_view.Member.Leader == Name && _view.Member.Configuration.Voters.Count > 1)

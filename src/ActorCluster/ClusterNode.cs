@@ -20,7 +20,7 @@ using Akka.Actor;
 namespace ActorCluster;
 
 /// <summary>
-/// One node of the cluster: its actor system, and the way in for whoever runs in the same process. Safe for use by many threads at once.
+/// One node of the cluster: its actor system, and the API for code in the same process. Safe for use by many threads at once.
 /// </summary>
 public sealed partial class ClusterNode : IReplica
 {
@@ -31,26 +31,38 @@ public sealed partial class ClusterNode : IReplica
     private readonly NodeCapacity _capacity;
     private readonly NodeFeatures _features;
     private readonly IActorRef _member;
-    private readonly ulong _namedClusterId;
+    private readonly ulong _clusterIdFromNames;
 
-    /// <summary>Starts a node's actors in a system that is there.</summary>
+    /// <summary>Starts a node's actors in an existing actor system.</summary>
     /// <param name="settings">The node's settings.</param>
-    /// <param name="features">What stands on its state.</param>
-    /// <param name="system">Made with <see cref="AkkaConfiguration"/>.</param>
-    /// <param name="peers">How its member reaches the others.</param>
-    /// <param name="random">Gives the rules their seeds.</param>
-    /// <param name="snapshots">Where its snapshots are.</param>
-    /// <param name="lookup">Asks a cluster that is there, where this node has no data or is shut out; null where nobody can ask.</param>
-    /// <param name="claim">Its data folder, until its actors have ended; null where nobody else could take it.</param>
-    /// <param name="wake">Tells the role that clients' requests wait; null: at once.</param>
+    /// <param name="features">The features that are built on the node's state.</param>
+    /// <param name="system">An actor system created with <see cref="AkkaConfiguration"/>.</param>
+    /// <param name="peers">Connects this member to the others.</param>
+    /// <param name="random">The source of random seeds for the rules.</param>
+    /// <param name="snapshots">The folder of the node's snapshots.</param>
+    /// <param name="lookup">
+    /// Asks an existing cluster for its members if this node has no data or is quarantined; null if this program cannot ask.
+    /// </param>
+    /// <param name="claim">
+    /// The lock on the data folder, held until the actors have stopped; null if no other process could take the folder.
+    /// </param>
+    /// <param name="wake">Tells the role's actor that client requests are waiting. If null, the actor is told at once.</param>
     internal ClusterNode(
-        NodeSettings settings, NodeFeatures features, ActorSystem system, PeerAccess peers, Random random, ISnapshotFolder snapshots, MemberLookup? lookup, IDisposable? claim = null, Action<IActorRef>? wake = null)
+        NodeSettings settings,
+        NodeFeatures features,
+        ActorSystem system,
+        PeerAccess peers,
+        Random random,
+        ISnapshotFolder snapshots,
+        MemberLookup? lookup,
+        IDisposable? claim = null,
+        Action<IActorRef>? wake = null)
     {
         _features = features;
         Keys = new KeyValueStore(this);
         Settings = settings;
         System = system;
-        _namedClusterId = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
+        _clusterIdFromNames = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _view = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
         var clock = ClusterClock.Of(system.Scheduler);
         var stall = new ApplyStall(_view, () => _ = StepAsideAsync());
@@ -75,7 +87,7 @@ public sealed partial class ClusterNode : IReplica
         system.RegisterOnTermination(stopping.Cancel);
         Metrics = new NodeMetrics(this, _view, _requests, features);
         system.RegisterOnTermination(Metrics.Dispose);
-        var founding = new BootstrapParts(settings, _fault, peers.Resolve, lookup, stopping.Token)
+        var bootstrap = new BootstrapParts(settings, _fault, peers.Resolve, lookup, stopping.Token)
         {
             ShowObstacle = text => _view.BootstrapObstacle = text,
         };
@@ -86,7 +98,13 @@ public sealed partial class ClusterNode : IReplica
             _fault,
             _requests,
             random,
-            isAgain => Journal((dataId, member) => Props.Create(() => new BootstrapActor(founding, dataId, member)), start, settings, _fault, isAgain, _view.Writes),
+            isReread => Journal(
+                (dataId, member) => Props.Create(() => new BootstrapActor(bootstrap, dataId, member)),
+                start,
+                settings,
+                _fault,
+                isReread,
+                _view.Writes),
             files => StateMachine(_view, _requests, _fault, settings.Snapshot, files),
             snapshots,
             peers.Resolve,
@@ -100,60 +118,67 @@ public sealed partial class ClusterNode : IReplica
         _features.StartRegisters(system, _view, _fault, parts.Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
         _member = system.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
         WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, parts.Mark!);
-        WhenServing = ServeAsync();
+        WhenServing = WaitUntilServingAsync();
 
-        // With parameters alone: whatever else stands in the expression of Props Akka.NET compiles, each time anew, which takes a node's start several milliseconds.
-        static Props Journal(Func<Guid, IActorRef, Props> founder, ProcessStart start, NodeSettings settings, NodeFault fault, bool isAgain, DurationHistogram writes) =>
-            Props.Create(() => new JournalActor(founder, start, settings, fault, isAgain, writes));
+        // These Props expressions use only parameters as arguments. Akka.NET compiles any other argument on every call, which adds several
+        // milliseconds to a node's start.
+        static Props Journal(
+            Func<Guid, IActorRef, Props> bootstrapProps,
+            ProcessStart start,
+            NodeSettings settings,
+            NodeFault fault,
+            bool isReread,
+            DurationHistogram writes) =>
+            Props.Create(() => new JournalActor(bootstrapProps, start, settings, fault, isReread, writes));
 
         static Props StateMachine(NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) =>
             Props.Create(() => new StateMachineActor(view, requests, fault, settings, files));
     }
 
-    /// <summary>How many commands of this node's clients have gone to another leader, because theirs was lost.</summary>
+    /// <summary>How many commands of this node's clients were sent again to a new leader because the previous leader was lost.</summary>
     internal int CommandsTakenBack => _requests.TakenBack;
 
-    /// <summary>The latest format of commands that it can apply.</summary>
+    /// <summary>The latest log format that this node can apply.</summary>
     internal static int KnownLogFormat => LogFormat.Known;
 
-    /// <summary>What its actors show of themselves.</summary>
+    /// <summary>The state that this node's actors publish.</summary>
     internal NodeView View => _view;
 
-    /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
+    /// <summary>Why sagas that start themselves several times must stop doing so; null if they may continue.</summary>
     internal string? SagasProblem => _capacity.SagasProblem;
 
-    /// <summary>Where the other members are.</summary>
+    /// <summary>The addresses of the other members.</summary>
     internal PeerDirectory Peers { get; }
 
     /// <summary>Leases of keys.</summary>
     internal KeyLeases Leases { get; }
 
-    /// <summary>Room for large requests while they arrive.</summary>
+    /// <summary>The memory budget for large requests while they arrive.</summary>
     internal Uploads Uploads { get; }
 
-    /// <summary>Room for events on their way to subscribers.</summary>
+    /// <summary>The memory budget for events on their way to subscribers.</summary>
     internal MemoryBudget Subscribers { get; }
 
-    /// <summary>Admits the requests of clients. Calls from within the process do not pass it.</summary>
+    /// <summary>Checks the access rights of client requests. Calls from within the process bypass this check.</summary>
     internal AccessGate Gate { get; }
 
-    /// <summary>Watches its folder, disk and certificates.</summary>
+    /// <summary>Monitors the node's folder, disk and certificates.</summary>
     internal NodeCheckup Checkup { get; }
 
     internal KeyRoom KeyRoom => _capacity.KeyRoom;
 
-    /// <summary>What an operator watches.</summary>
+    /// <summary>The node's metrics.</summary>
     internal NodeMetrics Metrics { get; }
 
-    /// <summary>This node.</summary>
+    /// <summary>The name of this node.</summary>
     public NodeId Name => Settings.Name;
 
-    /// <summary>What it was started with.</summary>
+    /// <summary>The settings that this node was started with.</summary>
     public NodeSettings Settings { get; }
 
     /// <summary>
-    /// Its actors; the event stream says what was applied (<see cref="TopicAdvanced"/>, <see cref="SagaTouched"/>, <see
-    /// cref="LeadershipChanged"/>).
+    /// The node's actor system. Its event stream reports applied changes (<see cref="TopicAdvanced"/>, <see cref="SagaTouched"/>,
+    /// <see cref="LeadershipChanged"/>).
     /// </summary>
     public ActorSystem System { get; }
 
@@ -163,7 +188,7 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>Topics and consumer groups.</summary>
     public Topics Topics => _features.Topics;
 
-    /// <summary>Single keys without a leader.</summary>
+    /// <summary>Registers: single keys that are replicated without a leader.</summary>
     public NodeRegisters Registers => _features.Registers;
 
     /// <summary>Sagas, and the definitions that this node knows.</summary>
@@ -175,29 +200,33 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>SQL on this node's read models.</summary>
     public ReadModelQueries ReadModels => _features.ReadModels;
 
-    /// <summary>Counters, flags, sets and maps that this node reads and writes also when it is cut off from all others.</summary>
+    /// <summary>Counters, flags, sets and maps that this node can read and write even while it is cut off from all other members.</summary>
     public SharedData Shared => _features.Shared;
 
-    /// <summary>The size of this node's journal on its disk, in bytes; 0 where the journal is in a database server.</summary>
+    /// <summary>The size of this node's journal on disk, in bytes; 0 if the journal is in a database server.</summary>
     public long JournalBytes => DataDirectory.JournalBytes(Settings);
 
     /// <summary>
-    /// The cluster's number on etcd's wire: as the journal has it; where that does not say it, or not yet, a stable hash of the cluster's name and its members' names.
+    /// The cluster's ID in etcd's API, taken from the journal. If the journal has no ID or is not read yet, the ID is a stable hash of the
+    /// cluster's name and its members' names.
     /// </summary>
-    public ulong ClusterId => _view.ClusterId is not 0 and var founded ? founded : _namedClusterId;
+    public ulong ClusterId => _view.ClusterId is not 0 and var recorded ? recorded : _clusterIdFromNames;
 
-    /// <summary>The cluster's id as the journal has it; 0 where that does not say it, or not yet.</summary>
+    /// <summary>The cluster's ID from the journal; 0 if the journal has no ID or is not read yet.</summary>
     public ulong FoundedClusterId => _view.ClusterId;
 
-    /// <summary>Completes once this node has confirmed a linearizable read; faulted where the node stops before.</summary>
+    /// <summary>
+    /// Completes once this node has confirmed a linearizable read. Faults with <see cref="ReadUnavailableException"/> if the node stops
+    /// first.
+    /// </summary>
     public Task WhenServing { get; }
 
-    /// <summary>Completes when the actor system has ended, whichever way, and another process may have the data folder.</summary>
+    /// <summary>Completes when the actor system has terminated, for any reason, and another process may take the data folder.</summary>
     public Task WhenTerminated { get; }
 
     /// <summary>
-    /// Why the node stopped by itself; null while it runs, and after a stop that was asked for. The process must then exit with a code
-    /// that is not 0.
+    /// Why the node shut itself down; null while it runs and after a requested stop. If this is not null, the process must exit with a
+    /// nonzero code.
     /// </summary>
     public NodeFailure? Failed => _fault.Failure;
 
@@ -210,19 +239,20 @@ public sealed partial class ClusterNode : IReplica
         ? Task.FromException<ReadAnswer>(new ArgumentException(error, nameof(level)))
         : _requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
 
-    /// <summary>As <see cref="ExecuteAsync"/>, but also while the keys are over their quota.</summary>
+    /// <summary>Like <see cref="ExecuteAsync"/>, but also works while the keys exceed their quota.</summary>
     internal Task<Answer> ExecuteBeyondQuotaAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         _upgrades.ExecuteAsync(command, cancellationToken);
 
-    /// <summary>Completes when <see cref="View"/> shows all that a read of this level would see.</summary>
+    /// <summary>Completes when <see cref="View"/> shows everything that a read at this level would see.</summary>
     internal Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
         _requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
 
-    /// <summary>Catches up with the cluster; a node that has lost its leader, with its own state.</summary>
+    /// <summary>Catches up with the cluster. A node that has lost its leader catches up only with its local state.</summary>
     internal Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) =>
-        CatchUpAsync(_view.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
+        CatchUpAsync(
+            _view.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
 
-    /// <summary>Where this node stands now; never waits for anybody.</summary>
+    /// <summary>Returns this node's current status, without waiting for an actor or another member.</summary>
     public Task<NodeStatus> StatusAsync(CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? Task.FromCanceled<NodeStatus>(cancellationToken) : Task.FromResult(Status());
 
@@ -232,14 +262,17 @@ public sealed partial class ClusterNode : IReplica
 
         // Warnings are shown without a login, and a cause can quote data.
         var withCauses = Gate.ShowsCauses;
-        var still = ReadModels.Status().Where(model => model.Problem is not null)
+        var featureWarnings = ReadModels.Status().Where(model => model.Problem is not null)
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(Sagas.Stranded.Warnings(withCauses))
             .Concat(_features.Warnings());
-        var around = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
+        var checkupWarnings = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
         return status with
         {
-            Warnings = [.. status.Warnings, .. around, .. _capacity.Warnings(), .. still, .. Breakers.Warnings(withCauses)],
+            Warnings =
+            [
+                .. status.Warnings, .. checkupWarnings, .. _capacity.Warnings(), .. featureWarnings, .. Breakers.Warnings(withCauses),
+            ],
         };
     }
 }

@@ -6,35 +6,44 @@ namespace ActorCluster;
 /// <summary>How fresh a read must be.</summary>
 public enum Consistency
 {
-    /// <summary>It sees every write acknowledged before it began, at any node (read index, §6.4 of Ongaro's thesis).</summary>
+    /// <summary>The read sees every write that any node acknowledged before the read began (read index, §6.4 of Ongaro's thesis).</summary>
     Linearizable,
 
-    /// <summary>It sees what this node has applied; answered without asking anybody.</summary>
+    /// <summary>The read sees the writes that this node has applied. The node answers without contacting another member.</summary>
     Local,
 
     /// <summary>
-    /// As linearizable, as long as every member's clock keeps the stated drift bound: the leader answers alone while its lease holds (§6.4.1). Where it has none, or clocks
-    /// are not to be believed, it is a linearizable read, and the answer says so.
+    /// The read is linearizable as long as every member's clock stays within the configured drift bound. The leader answers without
+    /// contacting the followers while its lease holds (§6.4.1). If the leader has no lease, or the clocks cannot be trusted, the read falls
+    /// back to <see cref="Linearizable"/>, and the answer reports that level.
     /// </summary>
     Lease,
 
     /// <summary>
-    /// It sees every write acknowledged longer before it than a stated age; answered from what this node has where the node can prove that, else after asking the leader.
+    /// The read sees every acknowledged write that is older than a given age. The node answers from its own state if it can prove that the
+    /// state is fresh enough; otherwise it asks the leader first.
     /// </summary>
     Bounded,
 }
 
-/// <summary>What a read got, and how.</summary>
-/// <param name="Result">The result; null where it was refused.</param>
-/// <param name="Rejection">Why it was refused by the state machine; null where it was not.</param>
-/// <param name="Level">The level it was answered at; linearizable where a lease was asked for and there was none.</param>
-/// <param name="Term">The term that it rests on: that of the leader that confirmed it, or this node's.</param>
-/// <param name="Applied">The last entry applied when it was answered.</param>
-/// <param name="Revision">The key-value store's revision when it was answered.</param>
-/// <param name="Leader">The leader that confirmed it, or that this node knows of.</param>
+/// <summary>The result of a read, and the guarantee that comes with it.</summary>
+/// <param name="Result">The result; null if the query was rejected.</param>
+/// <param name="Rejection">Why the state machine rejected the query; null if it did not.</param>
+/// <param name="Level">The level at which the read was answered; linearizable if a lease read found no lease.</param>
+/// <param name="Term">The term of the leader that confirmed the read; otherwise this node's term.</param>
+/// <param name="Applied">The index of the last applied entry when the read was answered.</param>
+/// <param name="Revision">The key-value store's revision when the read was answered.</param>
+/// <param name="Leader">The leader that confirmed the read; otherwise the leader that this node knows.</param>
 /// <param name="Age">
-/// Provably everything is in it that was acknowledged longer before the answer than this; zero of a linearizable one and one by lease: everything that was acknowledged before the
-/// read began. Null where this node cannot tell.
+/// A proven bound on staleness: the result includes every write that was acknowledged more than this long before the answer. Zero for
+/// linearizable and lease reads, which include every write acknowledged before the read began. Null if this node cannot prove a bound.
 /// </param>
 public sealed record ReadAnswer(
-    QueryResult? Result, Rejection? Rejection, Consistency Level, Term Term, LogIndex Applied, long Revision, NodeId? Leader, TimeSpan? Age = null);
+    QueryResult? Result,
+    Rejection? Rejection,
+    Consistency Level,
+    Term Term,
+    LogIndex Applied,
+    long Revision,
+    NodeId? Leader,
+    TimeSpan? Age = null);

@@ -3,13 +3,13 @@ using System.Runtime.InteropServices;
 
 namespace ActorCluster;
 
-/// <summary>CRC-32C (Castagnoli), as RFC 3720 has it, by the processor's own instruction where it has one.</summary>
+/// <summary>CRC-32C (Castagnoli) as defined in RFC 3720. Uses the processor's CRC instruction if there is one.</summary>
 internal static class Crc32C
 {
     /// <summary>The checksum of some bytes.</summary>
     public static uint Of(ReadOnlySpan<byte> bytes) => Append(0, bytes);
 
-    /// <summary>The checksum of what <paramref name="before"/> is the checksum of, with more bytes after it.</summary>
+    /// <summary>Extends the checksum <paramref name="before"/> with more bytes.</summary>
     public static uint Append(uint before, ReadOnlySpan<byte> bytes)
     {
         var crc = ~before;

@@ -2,30 +2,34 @@ using ActorCluster.Settings;
 
 namespace ActorCluster;
 
-/// <summary>What people are told of a member whose data must not be used, and what they can do.</summary>
+/// <summary>Error messages for a member whose data must not be used, with advice for the operator.</summary>
 internal static class DataErrorMessages
 {
-    /// <summary>Comes before any advice to repair: the majority may have the wrong backup or none, and a repair copies its data.</summary>
+    /// <summary>
+    /// This text precedes any advice to repair: the majority may have the wrong backup or none, and a repair copies the majority's data.
+    /// </summary>
     public const string AfterRestore =
         "If the cluster was just restored, its members began with different backups, or some with none: do not repair, but stop all "
         + "nodes, move their data directories aside, and restore the same file on every machine, which drops all later writes";
 
-    /// <summary>The data are not this member's own last ones.</summary>
-    /// <param name="settings">The node's.</param>
-    /// <param name="what">What they are, after "they".</param>
+    /// <summary>The message for data that are not this member's own latest data.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="what">Describes the data; completes a sentence that begins with "they".</param>
     public static string Text(NodeSettings settings, string what) =>
-        $"{settings.Name} must not take part with its data in {settings.DataDirectory}: they {what}. Bring back its own last data; where they are lost: {Repair(settings)}";
+        $"{settings.Name} must not take part with its data in {settings.DataDirectory}: they {what}. "
+        + $"Bring back its own last data; where they are lost: {Repair(settings)}";
 
-    /// <summary>As <see cref="Text"/>, for data of another cluster.</summary>
+    /// <summary>Like <see cref="Text"/>, but for data of another cluster.</summary>
     public static string OfOtherCluster(NodeSettings settings, string what) =>
         $"{settings.Name} must not take part with its data in {settings.DataDirectory}: they {what}. {AfterRestore}. "
         + $"Otherwise bring back its own last data; where they are lost: {Repair(settings)}";
 
-    /// <summary>The data cannot be read, or lack something.</summary>
-    /// <param name="settings">The node's.</param>
-    /// <param name="what">What is wrong, and where; a sentence.</param>
+    /// <summary>The message for data that are unreadable or incomplete.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="what">A full sentence that describes the damage and its location.</param>
     public static string Damaged(NodeSettings settings, string what) =>
-        $"{what} This member's data is damaged and must not be used; the other members go on without it as long as they are a majority. It gets everything from them again with: {Repair(settings)}";
+        $"{what} This member's data is damaged and must not be used; the other members go on without it as long as they are a majority. "
+        + $"It gets everything from them again with: {Repair(settings)}";
 
     private static string Repair(NodeSettings settings) =>
         $"actorcluster member repair {settings.Name} --config FILE (and --data, if its node is started with that)";

@@ -3,7 +3,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorCluster;
 
-/// <summary>Puts a file on the disk. On Unix, <see cref="FileStream.Flush(bool)"/> of .NET 10 takes a failed fsync for success.</summary>
+/// <summary>
+/// Flushes a file to disk and checks the result. On Unix, <see cref="FileStream.Flush(bool)"/> in .NET 10 ignores a failed fsync.
+/// </summary>
 internal static class DiskFlush
 {
     private const int Interrupted = 4;
@@ -11,22 +13,22 @@ internal static class DiskFlush
 
     private static int NotSupported => OperatingSystem.IsLinux() ? 95 : 45;
 
-    /// <exception cref="IOException">The disk has failed, or is full. A file system that cannot flush at all is no failure.</exception>
+    /// <exception cref="IOException">The disk has failed or is full. Not thrown if the file system does not support flushing.</exception>
     public static void FlushToDisk(this FileStream file)
     {
         // The checked call comes first, because the system reports a failed write only once.
         file.Flush();
-        var error = OperatingSystem.IsWindows() ? 0 : ErrorOfFlush(file.SafeFileHandle);
+        var error = OperatingSystem.IsWindows() ? 0 : FlushAndGetError(file.SafeFileHandle);
         if (error is not (0 or InvalidArgument) && error != NotSupported)
         {
             throw new IOException($"{file.Name} cannot be flushed to the disk: {Marshal.GetPInvokeErrorMessage(error)}", error);
         }
 
-        // On macOS only this empties the drive's cache.
+        // On macOS, fsync does not empty the drive's cache, but this call does.
         file.Flush(flushToDisk: !OperatingSystem.IsLinux());
     }
 
-    private static int ErrorOfFlush(SafeFileHandle file)
+    private static int FlushAndGetError(SafeFileHandle file)
     {
         while (Flush(file) != 0)
         {

@@ -3,16 +3,16 @@ using System.Text.RegularExpressions;
 
 namespace ActorCluster;
 
-/// <summary>A length of time as options, headers, query parameters and saga definitions write it: 500ms, 1h30m or PT5M.</summary>
+/// <summary>Parses durations in options, headers, query parameters and saga definitions, such as 500ms, 1h30m or PT5M.</summary>
 internal static partial class DurationText
 {
-    /// <summary>Longer times count as this, a thousand years, so that a date plus a duration is still a date.</summary>
+    /// <summary>Durations are capped at a thousand years, so that a date plus a duration is still a valid date.</summary>
     private const decimal LongestMs = 1000m * 365 * TimeSpan.MillisecondsPerDay;
 
     private const string Number = @"(?<number>[0-9]{1,15}(?:\.[0-9]{1,9})?)";
 
     /// <summary>Rounds up to whole milliseconds. A number needs its unit: a bare 7 must not remove all that is older than 7 ms.</summary>
-    /// <returns>Null for any other text.</returns>
+    /// <returns>Null if the text is not a duration.</returns>
     public static TimeSpan? Parse(string text)
     {
         var match = (text.TrimStart(' ').StartsWith('P') ? IsoPattern() : Pattern()).Match(text);
@@ -22,7 +22,9 @@ internal static partial class DurationText
         return match.Success ? TimeSpan.FromMilliseconds((long)Math.Ceiling(Math.Min(parts.Sum(), LongestMs))) : null;
     }
 
-    /// <summary>Also takes what .NET writes for a <see cref="TimeSpan"/>: 1.02:30:00. Not for places that take a time of day.</summary>
+    /// <summary>
+    /// Also accepts .NET's <see cref="TimeSpan"/> format, such as 1.02:30:00. Do not use this for input that may be a time of day.
+    /// </summary>
     public static TimeSpan? ParseWithTimeSpans(string text) =>
         Parse(TimeSpanPattern().Replace(text, "0${days}d${hours}h${minutes}m${seconds}s"));
 
@@ -36,7 +38,7 @@ internal static partial class DurationText
         _ => TimeSpan.MillisecondsPerDay,
     };
 
-    // A capital M is no unit: it often means months.
+    // A capital M is not accepted as a unit, because it often means months.
     [GeneratedRegex($@"\A *(?:{Number} *(?<unit>(?i:ms|min|s|h|d)|m) *){{1,5}}\z", RegexOptions.CultureInvariant)]
     private static partial Regex Pattern();
 

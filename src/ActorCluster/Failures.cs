@@ -4,7 +4,7 @@ using ActorCluster.Machine.Wire;
 
 namespace ActorCluster;
 
-/// <summary>The failures that a node answers with, in one place: code, what happened, what to do.</summary>
+/// <summary>The failures that a node returns, in one place. Each has a code and a message that says what happened and what to do.</summary>
 public static class Failures
 {
     internal const string TxnTooLong = $"{KvRules.TxnTooLong}; split it, or raise actorcluster.requests.max-operations";
@@ -16,7 +16,8 @@ public static class Failures
 
     internal static Answer NoMajority(TimeSpan waited) => Of(
         Failure.Types.Code.Unavailable,
-        $"no majority of the members answered for {waited.TotalSeconds:0.###} s: nothing was written; repeat it once a majority of the members runs");
+        $"no majority of the members answered for {waited.TotalSeconds:0.###} s: nothing was written; "
+        + "repeat it once a majority of the members runs");
 
     internal static Answer Unready() => Of(
         Failure.Types.Code.Unavailable,
@@ -24,7 +25,8 @@ public static class Failures
 
     internal static Answer Overtaken() => Of(
         Failure.Types.Code.OutcomeUnknown,
-        "this node was brought up to date by a snapshot, which does not say what became of the command: it may or may not be applied; read before repeating it");
+        "this node was brought up to date by a snapshot, which does not say what became of the command: "
+        + "it may or may not be applied; read before repeating it");
 
     internal static Answer JournalFailed() => Of(
         Failure.Types.Code.OutcomeUnknown,
@@ -55,14 +57,15 @@ public static class Failures
 
     internal static Answer TooManyUncommitted(long maxUncommittedBytes) => Of(
         Failure.Types.Code.TooManyRequests,
-        $"a majority of the members is too slow for what they are asked: the leader has {maxUncommittedBytes} bytes of commands that are not committed "
+        "a majority of the members is too slow for what they are asked: "
+        + $"the leader has {maxUncommittedBytes} bytes of commands that are not committed "
         + "(actorcluster.raft.max-uncommitted-bytes); the command is in no log; repeat it later");
 
     internal static Answer Stopping() => Of(
         Failure.Types.Code.OutcomeUnknown,
         "this node is stopping: the command may or may not be applied; read before repeating it");
 
-    /// <summary>For what comes too late to be taken.</summary>
+    /// <summary>The answer to a request that arrives after the node has stopped.</summary>
     internal static Answer Stopped() => Of(
         Failure.Types.Code.Unavailable,
         "this node has stopped: nothing was applied; ask another node");
@@ -80,7 +83,7 @@ public static class Failures
     internal static Answer Of(Failure.Types.Code code, string message) =>
         new() { Failure = new Failure { Code = code, Message = message } };
 
-    /// <summary>The wire form of what the state machine refuses.</summary>
+    /// <summary>Converts a rejection by the state machine to its wire form.</summary>
     public static Failure Of(Rejection rejection) => new()
     {
         Code = rejection.Reason switch

@@ -3,22 +3,22 @@ using ActorCluster.Settings;
 namespace ActorCluster;
 
 /// <summary>
-/// Finds out whether the heap is nearly full of objects that are in use. Sagas, topics and message IDs have no quota in bytes, and a
-/// state that does not fit ends a node at every start.
+/// Detects when the heap is nearly full of live objects. Sagas, topics and message IDs have no quota in bytes, and a state that does not
+/// fit in memory crashes the node at every start.
 /// </summary>
 /// <param name="limitBytes">The limit of the heap.</param>
-/// <param name="maxPercent">How much of it may be in use.</param>
-/// <param name="usedBytes">At most what is in use.</param>
-/// <param name="collect">Begins a collection, which makes that figure exact.</param>
+/// <param name="maxPercent">The percentage of the limit that may be in use.</param>
+/// <param name="usedBytes">Returns an estimate of the bytes in use, based on the last full garbage collection.</param>
+/// <param name="collect">Starts a garbage collection, which makes the estimate exact.</param>
 internal sealed class HeapWatch(long limitBytes, int maxPercent, Func<long> usedBytes, Action collect)
 {
-    /// <summary>A collection of a large heap is expensive.</summary>
+    /// <summary>Collecting a large heap is expensive, so most checks do not start a collection.</summary>
     private const int ChecksBetweenCollections = 5;
 
     private int _checksWhileFull;
     private volatile string? _problem;
 
-    /// <summary>Why new data are refused; null if they are taken.</summary>
+    /// <summary>Why new data are refused; null if they are accepted.</summary>
     public string? Problem => _problem;
 
     public static HeapWatch OfProcess(int maxPercent) =>
@@ -33,14 +33,17 @@ internal sealed class HeapWatch(long limitBytes, int maxPercent, Func<long> used
                 + "cancel sagas, delete keys, topics or registers, shorten the windows of message IDs, or give it more memory";
         _checksWhileFull = isFull ? _checksWhileFull + 1 : 0;
 
-        // A node that refuses work makes little garbage, so it might never find out that there is room again.
+        // A node that refuses work produces little garbage, so without a forced collection it might never notice that memory is free again.
         if (_checksWhileFull % ChecksBetweenCollections == 1)
         {
             collect();
         }
     }
 
-    /// <summary>What the last full collection has left. Close to the limit, .NET makes one often.</summary>
+    /// <summary>
+    /// The bytes that survived the last full collection, or the current heap size if that is less. Near the limit, .NET runs full
+    /// collections often.
+    /// </summary>
     private static long UsedByProcess()
     {
         var (blocking, background) = (GC.GetGCMemoryInfo(GCKind.FullBlocking), GC.GetGCMemoryInfo(GCKind.Background));

@@ -2,25 +2,22 @@ using ActorCluster.Breakers;
 
 namespace ActorCluster;
 
-/// <summary>Makes calls to dependencies that may be down: what the circuit breakers offer to other features.</summary>
+/// <summary>Guards calls to dependencies that may be down. Other features use the circuit breakers through this interface.</summary>
 public interface ICallGuard
 {
     /// <summary>Makes a call, unless the dependency's breaker is open.</summary>
     /// <param name="dependency">The breaker's name.</param>
     /// <param name="call">The call; an exception counts as a failure of the dependency.</param>
-    /// <param name="cancellationToken">The caller gives up, which counts neither way.</param>
+    /// <param name="cancellationToken">Cancels the call. A cancelled call counts as neither a success nor a failure.</param>
     /// <exception cref="BreakerOpenException">The breaker is open; the call was not made.</exception>
     Task<T> CallAsync<T>(string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken);
 
-    /// <summary>Makes a call that ends in its own time: the breaker's time limit does not cut it.</summary>
-    /// <param name="dependency">As there.</param>
-    /// <param name="call">As there; ends by itself.</param>
-    /// <param name="cancellationToken">As there.</param>
-    /// <exception cref="BreakerOpenException">As there.</exception>
+    /// <summary>Makes a call without the breaker's time limit. The call must end by itself.</summary>
+    /// <inheritdoc cref="CallAsync{T}"/>
     internal Task<T> CallUnlimitedAsync<T>(string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
         CallAsync(dependency, call, cancellationToken);
 
-    /// <summary>This node calls the dependency no more. Its breaker goes, unless a person has isolated it.</summary>
+    /// <summary>Removes the breaker of a dependency that this node no longer calls, unless an operator has isolated the breaker.</summary>
     internal void Forget(string dependency)
     {
     }
@@ -36,7 +33,7 @@ public sealed class BreakerOpenException : Exception
 
     /// <param name="dependency">The breaker's name.</param>
     /// <param name="retryAt">When a call may go through again.</param>
-    /// <param name="state">The breaker's state; closed if too many calls were under way.</param>
+    /// <param name="state">The breaker's state; closed if the call was refused because too many calls were in flight.</param>
     public BreakerOpenException(string dependency, DateTimeOffset retryAt, BreakerState state)
         : base(state switch
         {
@@ -50,7 +47,9 @@ public sealed class BreakerOpenException : Exception
     /// <summary>When a call may go through again.</summary>
     public DateTimeOffset RetryAt { get; }
 
-    /// <summary>The breaker's state when it refused the call. Closed: as many calls were under way as it allows.</summary>
+    /// <summary>
+    /// The breaker's state when it refused the call. Closed means that the breaker's limit of concurrent calls was reached.
+    /// </summary>
     public BreakerState State { get; }
 
     /// <summary>Why the breaker last opened: the message of the last failure, on one line.</summary>

@@ -4,7 +4,9 @@ using System.Text.RegularExpressions;
 
 namespace ActorCluster;
 
-/// <summary>A way into a JSON document, such as <c>a.b</c>, <c>items[0].x</c> or <c>['a.b']</c>. Empty: the document itself.</summary>
+/// <summary>
+/// A path into a JSON document, such as <c>a.b</c>, <c>items[0].x</c> or <c>['a.b']</c>. The empty path is the document itself.
+/// </summary>
 internal sealed partial class JsonPath
 {
     private readonly object[] _steps;
@@ -14,24 +16,24 @@ internal sealed partial class JsonPath
         _steps = steps;
     }
 
-    /// <summary>The name, if the path has nothing else.</summary>
+    /// <summary>The property name if the path consists of a single name; otherwise null.</summary>
     public string? OnlyName => _steps is [string name] ? name : null;
 
     public static JsonPath Parse(string text) => new([.. StepPattern().Matches(text).Select(step => StepOf(step.Value))]);
 
-    /// <summary>What stands there; null where nothing does.</summary>
+    /// <summary>Returns the element at this path; null if there is none.</summary>
     public JsonElement? Find(JsonElement json)
     {
         foreach (var step in _steps)
         {
-            if (step is int at)
+            if (step is int index)
             {
-                if (json.ValueKind != JsonValueKind.Array || at >= json.GetArrayLength())
+                if (json.ValueKind != JsonValueKind.Array || index >= json.GetArrayLength())
                 {
                     return null;
                 }
 
-                json = json[at];
+                json = json[index];
             }
             else if (json.ValueKind != JsonValueKind.Object || !json.TryGetProperty((string)step, out json))
             {
@@ -45,7 +47,7 @@ internal sealed partial class JsonPath
     private static object StepOf(string step) => step switch
     {
         ['[', '\'', .. var name, '\'', ']'] => name.Replace("''", "'", StringComparison.Ordinal),
-        ['[', .. var inner, ']'] when int.TryParse(inner, NumberStyles.None, CultureInfo.InvariantCulture, out var at) => at,
+        ['[', .. var inner, ']'] when int.TryParse(inner, NumberStyles.None, CultureInfo.InvariantCulture, out var index) => index,
         _ => step,
     };
 

@@ -4,15 +4,15 @@ using System.Text.Json;
 
 namespace ActorCluster;
 
-/// <summary>Says in plain words why a text is no JSON, and where: the line, the position in it and the field.</summary>
+/// <summary>Explains in plain words why a text is not valid JSON, and gives the line, the position in the line and the field.</summary>
 internal static class JsonProblem
 {
-    private const int LongestShown = 20;
+    private const int MaxShownLength = 20;
     private const string WrongQuotes = "names and texts stand in double quotes";
     private static readonly SearchValues<byte> s_hexDigits = SearchValues.Create("0123456789abcdefABCDEF"u8);
     private static readonly SearchValues<byte> s_wordEnds = SearchValues.Create(" \t\r\n,:[]{}\""u8);
 
-    /// <summary>The first problem; null where a reader that allows <paramref name="maxDepth"/> levels finds none.</summary>
+    /// <summary>Returns the first problem; null if the text is valid JSON with at most <paramref name="maxDepth"/> levels.</summary>
     public static string? Of(ReadOnlySpan<byte> json, int maxDepth)
     {
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = maxDepth });
@@ -29,14 +29,14 @@ internal static class JsonProblem
         }
         catch (JsonException)
         {
-            var next = SkipBlanks(json, read);
+            var next = SkipWhiteSpace(json, read);
             if (next == json.Length && place.Last == JsonTokenType.None)
             {
                 return "it is empty";
             }
 
-            var hasComma = next < json.Length && json[next] == ',' && place.IsBehindValue;
-            next = hasComma ? SkipBlanks(json, next + 1) : next;
+            var hasComma = next < json.Length && json[next] == ',' && place.IsAfterValue;
+            next = hasComma ? SkipWhiteSpace(json, next + 1) : next;
             var (problem, at) = Explain(json, next, place, hasComma, maxDepth);
             return $"{problem} ({Where(json, at)}{place.Field})";
         }
@@ -49,7 +49,7 @@ internal static class JsonProblem
             return ("something follows behind its end", at);
         }
 
-        if (at == json.Length || (place.Opened is not null && IsCutWord(json[at..])))
+        if (at == json.Length || (place.Opened is not null && IsTruncatedWord(json[at..])))
         {
             at = json.Length;
             return (place.Opened is { } opened ? $"it breaks off before the {opened} is closed" : "it breaks off", at);
@@ -61,7 +61,7 @@ internal static class JsonProblem
             return ("JSON has no comments", at);
         }
 
-        if (place.IsBehindValue && !hasComma)
+        if (place.IsAfterValue && !hasComma)
         {
             return (next is '}' or ']' ? $"'{next}' does not close the {place.Opened}" : "a comma is missing", at);
         }
@@ -89,7 +89,7 @@ internal static class JsonProblem
             switch (json[at])
             {
                 case (byte)'"':
-                    return isName ? ("a colon is missing behind the name", SkipBlanks(json, at + 1)) : ("a text is broken", start);
+                    return isName ? ("a colon is missing behind the name", SkipWhiteSpace(json, at + 1)) : ("a text is broken", start);
                 case (byte)'\n' or (byte)'\r':
                     return ("a text has a line break in it, which JSON writes as \\n, or its closing quote is missing", at);
                 case < 0x20:
@@ -106,20 +106,24 @@ internal static class JsonProblem
     }
 
     private static bool IsEscape(ReadOnlySpan<byte> text) =>
-        text.Length < 2 || "\"\\/bfnrt"u8.Contains(text[1]) || (text[1] == 'u' && !text[2..Math.Min(6, text.Length)].ContainsAnyExcept(s_hexDigits));
+        text.Length < 2
+        || "\"\\/bfnrt"u8.Contains(text[1])
+        || (text[1] == 'u' && !text[2..Math.Min(6, text.Length)].ContainsAnyExcept(s_hexDigits));
 
-    /// <summary>A reader takes a number or a word only once something follows it.</summary>
-    private static bool IsCutWord(ReadOnlySpan<byte> text) =>
+    /// <summary>
+    /// Whether the text ends in a number or literal that may be truncated. The reader accepts such a token only if a delimiter follows.
+    /// </summary>
+    private static bool IsTruncatedWord(ReadOnlySpan<byte> text) =>
         char.IsAsciiLetterOrDigit((char)text[0]) && !text.ContainsAny(s_wordEnds);
 
     private static string Word(ReadOnlySpan<byte> text)
     {
         var end = text[1..].IndexOfAny(s_wordEnds);
         var word = Encoding.UTF8.GetString(end < 0 ? text : text[..(end + 1)]);
-        return $"'{PlainText.OneLine(word.Length > LongestShown ? $"{word[..LongestShown]}…" : word)}'";
+        return $"'{PlainText.OneLine(word.Length > MaxShownLength ? $"{word[..MaxShownLength]}…" : word)}'";
     }
 
-    private static int SkipBlanks(ReadOnlySpan<byte> json, int at)
+    private static int SkipWhiteSpace(ReadOnlySpan<byte> json, int at)
     {
         var blanks = json[at..].IndexOfAnyExcept(" \t\r\n"u8);
         return blanks < 0 ? json.Length : at + blanks;
@@ -132,7 +136,7 @@ internal static class JsonProblem
         return $"line {before.Count((byte)'\n') + 1}, position {position + 1}";
     }
 
-    /// <summary>How far a reader has come.</summary>
+    /// <summary>The reader's position in the structure of the document.</summary>
     private sealed class Place
     {
         private readonly List<Level> _levels = [];
@@ -142,19 +146,22 @@ internal static class JsonProblem
         public bool IsAtEnd => _levels.Count == 0 && Last != JsonTokenType.None;
 
         /// <summary>Whether a comma or the end of an object or a list must follow.</summary>
-        public bool IsBehindValue => _levels.Count > 0 && Last is not (JsonTokenType.PropertyName or JsonTokenType.StartObject or JsonTokenType.StartArray);
+        public bool IsAfterValue =>
+            _levels.Count > 0 && Last is not (JsonTokenType.PropertyName or JsonTokenType.StartObject or JsonTokenType.StartArray);
 
         public bool IsBeforeName => _levels.Count > 0 && _levels[^1].IsObject && Last != JsonTokenType.PropertyName;
 
-        /// <summary>What must be closed next.</summary>
+        /// <summary>The kind of the innermost open container, "object" or "list"; null if none is open.</summary>
         public string? Opened => _levels.Count == 0 ? null : _levels[^1].IsObject ? "object" : "list";
 
-        /// <summary>The field that was read last, as an addition to a place.</summary>
+        /// <summary>The path of the last field read, as a suffix for the line and position; empty if there is none.</summary>
         public string Field
         {
             get
             {
-                var path = string.Concat(_levels.Select(level => level.IsObject ? level.Name is null ? "" : $".{level.Name}" : $"[{level.Index}]")).TrimStart('.');
+                var path = string.Concat(
+                    _levels.Select(level => level.IsObject ? level.Name is null ? "" : $".{level.Name}" : $"[{level.Index}]"))
+                    .TrimStart('.');
                 return path.Length == 0 ? "" : $", field {PlainText.OneLine(path)}";
             }
         }

@@ -6,19 +6,22 @@ using System.Text.Unicode;
 namespace ActorCluster;
 
 /// <summary>
-/// JSON that is handed on as it came. JavaScript writes half of a surrogate pair, like <c>"\ud83d"</c>, for text that was cut inside an
-/// emoji: that is JSON, but no text that .NET could read or write.
+/// Handles JSON that is passed through unchanged. If text was cut inside an emoji, JavaScript writes a lone surrogate, such as
+/// <c>"\ud83d"</c>. That is valid JSON, but .NET cannot read or write it as a string.
 /// </summary>
 public static class JsonText
 {
-    /// <summary>How deep JSON that is handed on may be nested. Readers of it allow as much and a few levels around it.</summary>
+    /// <summary>The maximum nesting depth of JSON that is passed through. Readers allow this depth plus a few enclosing levels.</summary>
     public const int MaxDepth = 1000;
 
     private const int EscapeLength = 6;
 
-    private static readonly string[] s_asides = [" Path: ", " LineNumber: ", " Change the reader options."];
+    private static readonly string[] s_messageSuffixes = [" Path: ", " LineNumber: ", " Change the reader options."];
 
-    /// <summary>The JSON on one line: without white space between its tokens, everything else as it came; null for bytes that are no JSON.</summary>
+    /// <summary>
+    /// Returns the JSON on one line: removes the white space between tokens and changes nothing else. Returns null if the bytes are not
+    /// valid JSON in UTF-8.
+    /// </summary>
     public static ReadOnlyMemory<byte>? OneLine(ReadOnlyMemory<byte> json)
     {
         if (!Utf8.IsValid(json.Span) || !IsJson(json.Span))
@@ -29,31 +32,35 @@ public static class JsonText
         return json.Span.ContainsAny(" \t\r\n"u8) ? WithoutWhiteSpace(json.Span) : json;
     }
 
-    /// <summary>What is wrong with a text that is no JSON, and where: lines and bytes count from 1.</summary>
-    /// <param name="cause">As a reader threw it.</param>
+    /// <summary>Describes a JSON syntax error and its location. Lines and bytes count from 1.</summary>
+    /// <param name="cause">The exception that a JSON reader threw.</param>
     public static string ProblemOf(JsonException cause)
     {
-        // .NET puts the place behind what it says, and hints to programmers between the two.
+        // A message from .NET has the problem first, then hints for programmers, then the location. Keep only the problem.
         var text = cause.Message;
-        foreach (var aside in s_asides)
+        foreach (var suffix in s_messageSuffixes)
         {
-            var at = text.IndexOf(aside, StringComparison.Ordinal);
+            var at = text.IndexOf(suffix, StringComparison.Ordinal);
             text = at < 0 ? text : text[..at];
         }
 
         return text.StartsWith("The input does not contain any JSON tokens", StringComparison.Ordinal) ? "it is empty"
-            : cause.LineNumber is { } line && cause.BytePositionInLine is { } position ? $"{text.TrimEnd('.')} (line {line + 1}, byte {position + 1})"
+            : cause.LineNumber is { } line && cause.BytePositionInLine is { } position
+                ? $"{text.TrimEnd('.')} (line {line + 1}, byte {position + 1})"
             : text;
     }
 
-    /// <summary>What is wrong with a text that is no JSON, in plain words, and where: the line, the position in it and the field. Null where nothing is.</summary>
+    /// <summary>
+    /// Explains in plain words why a text is not valid JSON, and gives the line, the position in the line and the field. Returns null if
+    /// the text is valid.
+    /// </summary>
     /// <param name="json">The text in UTF-8.</param>
-    /// <param name="maxDepth">How deep it may be nested.</param>
+    /// <param name="maxDepth">The maximum nesting depth.</param>
     public static string? ProblemIn(ReadOnlySpan<byte> json, int maxDepth = 64) => JsonProblem.Of(json, maxDepth);
 
     /// <summary>
-    /// The JSON with each half of a surrogate pair turned into the six characters of its escape, so that all of its texts and names can be
-    /// read; the same memory where there are none.
+    /// Turns each lone surrogate into the six literal characters of its escape, so that .NET can read all strings and names in the JSON.
+    /// Returns the same memory if the JSON has no surrogate escapes.
     /// </summary>
     internal static ReadOnlyMemory<byte> EscapeHalves(ReadOnlyMemory<byte> json)
     {
@@ -71,7 +78,8 @@ public static class JsonText
             var length = Surrogate(rest) switch
             {
                 null => Math.Min(2, rest.Length),
-                { } high when char.IsHighSurrogate(high) && Surrogate(rest[EscapeLength..]) is { } low && char.IsLowSurrogate(low) => 2 * EscapeLength,
+                { } high when char.IsHighSurrogate(high) && Surrogate(rest[EscapeLength..]) is { } low && char.IsLowSurrogate(low) =>
+                    2 * EscapeLength,
                 _ => 0,
             };
             if (length == 0)
@@ -88,7 +96,7 @@ public static class JsonText
         return escaped.WrittenMemory;
     }
 
-    /// <summary>The surrogate whose escape the text begins with, if it does.</summary>
+    /// <summary>Returns the surrogate if the text begins with the escape of one; otherwise null.</summary>
     private static char? Surrogate(ReadOnlySpan<byte> text) =>
         text.Length >= EscapeLength && text[0] == '\\' && text[1] == 'u'
         && ushort.TryParse(text[2..EscapeLength], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code)
@@ -117,21 +125,21 @@ public static class JsonText
     {
         var kept = new byte[json.Length];
         var length = 0;
-        var isText = false;
+        var isInString = false;
         for (var i = 0; i < json.Length; i++)
         {
-            var each = json[i];
-            if (!isText && each is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n')
+            var octet = json[i];
+            if (!isInString && octet is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n')
             {
                 continue;
             }
 
-            kept[length++] = each;
-            if (each == '"')
+            kept[length++] = octet;
+            if (octet == '"')
             {
-                isText = !isText;
+                isInString = !isInString;
             }
-            else if (isText && each == '\\')
+            else if (isInString && octet == '\\')
             {
                 kept[length++] = json[++i];
             }

@@ -3,24 +3,24 @@ using ActorCluster.Core.Raft;
 
 namespace ActorCluster;
 
-/// <summary>How a request to hand leadership over ended.</summary>
+/// <summary>The outcome of a leadership transfer.</summary>
 public enum TransferOutcome
 {
-    /// <summary>The member that was named leads, or, where none was, another one than before.</summary>
+    /// <summary>The target is now the leader. If the request named no target, a different member is now the leader.</summary>
     Done,
 
-    /// <summary>The member that was asked does not lead: only the leader can hand over.</summary>
+    /// <summary>The member that received the request is not the leader. Only the leader can transfer leadership.</summary>
     NotLeader,
 
-    /// <summary>The member that was named is no voter, or there is nobody to hand over to.</summary>
+    /// <summary>The target is not a voter, or there is no other voter.</summary>
     NoSuchVoter,
 
-    /// <summary>Nobody took over in time, or somebody else did. Whoever leads goes on.</summary>
+    /// <summary>No member took over in time, or a member other than the target did. The current leader, if any, continues.</summary>
     NotTaken,
 }
 
-/// <summary>The answer to a request to hand leadership over.</summary>
-/// <param name="Outcome">How it ended.</param>
-/// <param name="Leader">Who leads now, as far as the member that was asked knows.</param>
+/// <summary>The answer to a request to transfer leadership.</summary>
+/// <param name="Outcome">The outcome of the transfer.</param>
+/// <param name="Leader">The current leader, as far as the member that received the request knows; null if it knows none.</param>
 /// <param name="Term">That member's term.</param>
 public sealed record TransferAnswer(TransferOutcome Outcome, NodeId? Leader, Term Term);

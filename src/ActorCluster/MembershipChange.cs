@@ -2,12 +2,12 @@ using ActorCluster.Core.Raft;
 
 namespace ActorCluster;
 
-/// <summary>The answer to a change of the members.</summary>
+/// <summary>The answer to a membership change.</summary>
 /// <param name="Outcome">
-/// How it ended. <see cref="ChangeOutcome.NotLeader"/>: no leader was known in time, and nothing was begun. <see cref="ChangeOutcome.Unknown"/>: it may be under way, look at
-/// <see cref="ClusterNode.Members"/> before it is repeated.
+/// The outcome. <see cref="ChangeOutcome.NotLeader"/> means that no leader was known in time and the change did not begin.
+/// <see cref="ChangeOutcome.Unknown"/> means that the change may be in progress: check <see cref="ClusterNode.Members"/> before retrying.
 /// </param>
-/// <param name="Refusal">Refused: why.</param>
-/// <param name="Text">Why it is not done, for people; otherwise empty.</param>
-/// <param name="Configuration">The members as whoever answered has them in its log then.</param>
+/// <param name="Refusal">The reason if the change was refused; otherwise null.</param>
+/// <param name="Text">A readable explanation if the change is not done; otherwise empty.</param>
+/// <param name="Configuration">The configuration in the log of the answering member, at the time of the answer.</param>
 public sealed record MembershipAnswer(ChangeOutcome Outcome, ChangeRefusal? Refusal, string Text, Configuration Configuration);

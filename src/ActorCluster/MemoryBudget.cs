@@ -1,20 +1,23 @@
 namespace ActorCluster;
 
 /// <summary>
-/// Bounds the memory of all large transfers of one kind together. While room is missing, transfers that have not moved for
-/// <see cref="Patience"/> are aborted, so that peers that stand still cannot keep it. Safe for use by many threads at once.
+/// Limits the total memory of all large transfers of one kind. When the budget runs out, transfers that have made no progress for
+/// <see cref="Patience"/> are aborted, so that stalled peers cannot hold the memory. Safe for use by many threads at once.
 /// </summary>
-/// <param name="maxBytes">A single transfer may be larger.</param>
+/// <param name="maxBytes">The size of the budget. A transfer may be larger if it is the only one.</param>
 /// <param name="time">The clock.</param>
 internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
 {
-    /// <summary>A transfer up to this size needs no claim: it takes no more than its connection does.</summary>
+    /// <summary>A transfer up to this size needs no claim, because it uses no more memory than its connection does.</summary>
     public const int SmallBytes = 64 << 10;
 
-    /// <summary>A slow reader shows progress only each time it has emptied a third of its socket's buffer, which can have 4 MB.</summary>
+    /// <summary>
+    /// How long a transfer may stall. A slow reader shows progress only each time it has drained a third of its socket's buffer, which can
+    /// hold 4 MB.
+    /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StallCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Claim> _claims = [];
@@ -30,7 +33,9 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
 
     public bool HasRoomFor(long bytes) => !IsAwaited && Fits(bytes);
 
-    /// <summary>Null if there is no room, or others wait for some.</summary>
+    /// <summary>
+    /// Claims memory without waiting. Returns null if the budget has no room, or if other transfers are waiting for room.
+    /// </summary>
     public Claim? TryTake(long bytes, Action? abort)
     {
         lock (_gate)
@@ -60,7 +65,7 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
                 if (abort is not null)
                 {
                     AbortStalledFor(bytes);
-                    released = Task.WhenAny(released, Task.Delay(LookEvery, time, cancellation));
+                    released = Task.WhenAny(released, Task.Delay(StallCheckInterval, time, cancellation));
                 }
 
                 await released.WaitAsync(cancellation)
@@ -74,10 +79,10 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
         }
     }
 
-    /// <summary>Aborts no more transfers than make so much room, those that have stood still longest first.</summary>
+    /// <summary>Aborts just enough stalled transfers to make room for <paramref name="bytes"/>, the longest stalled first.</summary>
     public void AbortStalledFor(long bytes)
     {
-        // Under the lock: once a claim is released, its connection may serve another request.
+        // Abort under the lock: once a claim is released, its connection may serve another request.
         lock (_gate)
         {
             var missing = _bytes + bytes - maxBytes - _claims.Where(claim => claim.IsAborted).Sum(claim => claim.Bytes);
@@ -124,7 +129,7 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
         }
     }
 
-    /// <summary>Room for one transfer, until it is disposed.</summary>
+    /// <summary>Reserves memory for one transfer until the claim is disposed.</summary>
     internal sealed class Claim(MemoryBudget budget, TimeProvider time) : IDisposable
     {
         public long Bytes { get; set; }
@@ -133,12 +138,12 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
 
         public bool IsAborted { get; set; }
 
-        /// <summary>Ends the transfer; null if it does not wait for its peer, or has a time limit of its own.</summary>
+        /// <summary>Aborts the transfer; null if the transfer is not waiting for its peer, or has its own time limit.</summary>
         public Action? Abort { get; set; }
 
         public void Moved() => MovedAt = time.GetTimestamp();
 
-        /// <summary>Makes it at least so large, if there is room.</summary>
+        /// <summary>Grows the claim to at least <paramref name="bytes"/>. Returns false if the budget has no room.</summary>
         public bool TryGrow(long bytes) => budget.TryGrow(this, bytes);
 
         public void Dispose() => budget.Release(this);

@@ -11,23 +11,23 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster;
 
 /// <summary>
-/// Refuses commands that would exceed the quota of keys or the number of topics, groups or sagas. Each node decides before a command
-/// reaches the log, so the limits are no part of the replicated state. It counts its own commands that are under way, but not
-/// those of other nodes.
+/// Refuses commands that would exceed the key quota or the maximum number of topics, groups or sagas. Each node decides before a command
+/// reaches the log, so the limits are not part of the replicated state. A node counts its own commands in flight, but not those of other
+/// nodes.
 /// </summary>
 /// <param name="settings">The limits.</param>
-/// <param name="view">What the state holds.</param>
-/// <param name="read">Reads linearizably; without a query it only brings this node up to date.</param>
-/// <param name="execute">The way into the log.</param>
+/// <param name="view">Provides the current counts and sizes of the state.</param>
+/// <param name="read">Reads linearizably. With a null query, the read only brings this node up to date.</param>
+/// <param name="execute">Submits a command to the log.</param>
 internal sealed class NodeCapacity(
     NodeSettings settings,
     NodeView view,
     Func<Query?, CancellationToken, Task<ReadAnswer>> read,
     Func<ReadOnlyMemory<byte>, CancellationToken, Task<Answer>> execute)
 {
-    /// <summary>Three tags with their lengths, and a name of one letter.</summary>
+    /// <summary>The smallest encoded operation: three tags with their lengths, and a one-letter name.</summary>
     private const int SmallestOperationBytes = 7;
-    private const int HeapBytesForSaga = 8 << 10;
+    private const int HeapBytesPerSaga = 8 << 10;
 
     private readonly Lock _gate = new();
     private readonly HashSet<Task> _claims = [];
@@ -42,31 +42,34 @@ internal sealed class NodeCapacity(
     private readonly Limit _sagas =
         new("unfinished sagas", "sagas.max-unfinished", settings.Sagas.MaxUnfinished, "let some end", counts => counts.UnfinishedSagas);
 
-    /// <summary>Why the heap has no room for events and sagas; null if it has.</summary>
+    /// <summary>Returns why the heap has no room for events and sagas; null if there is room.</summary>
     public Func<string?> HeapProblem { get; init; } = () => null;
 
     public KeyRoom KeyRoom { get; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 
-    /// <summary>Why sagas must stop multiplying; null if they may go on. To undo them takes memory too, so this comes early.</summary>
+    /// <summary>
+    /// Why sagas that start themselves several times must stop doing so; null if they may continue. This limit applies early, because
+    /// compensating those sagas takes memory too.
+    /// </summary>
     public string? SagasProblem => _sagas.Problem(view.Counts, 1)
-        ?? (HeapProblem() is not null || view.Counts?.UnfinishedSagas > HeapLimit.Bytes / HeapBytesForSaga
+        ?? (HeapProblem() is not null || view.Counts?.UnfinishedSagas > HeapLimit.Bytes / HeapBytesPerSaga
             ? "no room for more sagas in the leader's heap"
             : null);
 
     private string? KeysProblem => view.KeySpace.Problem(KeyRoom);
 
-    /// <summary>One text for each limit that is reached.</summary>
+    /// <summary>Returns one warning for each limit that is reached.</summary>
     public IEnumerable<string> Warnings() =>
         new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
             .Prepend(view.KeySpace.Warning(KeyRoom)).OfType<string>();
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
-        // Far from all limits the command is not decoded. No operation adds more than one of a kind, and the margin covers one
-        // addition by every other command that is under way.
+        // Skip decoding the command if all limits are far away. An operation adds at most one topic, group or saga each, and the
+        // margin allows one addition for every other command in flight.
         var (full, counts) = (KeysProblem, view.Counts);
-        var most = (long)(bytes.Length / SmallestOperationBytes) + settings.Requests.MaxWaiting;
-        var isNear = _topics.IsExceeded(counts, most) || _groups.IsExceeded(counts, most) || _sagas.IsExceeded(counts, most);
+        var maxGrowth = (long)(bytes.Length / SmallestOperationBytes) + settings.Requests.MaxWaiting;
+        var isNear = _topics.IsExceeded(counts, maxGrowth) || _groups.IsExceeded(counts, maxGrowth) || _sagas.IsExceeded(counts, maxGrowth);
         var heap = HeapProblem();
         if ((full is null && heap is null && !isNear) || !CommandCodec.TryDecode(bytes, out var command, out _))
         {
@@ -83,7 +86,7 @@ internal sealed class NodeCapacity(
             return ConfirmKeysAsync(bytes, full, cancellation);
         }
 
-        // A saga that has begun must be able to end, with its children and its events.
+        // A running saga must be able to finish, including its children and its events.
         return command.Operations[0] is AdvanceSaga
             ? execute(bytes, cancellation)
             : TryExecute(bytes, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(bytes, command, cancellation);
@@ -92,14 +95,14 @@ internal sealed class NodeCapacity(
     private static IEnumerable<string> SagasOf(Command command) =>
         command.Operations.OfType<StartSaga>().Select(start => start.Id).Distinct();
 
-    private static string? TopicMadeBy(Operation operation) => operation switch
+    private static string? TopicCreatedBy(Operation operation) => operation switch
     {
         Publish publish => publish.Topic,
         ConfigureTopic or ConfigureGroup => ((TopicChange)operation).Topic,
         _ => null,
     };
 
-    private static (string Topic, string Group)? GroupMadeBy(Operation operation) => operation switch
+    private static (string Topic, string Group)? GroupCreatedBy(Operation operation) => operation switch
     {
         FetchGroup fetch => (fetch.Topic, fetch.Group),
         ConfigureGroup configure => (configure.Topic, configure.Group),
@@ -107,7 +110,10 @@ internal sealed class NodeCapacity(
         _ => null,
     };
 
-    /// <summary>Sends the command if it fits beside those under way, and claims its room until it is answered; otherwise null.</summary>
+    /// <summary>
+    /// Submits the command if it fits together with the commands in flight, and reserves its room until it is answered. Returns null if the
+    /// command does not fit.
+    /// </summary>
     private Task<Answer>? TryExecute(ReadOnlyMemory<byte> bytes, Growth growth, CancellationToken cancellation)
     {
         if (growth == default)
@@ -149,8 +155,8 @@ internal sealed class NodeCapacity(
     }
 
     /// <summary>
-    /// Only the cluster's present state refuses: this node may lag behind a deletion, a start may be a repetition, and a command that is
-    /// under way may fail or create the same thing.
+    /// Checks the command against the cluster's current state before refusing it. This node may lag behind a deletion, a saga start may be
+    /// a retry, and a command in flight may fail or create the same thing.
     /// </summary>
     private async Task<Answer> ConfirmAsync(ReadOnlyMemory<byte> bytes, Command command, CancellationToken cancellation)
     {
@@ -164,9 +170,9 @@ internal sealed class NodeCapacity(
                 var sagas = await Task.WhenAll(SagasOf(command).Select(id => read(new SagaQuery(id), cancellation)));
                 growth = GrowthBy(command, sagas.Count(answer => answer.Result is null));
             }
-            catch (ReadUnavailableException alone)
+            catch (ReadUnavailableException cause)
             {
-                return Failures.Of(Code.Unavailable, alone.Message);
+                return Failures.Of(Code.Unavailable, cause.Message);
             }
 
             if (Problem(growth) is { } problem)
@@ -181,7 +187,7 @@ internal sealed class NodeCapacity(
         }
     }
 
-    /// <summary>Room may just have been made at another node.</summary>
+    /// <summary>Catches up before refusing the command, because a command at another node may just have freed space.</summary>
     private async Task<Answer> ConfirmKeysAsync(ReadOnlyMemory<byte> bytes, string problem, CancellationToken cancellation)
     {
         try
@@ -193,7 +199,7 @@ internal sealed class NodeCapacity(
             return Failures.Of(Code.NoSpace, problem);
         }
 
-        return KeysProblem is { } still ? Failures.Of(Code.NoSpace, still) : await ExecuteAsync(bytes, cancellation);
+        return KeysProblem is { } current ? Failures.Of(Code.NoSpace, current) : await ExecuteAsync(bytes, cancellation);
     }
 
     private Task WhenClaimsEnd()
@@ -211,8 +217,8 @@ internal sealed class NodeCapacity(
             return default;
         }
 
-        var topics = command.Operations.Select(TopicMadeBy).Where(topic => topic is not null && !counts.HasTopic(topic));
-        var groups = command.Operations.Select(GroupMadeBy).Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
+        var topics = command.Operations.Select(TopicCreatedBy).Where(topic => topic is not null && !counts.HasTopic(topic));
+        var groups = command.Operations.Select(GroupCreatedBy).Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
         return new Growth(topics.Distinct().Count(), groups.Distinct().Count(), newSagas);
     }
 
@@ -221,7 +227,7 @@ internal sealed class NodeCapacity(
             ?? _groups.Problem(view.Counts, growth.Groups)
             ?? _sagas.Problem(view.Counts, growth.Sagas);
 
-    /// <summary>How many of each kind a command creates.</summary>
+    /// <summary>How many topics, groups and sagas a command creates.</summary>
     private readonly record struct Growth(int Topics, int Groups, int Sagas)
     {
         public static Growth operator +(Growth a, Growth b) => new(a.Topics + b.Topics, a.Groups + b.Groups, a.Sagas + b.Sagas);

@@ -5,32 +5,34 @@ using Akka.Event;
 namespace ActorCluster;
 
 /// <summary>
-/// Watches what can go wrong around a running node without an error: its folder, disk, heap, clock, certificates and projections.
-/// Requests read the last findings, so that a disk that hangs does not hold them up.
+/// Checks a running node for problems that raise no error: in its folder, disk, heap, clock, certificates and projections. Requests read
+/// the latest findings, so that a hanging disk does not block them.
 /// </summary>
 internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 {
     private const int RefusalWarningMs = 60_000;
 
-    private static readonly TimeSpan Every = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
     private readonly HashSet<string> _seenFiles = [];
-    private long _warnsOfRefusalUntil;
+    private long _refusalWarningUntil;
     private volatile Findings _last = new([], null, []);
 
     public Findings Last => _last;
 
-    /// <summary>Less free space than this is warned of.</summary>
+    /// <summary>The node warns if the disk has less free space than this.</summary>
     public long LowDiskMiB { get; init; } = 256;
 
-    /// <summary>Null in an application, whose heap is not the node's to judge.</summary>
+    /// <summary>
+    /// Watches the heap; null if the node is embedded in an application, because the heap then belongs to the application.
+    /// </summary>
     public HeapWatch? Heap { get; set; }
 
     public Func<IEnumerable<string>> OtherWarnings { get; init; } = () => [];
 
-    /// <summary>A connection was beyond <see cref="OpenFiles.ForClients"/>. Any thread may call this.</summary>
-    public void NoteRefusedClient() => Volatile.Write(ref _warnsOfRefusalUntil, Environment.TickCount64 + RefusalWarningMs);
+    /// <summary>Records that a connection was refused for exceeding <see cref="OpenFiles.ForClients"/>. Any thread may call this.</summary>
+    public void NoteRefusedClient() => Volatile.Write(ref _refusalWarningUntil, Environment.TickCount64 + RefusalWarningMs);
 
     /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
     public async Task RunAsync(Task ended)
@@ -45,7 +47,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
             _last = found;
         }
-        while (await Task.WhenAny(ended, Task.Delay(Every)).ConfigureAwait(false) != ended);
+        while (await Task.WhenAny(ended, Task.Delay(CheckInterval)).ConfigureAwait(false) != ended);
     }
 
     private Findings Check()
@@ -60,13 +62,13 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
                 + "make a backup now, then stop and repair one such member at a time");
         }
 
-        warnings.AddRange(GoneFiles().Select(file => $"{Path.GetFileName(file)} is gone from the node's folder: restart the node"));
+        warnings.AddRange(MissingFiles().Select(file => $"{Path.GetFileName(file)} is gone from the node's folder: restart the node"));
         if (OpenFiles.Limit < OpenFiles.Enough)
         {
             warnings.Add($"the process may open only {OpenFiles.Limit} files, so it takes few connections: raise 'ulimit -n'");
         }
 
-        if (Environment.TickCount64 < Volatile.Read(ref _warnsOfRefusalUntil))
+        if (Environment.TickCount64 < Volatile.Read(ref _refusalWarningUntil))
         {
             warnings.Add($"connections of clients were refused because about {OpenFiles.ForClients} were open: raise 'ulimit -n'");
         }
@@ -92,14 +94,16 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         return new(warnings, free, certificates);
     }
 
-    /// <summary>These files are made with the first use of their features.</summary>
-    private IEnumerable<string> GoneFiles()
+    /// <summary>
+    /// Returns the files that existed earlier and are now missing. Each file is created only when its feature is first used.
+    /// </summary>
+    private IEnumerable<string> MissingFiles()
     {
         _seenFiles.UnionWith(new[] { DataDirectory.SharedFile(settings), DataDirectory.ReadModelsFile(settings) }.Where(File.Exists));
         return _seenFiles.Where(file => !File.Exists(file));
     }
 
-    /// <summary>Null if the folder is gone, or on a network share that has no drive.</summary>
+    /// <summary>The free disk space; null if the folder is gone, or is on a network share that has no drive.</summary>
     private long? FreeBytes()
     {
         try
@@ -114,7 +118,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     internal sealed record Findings(IReadOnlyList<string> Warnings, long? FreeBytes, IReadOnlyList<CertificateFindings> Certificates)
     {
-        /// <summary>For callers without a login: no paths of keys, and no names from certificates.</summary>
+        /// <summary>The warnings for callers without a login. They omit the paths of keys and the names in certificates.</summary>
         public IEnumerable<string> PublicWarnings => Certificates.Where(found => found.Warnings.Count > 0)
             .Select(found => $"tls.{found.Section}: a certificate expires soon or cannot be used; the node's log says more")
             .Concat(Warnings.Except(Certificates.SelectMany(found => found.Warnings)));

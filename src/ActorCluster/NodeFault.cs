@@ -4,39 +4,43 @@ using Akka.Event;
 
 namespace ActorCluster;
 
-/// <summary>Of what kind the reason is for which a node stopped by itself.</summary>
+/// <summary>Why a node shut itself down.</summary>
 public enum NodeFailureKind
 {
-    /// <summary>Something is broken: a rule of safety, one of its parts.</summary>
+    /// <summary>A safety invariant was violated, or a component of the node has failed.</summary>
     Broken,
 
-    /// <summary>Its data are damaged.</summary>
+    /// <summary>The node's data are damaged.</summary>
     Damaged,
 
-    /// <summary>It is no member of the cluster any more.</summary>
+    /// <summary>The node is no longer a member of the cluster.</summary>
     Removed,
 
-    /// <summary>Its data are not what they were, or another member's, or another cluster's.</summary>
+    /// <summary>The node's data are not its own latest data, or belong to another member or another cluster.</summary>
     Refused,
 
-    /// <summary>The others take this process for dead, which they do with those that were removed: the next one is told whether it was.</summary>
+    /// <summary>
+    /// The other members have quarantined this process: they treat it as dead, as they do a removed member. After a restart, the node
+    /// learns whether it was removed.
+    /// </summary>
     ShutOut,
 
     /// <summary>
-    /// It can neither join nor found a cluster: none knows it, the founders' settings differ, or its backup cannot be restored.
+    /// The node can neither join nor bootstrap a cluster: no cluster knows it, the initial members' settings differ, or its backup cannot
+    /// be restored.
     /// </summary>
     NotAdmitted,
 }
 
-/// <summary>Why a node stopped by itself.</summary>
-/// <param name="What">What happened, in which part.</param>
-/// <param name="Cause">The exception, if one was the cause.</param>
-/// <param name="Kind">Of what kind that is.</param>
+/// <summary>Describes the failure that made a node shut itself down.</summary>
+/// <param name="What">What happened, and in which component.</param>
+/// <param name="Cause">The exception that caused the failure, if any.</param>
+/// <param name="Kind">The kind of failure.</param>
 public sealed record NodeFailure(string What, Exception? Cause, NodeFailureKind Kind);
 
 /// <summary>
-/// Stops the node for good where going on could make an acknowledged write untrue: a rule of safety is broken, the journal or all snapshots are
-/// damaged, or an actor of the log has failed; and where it is no member any more. Nothing restarts with half a state.
+/// Stops the node permanently if continuing could lose an acknowledged write: a safety invariant is violated, the journal or all snapshots
+/// are damaged, or an actor of the log has failed. Also stops a node that is no longer a member. No actor restarts with a partial state.
 /// </summary>
 internal sealed class NodeFault(ActorSystem system)
 {
@@ -44,7 +48,9 @@ internal sealed class NodeFault(ActorSystem system)
 
     public NodeFailure? Failure => Volatile.Read(ref _failure);
 
-    /// <summary>The first report stops the node; later ones are its consequences and only logged.</summary>
+    /// <summary>
+    /// The first report stops the node. Later reports are consequences of the first, and are only logged if they have a cause.
+    /// </summary>
     public void Report(string what, Exception? cause, NodeFailureKind kind = NodeFailureKind.Broken)
     {
         what = HeapLimit.IsExhaustedBy(cause) ? $"{what}; {HeapLimit.Exhausted}" : what;

@@ -14,32 +14,35 @@ using Akka.Actor;
 
 namespace ActorCluster;
 
-/// <summary>What stands on a node's replicated state, and beside it: topics, sagas, circuit breakers, read models, shared data. Put together here, and nowhere else.</summary>
+/// <summary>
+/// The features built on or beside a node's replicated state: topics, sagas, circuit breakers, read models and shared data. This is the
+/// only place that wires them together.
+/// </summary>
 internal sealed class NodeFeatures
 {
     private readonly NodeSettings _settings;
     private readonly HttpClient _http;
     private readonly SagaRegistry _registry;
     private readonly IReadOnlyList<IReadModel> _models;
-    private readonly Signals _topicNews = new();
+    private readonly Signals _topicSignals = new();
     private BlockedProjections? _blocked;
-    private readonly Signals _sagaNews = new();
+    private readonly Signals _sagaSignals = new();
     private Topics? _topics;
     private SagaClient? _sagas;
     private ReadModelQueries? _readModels;
     private SharedData? _shared;
     private SharedParts? _sharedParts;
 
-    /// <summary>Reads all that can be wrong before anything is started.</summary>
-    /// <exception cref="SettingsException">A saga's file is no definition.</exception>
-    /// <exception cref="ArgumentException">Two definitions or two read models have one name, or a definition has no steps.</exception>
+    /// <summary>Reads and validates all definitions before anything is started.</summary>
+    /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>
+    /// <exception cref="ArgumentException">Two definitions or two read models have the same name, or a definition has no steps.</exception>
     public NodeFeatures(NodeSettings settings, IEnumerable<SagaDefinition> definitions, IEnumerable<ProjectionClass>? projections = null)
     {
         _settings = settings;
         _models = [.. settings.ReadModels, .. ProjectionClass.Newest(projections ?? [])];
-        if (_models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } twice)
+        if (_models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } duplicate)
         {
-            throw new ArgumentException($"there are two read models named '{twice.Key}'");
+            throw new ArgumentException($"there are two read models named '{duplicate.Key}'");
         }
 
         Registers = new NodeRegisters(settings.Requests);
@@ -61,25 +64,27 @@ internal sealed class NodeFeatures
 
     public NodeRegisters Registers { get; }
 
-    /// <summary>How far the read models are; null before the start.</summary>
+    /// <summary>The progress of the read models; null before <see cref="Start"/>.</summary>
     public ProjectionProgress? Projections { get; private set; }
 
     public ReadModelQueries ReadModels => _readModels ?? throw NotStarted();
 
     public SharedData Shared => _shared ?? throw NotStarted();
 
-    /// <summary>Starts the features' actors; before the log's, so that they hear of everything.</summary>
+    /// <summary>
+    /// Starts the features' actors. Call this before starting the log's actors, so that the features miss no notification.
+    /// </summary>
     public void Start(ActorSystem system, ClusterNode replica)
     {
         var time = new SchedulerTime(system.Scheduler);
-        _topics = new Topics(replica, _topicNews, _settings.Events, time, _settings.Memory.TransferBytes);
+        _topics = new Topics(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
         var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
         {
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };
-        _sagas = new SagaClient(replica, _registry, _sagaNews, time)
+        _sagas = new SagaClient(replica, _registry, _sagaSignals, time)
         {
             Calls = calls,
             Memory = new MemoryBudget(_settings.Memory.TransferBytes, time),
@@ -88,18 +93,20 @@ internal sealed class NodeFeatures
         };
         Registers.HeapProblem = () => replica.Checkup.Heap?.Problem;
         _shared?.HeapProblem = Registers.HeapProblem;
-        system.RegisterOnTermination(_topicNews.Close);
-        system.RegisterOnTermination(_sagaNews.Close);
+        system.RegisterOnTermination(_topicSignals.Close);
+        system.RegisterOnTermination(_sagaSignals.Close);
         system.RegisterOnTermination(_http.Dispose);
         Breakers.Start(system, _settings.Breakers);
-        Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(_topicNews), EventsActor.Name));
+        Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(_topicSignals), EventsActor.Name));
         Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(_topics, _http, Breakers), TopicDutiesActor.Name));
-        var running = system.ActorOf(SagasActor.Props(replica, _registry, _settings.Sagas, _sagaNews, _sagas, Breakers), SagasActor.Name);
-        Subscribe<LeadershipChanged>(running);
-        Subscribe<SagaTouched>(running);
+        var sagasActor = system.ActorOf(
+            SagasActor.Props(replica, _registry, _settings.Sagas, _sagaSignals, _sagas, Breakers), SagasActor.Name);
+        Subscribe<LeadershipChanged>(sagasActor);
+        Subscribe<SagaTouched>(sagasActor);
         if (_settings.Keys.KeepRevisions > 0)
         {
-            Subscribe<LeadershipChanged>(system.ActorOf(Props.Create(() => new CompactionActor(replica, _settings.Keys.KeepRevisions, null)), CompactionActor.Name));
+            Subscribe<LeadershipChanged>(
+                system.ActorOf(Props.Create(() => new CompactionActor(replica, _settings.Keys.KeepRevisions, null)), CompactionActor.Name));
         }
 
         var databaseFile = DataDirectory.ReadModelsFile(_settings);
@@ -126,11 +133,11 @@ internal sealed class NodeFeatures
         };
         system.ActorOf(ReadModelsActor.Props(parts, databaseFile), ReadModelsActor.Name);
 
-        // The actors subscribe themselves when they start, which may be after the first news.
+        // The actors also subscribe themselves when they start, but that may be after the first notification.
         void Subscribe<T>(IActorRef actor) => system.EventStream.Subscribe(actor, typeof(T));
     }
 
-    /// <summary>For the node's regular checkup.</summary>
+    /// <summary>Returns warnings for the node's regular checkup.</summary>
     public IEnumerable<string> Check() => (_blocked?.Check() ?? []).Concat(_sagas?.Connections is { IsAwaited: true }
         ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
         : []);
@@ -144,7 +151,7 @@ internal sealed class NodeFeatures
     };
 
     /// <summary>Copies a leaving member's shared data, and checks that another member has its tables of read models.</summary>
-    /// <returns>Why the member must stay for now; null if it may go.</returns>
+    /// <returns>Why the member cannot be removed yet; null if it can.</returns>
     public async Task<string?> PrepareRemovalAsync(ActorSystem system, NodeId leaving)
     {
         if (_sharedParts is null)
@@ -152,7 +159,8 @@ internal sealed class NodeFeatures
             return null;
         }
 
-        // Asking a dead member takes time. An added member's settings may only lack the read models of the others.
+        // Asking a dead member takes time, so ask only if there may be tables. If this node joined later, its settings may lack read models
+        // that the other members have.
         var mayHaveTables = _models.Count > 0 || !_sharedParts.IsFounder;
         var problems = await Task.WhenAll(
             new SharedTransfer(_sharedParts, system).HandOverAsync(leaving),
@@ -162,9 +170,9 @@ internal sealed class NodeFeatures
         return problems.FirstOrDefault(problem => problem is not null);
     }
 
-    /// <summary>Starts what is no part of the replicated state, and needs remoting and gossip.</summary>
-    /// <param name="system">The node's.</param>
-    /// <param name="members">The members as its log has them now.</param>
+    /// <summary>Starts shared data, which is not part of the replicated state and needs remoting and gossip.</summary>
+    /// <param name="system">The node's actor system.</param>
+    /// <param name="members">Returns the current configuration in the node's log.</param>
     public void StartShared(ActorSystem system, Func<Configuration> members, Func<ulong> ownId)
     {
         _sharedParts = new SharedParts(_settings, members, ownId);
@@ -172,8 +180,9 @@ internal sealed class NodeFeatures
         _shared = new SharedData(_settings, system, gate);
     }
 
-    /// <summary>Starts the actor of registers; they stand beside the log, and follow the members that it names.</summary>
-    public void StartRegisters(ActorSystem system, NodeView view, NodeFault fault, PeerDirectory peers, PeerAccess access, Func<bool> isServing, Random random)
+    /// <summary>Starts the registers' actor. Registers bypass the log, but take their members from its configuration.</summary>
+    public void StartRegisters(
+        ActorSystem system, NodeView view, NodeFault fault, PeerDirectory peers, PeerAccess access, Func<bool> isServing, Random random)
     {
         var parts = new RegisterParts(_settings, view, fault, peers, access.Resolve, isServing, Registers.Take, random);
         var actor = system.ActorOf(Props.Create(() => new RegistersActor(parts)), RegistersActor.Name);

@@ -11,7 +11,7 @@ using static ActorCluster.Telemetry.MetricKind;
 namespace ActorCluster;
 
 /// <summary>
-/// What an operator watches of a node. All numbers are read where their owners keep them, when somebody asks. Put together here, and nowhere else.
+/// The metrics of a node. Each value is read on demand from the component that owns it. This is the only place that defines them.
 /// </summary>
 internal sealed class NodeMetrics : IDisposable
 {
@@ -21,9 +21,9 @@ internal sealed class NodeMetrics : IDisposable
     private readonly NodeFeatures _features;
     private readonly Tag _tag;
     private readonly Lazy<IReadOnlyList<Metric>> _metrics;
-    private readonly Lock _turn = new();
+    private readonly Lock _gate = new();
     private NodeMeter? _meter;
-    private bool _isOver;
+    private bool _isDisposed;
 
     public NodeMetrics(ClusterNode node, NodeView view, InFlightRequests requests, NodeFeatures features)
     {
@@ -38,36 +38,36 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>Requests to the routes under <c>/v1</c>.</summary>
     public RequestDurations Http { get; } = new();
 
-    /// <summary>Empty at a node that does not lead: it would not hear of a step's next success.</summary>
+    /// <summary>
+    /// The saga steps that keep failing. Empty if this node is not the leader, because it would not learn of a step's next success.
+    /// </summary>
     public IEnumerable<FailingStep> FailingSteps =>
         _view.Member.Leads is null ? [] : _node.Sagas.Registry.Failing.At(_node.System.Scheduler.Now.ToUnixTimeMilliseconds());
 
     /// <summary>The names of the read models that an operator has paused.</summary>
     public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);
 
-    /// <summary>All metrics as they are now, as pieces of a text in Prometheus' format.</summary>
+    /// <summary>Returns the current metrics as chunks of text in Prometheus' format.</summary>
     public IEnumerable<string> ToPrometheus() => PrometheusText.Of(_metrics.Value, _tag);
 
-    /// <summary>
-    /// Offers the metrics to all who listen to meters. That takes some milliseconds, which a node does not have at its start.
-    /// </summary>
+    /// <summary>Publishes the metrics to meter listeners. This takes a few milliseconds, so a node does it after its start.</summary>
     public void Publish()
     {
-        lock (_turn)
+        lock (_gate)
         {
-            if (!_isOver)
+            if (!_isDisposed)
             {
                 _meter ??= new NodeMeter(_tag, _metrics.Value);
             }
         }
     }
 
-    /// <summary>Takes them away again.</summary>
+    /// <summary>Stops publishing the metrics.</summary>
     public void Dispose()
     {
-        lock (_turn)
+        lock (_gate)
         {
-            _isOver = true;
+            _isDisposed = true;
             _meter?.Dispose();
         }
     }
@@ -106,7 +106,8 @@ internal sealed class NodeMetrics : IDisposable
         Some("sagas", "{saga}", "Sagas by status.", Sagas),
         Some("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.", StepFailures),
         Some("breaker.state", null, "1 for the state that a circuit breaker of this node is in, 0 for the others.", BreakerStates),
-        Some("breaker.active_calls", "{call}", "Calls of a circuit breaker that are under way.", () => OfBreakers(breaker => breaker.Active)),
+        Some("breaker.active_calls", "{call}", "Calls of a circuit breaker that are under way.",
+            () => OfBreakers(breaker => breaker.Active)),
         Counts("breaker.calls", "{call}", "Calls of a circuit breaker by what became of them.", BreakerCalls),
         Counts("breaker.slow_calls", "{call}", "Calls of a circuit breaker that were slow.", () => OfBreakers(breaker => breaker.Slow)),
         Counts("breaker.openings", "{opening}", "How often a circuit breaker has opened.", () => OfBreakers(breaker => breaker.Openings)),
@@ -125,15 +126,18 @@ internal sealed class NodeMetrics : IDisposable
     private static Metric Durations(string name, string description, params IReadOnlyList<Durations> histograms) =>
         new($"actorcluster.{name}", Histogram, "s", description) { Histograms = histograms };
 
-    private static IEnumerable<Durations> Requests(string way, RequestDurations requests) =>
-        Enum.GetValues<RequestOutcome>().Select(outcome => new Durations(requests[outcome], new("interface", way), new("outcome", NameOf(outcome))));
+    private static IEnumerable<Durations> Requests(string protocol, RequestDurations requests) =>
+        Enum.GetValues<RequestOutcome>()
+            .Select(outcome => new Durations(requests[outcome], new("interface", protocol), new("outcome", NameOf(outcome))));
 
     private static string NameOf<T>(T value)
         where T : struct, Enum => value.ToString().ToLowerInvariant();
 
     private static double ToNumber(bool value) => value ? 1 : 0;
 
-    /// <summary>Numbers of different owners are read one after the other, and the second may have moved on.</summary>
+    /// <summary>
+    /// Clamps the lag at zero. The two values have different owners and are read in turn, so the position may have passed the last value.
+    /// </summary>
     private static double Lag(long last, long position) => Math.Max(0, last - position);
 
     private IEnumerable<Sample> CommitAge() =>
@@ -142,7 +146,8 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> FollowerLags()
     {
         var member = _view.Member;
-        return member.Leads?.Followers.Select(peer => new Sample(Lag(member.Last.Value, peer.Match.Value), new Tag("follower", peer.Name.Name))) ?? [];
+        return member.Leads?.Followers
+            .Select(peer => new Sample(Lag(member.Last.Value, peer.Match.Value), new Tag("follower", peer.Name.Name))) ?? [];
     }
 
     private IEnumerable<Sample> JournalSize() => _node.Settings.Journal.IsFile ? [new Sample(_node.JournalBytes)] : [];
@@ -190,7 +195,7 @@ internal sealed class NodeMetrics : IDisposable
         from word in new[] { "starting", "running", "standby", "rebuilding", "paused", "failed" }
         select new Sample(ToNumber(now == word), new("read_model", state.Model.Name), new("state", word));
 
-    /// <summary>None before the tables are read: a rise from 0 would look like new skips.</summary>
+    /// <summary>Returns no samples until the tables are read, because a rise from 0 would look like new skips.</summary>
     private IEnumerable<Sample> ReadModelSkips() => Models.Select(state => state.Live.Record).OfType<ModelRecord>()
         .Select(tables => new Sample(tables.Skipped.Count, new Tag("read_model", tables.Name)));
 

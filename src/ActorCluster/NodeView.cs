@@ -11,43 +11,51 @@ using ActorCluster.Telemetry;
 
 namespace ActorCluster;
 
-/// <summary>What a node's actors show of themselves: written by one actor each, read by any thread without asking.</summary>
+/// <summary>
+/// The state that a node's actors publish. Each value is written by one actor, and any thread can read it without sending a message.
+/// </summary>
 internal sealed class NodeView(NodeId name)
 {
     private const int MaxEras = 32;
 
-    private static readonly TimeSpan WarningLasts = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WarningDuration = TimeSpan.FromSeconds(10);
 
-    private volatile MemberPart _member = new("recovering", Term.Zero, null, LogIndex.Zero, LogIndex.Zero, Configuration.None, LogIndex.Zero, LogIndex.Zero);
+    private volatile MemberPart _member =
+        new("recovering", Term.Zero, null, LogIndex.Zero, LogIndex.Zero, Configuration.None, LogIndex.Zero, LogIndex.Zero);
     private volatile StalenessTracker? _staleness;
     private volatile Warning? _warning;
     private volatile IReadOnlyList<Era> _eras = [];
-    private volatile Configuration? _lastShown;
+    private volatile Configuration? _committedMembers;
     private ulong _clusterId;
     private ulong _memberId;
     private volatile MachinePart _machine = new(EntryId.Zero, 0, 0);
     private volatile StateCounts? _counts;
     private long _committedAt = -1;
     private long _leaderLostAt = Stopwatch.GetTimestamp();
-    private Term _lastLed;
+    private Term _lastTermWithLeader;
     private int _leaderChanges;
 
-    /// <summary>The node.</summary>
+    /// <summary>The node's name.</summary>
     public NodeId Name => name;
 
     /// <summary>Wakes the live queries of persistent actors.</summary>
     public ActorStores.QuerySignals QuerySignals { get; } = new();
 
-    /// <summary>What can be proved of the age of this node's state; null before the journal is read. Another one with each start of the rules.</summary>
+    /// <summary>
+    /// Proves a bound on the age of this node's state; null until the journal is read. Replaced each time the rules start.
+    /// </summary>
     public StalenessTracker? Staleness { get => _staleness; set => _staleness = value; }
 
-    /// <summary>The cluster's id as the journal has it; 0 before that is read, and where the journal is of a version that did not say it. Written by the member's actor.</summary>
+    /// <summary>
+    /// The cluster's ID from the journal; 0 until the journal is read, or if it comes from a release that did not record the ID. Written by
+    /// the member's actor.
+    /// </summary>
     public ulong ClusterId { get => Volatile.Read(ref _clusterId); set => Volatile.Write(ref _clusterId, value); }
 
-    /// <summary>This member's id as the journal has it; 0 before that is read. Written by the member's actor.</summary>
+    /// <summary>This member's ID from the journal; 0 until the journal is read. Written by the member's actor.</summary>
     public ulong MemberId { get => Volatile.Read(ref _memberId); set => Volatile.Write(ref _memberId, value); }
 
-    /// <summary>The configurations that are committed here and not joint, the last ones, in their order. Written by the role's actor.</summary>
+    /// <summary>The most recent committed configurations that are not joint, oldest first. Written by the role's actor.</summary>
     public IReadOnlyList<Era> Eras => _eras;
 
     /// <summary>Called after <see cref="Eras"/> has changed.</summary>
@@ -74,68 +82,74 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Written by the state machine's actor.</summary>
     public MachinePart Machine { get => _machine; set => _machine = value; }
 
-    /// <summary>What can be counted in the state that entries are applied to; null before there is one. Written by the state machine's actor.</summary>
+    /// <summary>
+    /// The counts of the state machine's current state; null until there is a state. Written by the state machine's actor.
+    /// </summary>
     public StateCounts? Counts { get => _counts; set => _counts = value; }
 
     /// <summary>The changes of keys, for watches. Written by the state machine's actor.</summary>
     public KeyFeed KeyFeed { get; } = new();
 
-    /// <summary>When leases run out; used under its own lock. Written by the state machine's actor.</summary>
+    /// <summary>The deadlines of leases, guarded by their own lock. Written by the state machine's actor.</summary>
     public LeaseDeadlines LeaseDeadlines { get; } = new();
 
     /// <summary>How much room the keys take. Written by the state machine's actor.</summary>
     public KeySpace KeySpace { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new(0, []);
 
-    /// <summary>Whether the disk has refused the last snapshot. Written by the state machine's actor.</summary>
+    /// <summary>Whether the last snapshot could not be written. Written by the state machine's actor.</summary>
     public bool HasSnapshotFailed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Why this node still has no cluster; otherwise null. Written by the bootstrap's actor.</summary>
+    /// <summary>Why this node has no cluster yet; null if nothing blocks the bootstrap. Written by the bootstrap actor.</summary>
     public string? BootstrapObstacle { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Which writes the only voter has found lost at this start; otherwise null. Written by the member's actor.</summary>
+    /// <summary>
+    /// Describes the writes that this node, as the only voter, found missing at this start; otherwise null. Written by the member's actor.
+    /// </summary>
     public string? JournalLoss { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Users and roles.</summary>
     public AuthView Auth { get; } = new();
 
-    /// <summary>Where the state keeps ended sagas; null: in memory. Used by the state machine's actor alone.</summary>
+    /// <summary>Stores finished sagas; if null, they stay in memory. Used only by the state machine's actor.</summary>
     public Core.Sagas.ISagaArchive? SagaArchive { get; init; }
 
-    /// <summary>How long the journal takes to have a batch on disk.</summary>
+    /// <summary>How long the journal takes to write a batch to disk.</summary>
     public DurationHistogram Writes { get; } = new();
 
     /// <summary>How long the state machine takes to apply a batch.</summary>
     public DurationHistogram Applies { get; } = new();
 
-    /// <summary>When the commit index last moved, by the scheduler's clock; null before it has. Written by the role's actor.</summary>
+    /// <summary>
+    /// When the commit index last advanced, by the scheduler's clock; null if it has not yet. Written by the role's actor.
+    /// </summary>
     public TimeSpan? CommittedAt
     {
         get => Volatile.Read(ref _committedAt) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
         set => Volatile.Write(ref _committedAt, value?.Ticks ?? -1);
     }
 
-    /// <summary>In how many terms this node has known a leader.</summary>
+    /// <summary>The number of terms in which this node has known a leader.</summary>
     public int LeaderChanges => Volatile.Read(ref _leaderChanges);
 
-    /// <summary>A term has a leader. Called by the role's actor.</summary>
+    /// <summary>Records that a term has a leader. Called by the role's actor.</summary>
     public void Led(Term term)
     {
-        if (term > _lastLed)
+        if (term > _lastTermWithLeader)
         {
-            _lastLed = term;
+            _lastTermWithLeader = term;
             Volatile.Write(ref _leaderChanges, _leaderChanges + 1);
         }
     }
 
-    /// <summary>Something that a person should look at; it is shown for a while after it was last noticed.</summary>
-    /// <param name="text">What, and what to do.</param>
-    /// <param name="now">By the scheduler's clock.</param>
-    public void Warn(string text, TimeSpan now) => _warning = new Warning(text, now + WarningLasts);
+    /// <summary>Shows a warning in the status for <see cref="WarningDuration"/>, in place of the previous one.</summary>
+    /// <param name="text">The problem, and what to do about it.</param>
+    /// <param name="now">The current time, by the scheduler's clock.</param>
+    public void Warn(string text, TimeSpan now) => _warning = new Warning(text, now + WarningDuration);
 
-    /// <summary>The log is committed through an index.</summary>
+    /// <summary>Updates <see cref="Eras"/> and <see cref="CommittedMembers"/> once the log's latest configuration is committed.</summary>
     public void Show(RaftLog log, LogIndex committed)
     {
-        if (ReferenceEquals(log.Configuration, _lastShown) || log.ConfigurationIndex > committed)
+        if (ReferenceEquals(log.Configuration, _committedMembers) || log.ConfigurationIndex > committed)
         {
             return;
         }
@@ -147,13 +161,13 @@ internal sealed class NodeView(NodeId name)
             ErasChanged?.Invoke();
         }
 
-        _lastShown = log.Configuration;
+        _committedMembers = log.Configuration;
     }
 
-    /// <summary>The last members that are known to be committed. <see cref="Eras"/> are at least as new.</summary>
-    public Configuration CommittedMembers => _lastShown ?? Configuration.None;
+    /// <summary>The latest configuration that is known to be committed. <see cref="Eras"/> is at least as recent.</summary>
+    public Configuration CommittedMembers => _committedMembers ?? Configuration.None;
 
-    /// <param name="now">By the scheduler's clock.</param>
+    /// <param name="now">The current time, by the scheduler's clock.</param>
     public NodeStatus Status(TimeSpan now)
     {
         var (member, machine) = (_member, _machine);
@@ -176,7 +190,10 @@ internal sealed class NodeView(NodeId name)
         };
     }
 
-    /// <summary>After a restart the state is ahead of what the rules know to be committed.</summary>
+    /// <summary>
+    /// Returns the commit index or the applied index, whichever is higher. After a restart, the applied index is ahead of the commit index
+    /// that the rules know.
+    /// </summary>
     public static LogIndex Committed(MemberPart member, MachinePart machine) =>
         member.Commit > machine.Applied.Index ? member.Commit : machine.Applied.Index;
 
@@ -210,14 +227,22 @@ internal sealed class NodeView(NodeId name)
 
         if (stuckSagas > 0)
         {
-            yield return $"{(stuckSagas == 1 ? "1 saga is" : $"{stuckSagas} sagas are")} stuck: 'actorcluster saga list --status stuck' lists them";
+            yield return $"{(stuckSagas == 1 ? "1 saga is" : $"{stuckSagas} sagas are")} stuck: "
+                + "'actorcluster saga list --status stuck' lists them";
         }
     }
 
     internal sealed record MemberPart(
-        string Role, Term Term, NodeId? Leader, LogIndex Last, LogIndex Commit, Configuration Configuration, LogIndex Base, LogIndex Snapshot)
+        string Role,
+        Term Term,
+        NodeId? Leader,
+        LogIndex Last,
+        LogIndex Commit,
+        Configuration Configuration,
+        LogIndex Base,
+        LogIndex Snapshot)
     {
-        /// <summary>The rules of this member while it leads.</summary>
+        /// <summary>The leader's rules while this member is the leader; otherwise null.</summary>
         public Leader? Leads { get; init; }
 
         /// <inheritdoc cref="Core.Raft.Role.Missing"/>
@@ -228,7 +253,7 @@ internal sealed class NodeView(NodeId name)
 
     internal sealed record MachinePart(EntryId Applied, long Revision, int StuckSagas)
     {
-        /// <summary>The latest time of any command so far.</summary>
+        /// <summary>The latest timestamp of any applied command.</summary>
         public long UnixMs { get; init; }
     }
 }

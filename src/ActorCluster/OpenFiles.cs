@@ -2,31 +2,33 @@ using System.Runtime.InteropServices;
 
 namespace ActorCluster;
 
-/// <summary>How many files and connections this process may have open. .NET ends a process that has run out of them.</summary>
+/// <summary>
+/// How many files and connections this process may have open. .NET terminates a process that runs out of file descriptors.
+/// </summary>
 internal static class OpenFiles
 {
-    /// <summary>A lower limit is warned of.</summary>
+    /// <summary>The node warns if the limit is lower than this.</summary>
     public const long Enough = 2048;
 
-    /// <summary>For the program's assemblies, the node's data and the other members.</summary>
+    /// <summary>Descriptors reserved for the program's assemblies, the node's data and connections to the other members.</summary>
     private const long Reserved = 600;
 
     private const int NoFileOnLinux = 7;
 
-    /// <summary>Null if it is unknown. .NET has raised it to the hard limit.</summary>
+    /// <summary>The process's limit of open files; null if unknown. .NET has already raised the soft limit to the hard limit.</summary>
     public static long? Limit =>
         OperatingSystem.IsLinux() && GetLimit(NoFileOnLinux, out var limit) == 0 && limit.Soft < int.MaxValue ? (long)limit.Soft : null;
 
-    /// <summary>The most connections of clients.</summary>
+    /// <summary>The maximum number of client connections.</summary>
     public static long ForClients => Share(70);
 
-    /// <summary>The most HTTP calls of sagas at one time.</summary>
+    /// <summary>The maximum number of concurrent HTTP calls by sagas.</summary>
     public static long ForCalls => Share(20);
 
-    /// <summary>The most connections to services that stay open after their call.</summary>
+    /// <summary>The maximum number of connections to services that stay open after their call.</summary>
     public static long ForReuse => Share(5);
 
-    /// <summary>The most connections to the remoting port that have sent no message yet.</summary>
+    /// <summary>The maximum number of connections to the remoting port that have not sent a message yet.</summary>
     public static int ForUngreeted => (int)Math.Min(Share(5), 256);
 
     private static long Share(int percent) => Math.Max(16, ((Limit ?? int.MaxValue) - Reserved) * percent / 100);

@@ -1,11 +1,13 @@
 namespace ActorCluster;
 
-/// <summary>Creates folders and files that other users cannot read. Existing ones keep their modes; on Windows all inherit.</summary>
+/// <summary>
+/// Creates folders and files that other users cannot read. Existing ones keep their modes. On Windows, permissions are inherited.
+/// </summary>
 internal static class OwnerOnly
 {
     private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Missing parents get the usual mode.</summary>
+    /// <summary>Creates a folder. Missing parent folders get the default mode.</summary>
     public static DirectoryInfo CreateFolder(string path) => OperatingSystem.IsWindows()
         ? Directory.CreateDirectory(path)
         : Directory.CreateDirectory(path, ReadWrite | UnixFileMode.UserExecute);

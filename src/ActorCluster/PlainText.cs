@@ -3,10 +3,12 @@ using System.Text;
 
 namespace ActorCluster;
 
-/// <summary>Texts of users in places that have one line for them: log lines, tables on a terminal.</summary>
+/// <summary>Formats user text for places that allow only one line, such as log lines and tables on a terminal.</summary>
 public static class PlainText
 {
-    /// <summary>The text with each line break and other control character as its escape, such as <c>\n</c>; the same string where it has none.</summary>
+    /// <summary>
+    /// Replaces each line break and other control character with its escape, such as <c>\n</c>. Returns the same string if it has none.
+    /// </summary>
     public static string OneLine(string text)
     {
         if (!text.Any(IsControl))
@@ -15,20 +17,20 @@ public static class PlainText
         }
 
         var line = new StringBuilder(text.Length + 8);
-        foreach (var each in text)
+        foreach (var character in text)
         {
-            _ = each switch
+            _ = character switch
             {
                 '\n' => line.Append("\\n"),
                 '\r' => line.Append("\\r"),
                 '\t' => line.Append("\\t"),
-                _ when IsControl(each) => line.Append(CultureInfo.InvariantCulture, $"\\u{(int)each:x4}"),
-                _ => line.Append(each),
+                _ when IsControl(character) => line.Append(CultureInfo.InvariantCulture, $"\\u{(int)character:x4}"),
+                _ => line.Append(character),
             };
         }
 
         return line.ToString();
     }
 
-    private static bool IsControl(char each) => char.IsControl(each) || each is '\u2028' or '\u2029';
+    private static bool IsControl(char character) => char.IsControl(character) || character is '\u2028' or '\u2029';
 }

@@ -1,19 +1,26 @@
 namespace ActorCluster;
 
-/// <summary>What a read asks for: how fresh, how old at most, and what it must see. <see cref="Consistency"/> alone stands for itself.</summary>
-/// <param name="Consistency">How fresh.</param>
-/// <param name="MaxAge">The greatest age at <see cref="Consistency.Bounded"/>; more than zero. Nothing at the other levels.</param>
+/// <summary>
+/// The requirements of a read: its consistency level, maximum age and minimum revision. A <see cref="Consistency"/> value converts to this
+/// type implicitly.
+/// </summary>
+/// <param name="Consistency">The consistency level.</param>
+/// <param name="MaxAge">
+/// The maximum age of a <see cref="Consistency.Bounded"/> read, which must be positive. Must be zero at the other levels.
+/// </param>
 /// <param name="MinRevision">
-/// The answer comes from this revision of the key-value store or a later one: the node waits until it has applied it. Zero: any. Combines with every level.
+/// The lowest revision of the key-value store that the answer may come from. The node waits until it has applied that revision. Zero allows
+/// any revision. Works with every level.
 /// </param>
 public readonly record struct ReadDemand(Consistency Consistency, TimeSpan MaxAge = default, long MinRevision = 0)
 {
     public static implicit operator ReadDemand(Consistency consistency) => new(consistency);
 
-    /// <summary>What is wrong with the values together; null where nothing is.</summary>
+    /// <summary>Why this combination of values is invalid; null if it is valid.</summary>
     public string? Error => this switch
     {
-        { Consistency: Consistency.Bounded, MaxAge.Ticks: <= 0 } => "a bounded read needs the greatest age that it may have, more than nothing",
+        { Consistency: Consistency.Bounded, MaxAge.Ticks: <= 0 } =>
+            "a bounded read needs the greatest age that it may have, more than nothing",
         { Consistency: not Consistency.Bounded, MaxAge.Ticks: not 0 } => "only a bounded read has a greatest age",
         { MinRevision: < 0 } => "a revision is not negative",
         _ => null,

@@ -4,34 +4,41 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster;
 
 /// <summary>
-/// How a read asks for its level and how its answer proves what it got, on every interface: gRPC metadata and HTTP headers have the same names. An answer says
-/// <c>actorcluster-consistency</c>, <c>-term</c>, <c>-leader</c>, <c>-revision</c>, <c>-applied</c> and <c>-age</c> (where it can prove one).
+/// The headers with which a read requests a consistency level and its answer reports the guarantee. gRPC metadata and HTTP headers use the
+/// same names. An answer carries <c>actorcluster-consistency</c>, <c>-term</c>, <c>-leader</c>, <c>-revision</c>, <c>-applied</c> and, if
+/// the node can prove an age, <c>-age</c>.
 /// </summary>
 public static class ReadHeaders
 {
-    /// <summary>linearizable, lease, bounded or local.</summary>
+    /// <summary>The header for the consistency level: linearizable, lease, bounded or local.</summary>
     public const string Consistency = "actorcluster-consistency";
 
-    /// <summary>The greatest age, like 500ms or 2s; bounded without it is an error, and it alone means bounded.</summary>
+    /// <summary>
+    /// The request header for the maximum age, such as 500ms or 2s. A bounded read requires this header. If the request names no level,
+    /// this header makes the read bounded.
+    /// </summary>
     public const string MaxAge = "actorcluster-max-age";
 
-    /// <summary>The least revision that the answer must come from.</summary>
+    /// <summary>The request header for the lowest revision that the answer may come from.</summary>
     public const string MinRevision = "actorcluster-min-revision";
 
-    /// <summary>Of an answer: how old what it shows is at most, in whole milliseconds, like 12ms; absent where nobody can say.</summary>
+    /// <summary>
+    /// The response header for the maximum age of the answer's data, in whole milliseconds, such as 12ms. Absent if the node cannot prove
+    /// an age.
+    /// </summary>
     public const string ProvedAge = "actorcluster-age";
 
-    /// <summary>The words for levels.</summary>
+    /// <summary>The names of all consistency levels, as used in headers.</summary>
     public static IReadOnlyList<string> Levels { get; } = [.. Enum.GetValues<Consistency>().Select(Word)];
 
-    /// <summary>The word for a level.</summary>
+    /// <summary>Returns the name of a consistency level, as used in headers.</summary>
     public static string Word(Consistency level) =>
         level == ActorCluster.Consistency.Linearizable ? "linearizable" : level.ToString().ToLowerInvariant();
 
-    /// <summary>What the headers of a request ask for.</summary>
-    /// <param name="headers">The request's.</param>
-    /// <param name="otherwise">The level where they name none.</param>
-    /// <exception cref="FormatException">A header is not what it must be; the message says which and how.</exception>
+    /// <summary>Parses the read requirements in a request's headers.</summary>
+    /// <param name="headers">The request's headers.</param>
+    /// <param name="otherwise">The level to use if the headers name none.</param>
+    /// <exception cref="FormatException">A header is invalid. The message names the header and the problem.</exception>
     internal static ReadDemand Read(IHeaderDictionary headers, Consistency otherwise)
     {
         var (level, age, revision) = (headers[Consistency].ToString(), headers[MaxAge].ToString(), headers[MinRevision].ToString());
@@ -41,17 +48,20 @@ public static class ReadHeaders
         }
 
         var consistency = level.Length > 0 ? Level(level) : age.Length > 0 ? ActorCluster.Consistency.Bounded : otherwise;
-        var asked = new ReadDemand(consistency, age.Length > 0 ? Age(age) : TimeSpan.Zero, revision.Length > 0 ? Revision(revision) : 0);
-        return asked.Error is { } error ? throw new FormatException(error) : asked;
+        var demand = new ReadDemand(consistency, age.Length > 0 ? Age(age) : TimeSpan.Zero, revision.Length > 0 ? Revision(revision) : 0);
+        return demand.Error is { } error ? throw new FormatException(error) : demand;
     }
 
-    /// <exception cref="FormatException">The text is no length of time, or it is zero.</exception>
-    internal static TimeSpan Age(string text) => Duration(text) ?? throw new FormatException($"{MaxAge} is '{text}'; give an age like 500ms or 2s");
+    /// <exception cref="FormatException">The text is not a duration, or the duration is zero.</exception>
+    internal static TimeSpan Age(string text) =>
+        Duration(text) ?? throw new FormatException($"{MaxAge} is '{text}'; give an age like 500ms or 2s");
 
-    /// <summary>A length of time such as 500ms, 1.5s or 1h30m. Null: the text is no such time, or it is zero.</summary>
+    /// <summary>
+    /// Parses a duration such as 500ms, 1.5s or 1h30m. Returns null if the text is not a duration, or the duration is zero.
+    /// </summary>
     public static TimeSpan? Duration(string text) => DurationText.Parse(text) is { Ticks: > 0 } duration ? duration : null;
 
-    /// <summary>Says in the headers of a response what its answer rests on.</summary>
+    /// <summary>Writes an answer's level, term, revision, applied index, leader and age to the response headers.</summary>
     internal static void Prove(IHeaderDictionary headers, ReadAnswer answer)
     {
         headers[Consistency] = Word(answer.Level);

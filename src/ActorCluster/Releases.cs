@@ -7,11 +7,14 @@ internal static class Releases
 {
     private const int CommitDigits = 7;
 
-    /// <summary>The version and the beginning of its commit, such as <c>0.1.0+e26fd62</c>.</summary>
+    /// <summary>This build's version and abbreviated commit hash, such as <c>0.1.0+e26fd62</c>.</summary>
     public static string Own { get; } =
         Shorten(typeof(Releases).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion);
 
-    /// <summary>Says which member runs what; null if all run the same. Releases that do not tell their name give an empty one.</summary>
+    /// <summary>
+    /// Describes which member runs which release; null if all run the same one. The release is empty for a member that is too old to report
+    /// it.
+    /// </summary>
     public static string? Difference(IEnumerable<(string Name, string Release)> members)
     {
         var groups = members.GroupBy(member => member.Release, member => member.Name)

@@ -12,15 +12,17 @@ using Microsoft.Data.Sqlite;
 namespace ActorCluster;
 
 /// <summary>
-/// The state in a stopped node's folder, for when its majority is lost for good. It has the whole log, committed or not: a write may have
-/// been acknowledged without this member hearing of that.
+/// Recovers the state from a stopped node's folder after the cluster's majority is permanently lost. The state includes the whole log,
+/// committed or not, because a write may have been acknowledged without this member learning of the commit.
 /// </summary>
 internal static class SalvagedState
 {
-    /// <param name="nodeFolder">Its data are not changed.</param>
-    /// <param name="scratchFolder">Takes ended sagas, which need not fit into memory.</param>
-    /// <param name="onLoss">Hears why the state will be older than the node's was. It can throw to prevent that.</param>
-    /// <exception cref="FormatException">The folder is in use, or does not hold a whole state.</exception>
+    /// <param name="nodeFolder">The stopped node's folder. Its data are not changed.</param>
+    /// <param name="scratchFolder">A folder for finished sagas, so that they need not fit in memory.</param>
+    /// <param name="onLoss">
+    /// Called with the reason if the recovered state will be older than the node's was. The callback can throw to abort the recovery.
+    /// </param>
+    /// <exception cref="FormatException">The folder is in use, or does not hold a complete state.</exception>
     public static ReplicatedState Read(string nodeFolder, string scratchFolder, Action<string> onLoss)
     {
         if (StoppedData.IsInUse(nodeFolder) is true)
@@ -83,12 +85,15 @@ internal static class SalvagedState
             : null;
     }
 
-    /// <summary>The newest whole one from which the log goes on, or that is ahead of the log. An older one is a loss.</summary>
+    /// <summary>
+    /// Loads the newest intact snapshot that the log continues from, or that is ahead of the log. Falling back to an older snapshot is
+    /// reported as a loss.
+    /// </summary>
     private static ReplicatedState NewestSnapshot(RaftLog? log, SnapshotFiles files, SagaArchive sagas, Action<string> onLoss)
     {
         var (problem, damage) = ($"{files.Path} has no whole snapshot that fits the journal", "");
         var fits = files.List().ToLookup(id => log is null || log.Holds(id.Last) || id.Last.CompareTo(log.Last) > 0);
-        if ((FirstWhole(fits[true]) ?? (log?.Base == EntryId.Zero ? new ReplicatedState() : null)) is { } state)
+        if ((FirstIntact(fits[true]) ?? (log?.Base == EntryId.Zero ? new ReplicatedState() : null)) is { } state)
         {
             if (log is null && damage != "")
             {
@@ -98,11 +103,11 @@ internal static class SalvagedState
             return state;
         }
 
-        var older = FirstWhole(fits[false]) ?? throw new FormatException(problem + damage);
+        var older = FirstIntact(fits[false]) ?? throw new FormatException(problem + damage);
         onLoss($"{problem}{damage}; an older one ends with entry {older.Applied.Index}");
         return older;
 
-        ReplicatedState? FirstWhole(IEnumerable<SnapshotId> ids)
+        ReplicatedState? FirstIntact(IEnumerable<SnapshotId> ids)
         {
             foreach (var id in ids)
             {

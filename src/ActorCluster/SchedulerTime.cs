@@ -3,9 +3,9 @@ using Akka.Actor;
 namespace ActorCluster;
 
 /// <summary>
-/// The time of an actor system, for .NET's own waits: a test or a seed that drives the scheduler drives them too. Nothing is called on the
-/// thread that counts the time. With the node's own scheduler, timers fire on the thread pool; with another one, in the synchronization
-/// context that made them, if there is one.
+/// Provides an actor system's time to .NET's own waits, so that a test or a seeded run that drives the scheduler drives them too. Callbacks
+/// never run on the scheduler's thread. With the node's own scheduler, timers fire on the thread pool. With any other scheduler, they fire
+/// in the synchronization context that created them, if there is one.
 /// </summary>
 internal sealed class SchedulerTime(IScheduler scheduler) : TimeProvider
 {

@@ -1,8 +1,8 @@
 namespace ActorCluster;
 
 /// <summary>
-/// Wakes the callers that wait for news of a topic or a saga. A signal says only that something happened: the caller then reads the state.
-/// A name takes memory only while it has callers. Safe for use by many threads at once.
+/// Wakes the callers that wait for a change to a topic or a saga. A signal says only that something happened; the caller then reads the
+/// state. A name uses memory only while callers wait on it. Safe for use by many threads at once.
 /// </summary>
 internal sealed class Signals
 {
@@ -10,10 +10,13 @@ internal sealed class Signals
     private readonly Dictionary<string, LinkedList<Signal>> _waiting = [];
     private volatile bool _isClosed;
 
-    /// <summary>The node has stopped.</summary>
+    /// <summary>Whether the node has stopped.</summary>
     public bool IsClosed => _isClosed;
 
-    /// <summary>Comes with the next <see cref="Raise"/> of the name. Take it before reading the state, so that no news is missed.</summary>
+    /// <summary>
+    /// Returns a signal that fires at the next <see cref="Raise"/> of the name. Get the signal before reading the state, so that no change
+    /// is missed.
+    /// </summary>
     public Signal Next(string name)
     {
         var signal = new Signal(this, name);
@@ -48,7 +51,7 @@ internal sealed class Signals
         }
     }
 
-    /// <summary>The node has stopped: all waits end, later ones too.</summary>
+    /// <summary>Ends all current and future waits. Called when the node has stopped.</summary>
     public void Close()
     {
         lock (_gate)
@@ -81,7 +84,9 @@ internal sealed class Signals
         }
     }
 
-    /// <summary>One wait of one caller; dispose it if it is not awaited. The thread that raises it never runs the caller.</summary>
+    /// <summary>
+    /// One caller's wait. Dispose the signal if it is not awaited. The caller never continues on the thread that raises the signal.
+    /// </summary>
     internal sealed class Signal(Signals signals, string name) : IDisposable
     {
         private readonly TaskCompletionSource _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -90,7 +95,9 @@ internal sealed class Signals
 
         public void Raise() => _raised.TrySetResult();
 
-        /// <summary>Ends with the signal, or after a time that may be <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
+        /// <summary>
+        /// Waits for the signal, at most for <paramref name="atMost"/>, which may be <see cref="Timeout.InfiniteTimeSpan"/>.
+        /// </summary>
         public async Task WaitAsync(TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
         {
             using var used = this;

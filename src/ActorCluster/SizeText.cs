@@ -1,9 +1,9 @@
 namespace ActorCluster;
 
-/// <summary>A limit in bytes, for a message.</summary>
+/// <summary>Formats a limit in bytes for a message.</summary>
 internal static class SizeText
 {
-    /// <summary>Rounded down, by a tenth at most.</summary>
+    /// <summary>Rounds down, by at most 10%.</summary>
     public static string Of(long bytes) =>
         bytes >= 10 << 20 || (bytes > 0 && bytes % (1 << 20) == 0) ? $"{bytes >> 20} MiB"
         : bytes >= 10 << 10 ? $"{bytes >> 10} KiB"

@@ -7,23 +7,23 @@ using Akka.Event;
 namespace ActorCluster;
 
 /// <summary>
-/// Runs an actor system's timers on one thread that sleeps until the next timer is due: <c>akka.scheduler.implementation</c>. Akka.NET's
-/// own scheduler wakes up every 10 ms, also in an idle node, and its timers are late by as much.
+/// Runs an actor system's timers on one thread that sleeps until the next timer is due (<c>akka.scheduler.implementation</c>). Akka.NET's
+/// own scheduler wakes up every 10 ms, even in an idle node, and its timers are up to 10 ms late.
 /// </summary>
 internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
-    private const int FewTimers = 1024;
+    private const int MinSweepCount = 1024;
 
-    // Not a Lock: the thread waits on it.
+    // Not a Lock, because the thread calls Monitor.Wait on this object.
     private readonly object _gate = new();
     private readonly PriorityQueue<Work, (TimeSpan Due, long Order)> _waiting = new();
     private readonly Thread _thread;
     private TimeSpan _wakesAt = TimeSpan.MaxValue;
     private long _order;
-    private int _sweepAt = FewTimers;
+    private int _sweepAt = MinSweepCount;
     private bool _isDisposed;
 
-    /// <summary>Actor systems call this.</summary>
+    /// <summary>Akka.NET calls this constructor when it creates an actor system.</summary>
     public SleepingScheduler(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log)
     {
@@ -42,7 +42,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     /// <inheritdoc/>
     protected override DateTimeOffset TimeNow => Clock.Now;
 
-    /// <summary>Ends the thread. Timers that still wait fire now, as with Akka.NET's scheduler, so that no await lasts for ever.</summary>
+    /// <summary>Stops the thread. Pending timers fire now, as with Akka.NET's scheduler, so that no await hangs forever.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -102,13 +102,13 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
-    /// <summary>Most timers are time limits, and are cancelled long before they are due.</summary>
+    /// <summary>Removes cancelled timers. Most timers are timeouts, which are cancelled long before they are due.</summary>
     private void DropCancelled()
     {
         var kept = _waiting.UnorderedItems.Where(timer => !timer.Element.IsCancelled).ToList();
         _waiting.Clear();
         _waiting.EnqueueRange(kept);
-        _sweepAt = Math.Max(FewTimers, 2 * kept.Count);
+        _sweepAt = Math.Max(MinSweepCount, 2 * kept.Count);
     }
 
     private void Enqueue(TimeSpan due, Work work)
@@ -128,7 +128,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
-    /// <summary>Sleeps until work is due. Null once nothing will be.</summary>
+    /// <summary>Sleeps until a timer is due. Returns null once the scheduler is disposed and no timer is left.</summary>
     private Work? TakeDue()
     {
         lock (_gate)
@@ -165,7 +165,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     {
         public bool IsCancelled => Cancelable is { IsCancellationRequested: true };
 
-        /// <summary>A timer that fails says so; the others go on.</summary>
+        /// <summary>Runs the action and logs any exception, so that the other timers keep running.</summary>
         public void Do(ILoggingAdapter log)
         {
             if (IsCancelled)

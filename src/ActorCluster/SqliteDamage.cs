@@ -3,12 +3,14 @@ using SQLitePCL;
 
 namespace ActorCluster;
 
-/// <summary>Tells a damaged file from a read that has failed. SQLite calls both a malformed image.</summary>
+/// <summary>Distinguishes a damaged file from a failed read. SQLite reports both as a malformed image.</summary>
 internal static class SqliteDamage
 {
     public static bool IsReportedBy(SqliteException cause) => cause.SqliteErrorCode is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB;
 
-    /// <summary>Whether all bytes can be read, and are wrong. Close the connection that has failed first.</summary>
+    /// <summary>
+    /// Whether the database fails its integrity check although all its bytes can be read. Close the failed connection before calling this.
+    /// </summary>
     public static bool IsConfirmed(string database) => FailsCheck(database) && CanBeRead(database) && CanBeRead($"{database}-wal");
 
     private static bool FailsCheck(string database)

@@ -6,25 +6,28 @@ using Microsoft.Data.Sqlite;
 
 namespace ActorCluster;
 
-/// <summary>What the journal of a node that does not run says of its cluster.</summary>
+/// <summary>Information about a cluster, read from the journal of a stopped node.</summary>
 public sealed class StoppedJournal
 {
-    private StoppedJournal(PersistedState state) => (ClusterId, Members, Last) = (state.KnownPeers.ClusterId, state.Log.Configuration, state.Log.Last);
+    private StoppedJournal(PersistedState state) =>
+        (ClusterId, Members, Last) = (state.KnownPeers.ClusterId, state.Log.Configuration, state.Log.Last);
 
     private StoppedJournal() => Members = Configuration.None;
 
-    /// <summary>The cluster that the data belongs to; 0 if the journal does not say.</summary>
+    /// <summary>The ID of the cluster that the data belong to; 0 if the journal has no ID.</summary>
     public ulong ClusterId { get; }
 
-    /// <summary>The last members in it. There are none if the node has not yet joined a cluster, or the journal cannot be read.</summary>
+    /// <summary>
+    /// The latest configuration in the journal; empty if the node has not joined a cluster yet, or the journal cannot be read.
+    /// </summary>
     public Configuration Members { get; }
 
-    /// <summary>The last entry of the log: of two members' journals, the one with the later entry knows more.</summary>
+    /// <summary>The last entry of the log. Of two members' journals, the one with the later entry is more up to date.</summary>
     public EntryId Last { get; }
 
     /// <summary>Reads the journal in a node's folder.</summary>
     /// <param name="nodeFolder">The node's own folder in the data directory.</param>
-    /// <returns>Null if there is no journal, or nothing in it. A journal in a database server is not found.</returns>
+    /// <returns>Null if the journal is missing or empty, or is in a database server.</returns>
     public static StoppedJournal? Read(string nodeFolder)
     {
         var file = DataDirectory.JournalFile(nodeFolder);
@@ -39,7 +42,7 @@ public sealed class StoppedJournal
         }
         catch (Exception cause) when (cause is SqliteException or SerializationException or InvariantViolation)
         {
-            // The node itself says what is wrong once it is started.
+            // The node reports the problem itself when it starts.
             return new StoppedJournal();
         }
     }
@@ -51,7 +54,8 @@ public sealed class StoppedJournal
         using var connection = new SqliteConnection(settings.ConnectionString);
         connection.Open();
         using var command = connection.CreateCommand();
-        command.CommandText = "SELECT message, manifest FROM journal WHERE persistence_id = 'raft' AND deleted = 0 ORDER BY sequence_number";
+        command.CommandText =
+            "SELECT message, manifest FROM journal WHERE persistence_id = 'raft' AND deleted = 0 ORDER BY sequence_number";
         using var rows = command.ExecuteReader();
         var serializer = new JournalSerializer(null!);
         var state = new PersistedState();
@@ -65,8 +69,11 @@ public sealed class StoppedJournal
         return isEmpty ? null : state;
     }
 
-    /// <summary>Commands are most of a journal, and say nothing of the members.</summary>
+    /// <summary>Drops the payloads of commands. They make up most of a journal, and say nothing about the members.</summary>
     private static JournalEvent WithoutCommands(JournalEvent journalEvent) => journalEvent is JournalEvent.EntriesAppended appended
-        ? appended with { Entries = [.. appended.Entries.Select(entry => entry.Kind == EntryKind.Command ? entry with { Payload = default } : entry)] }
+        ? appended with
+        {
+            Entries = [.. appended.Entries.Select(entry => entry.Kind == EntryKind.Command ? entry with { Payload = default } : entry)],
+        }
         : journalEvent;
 }

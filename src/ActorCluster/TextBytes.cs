@@ -5,8 +5,8 @@ using System.Text.Unicode;
 namespace ActorCluster;
 
 /// <summary>
-/// Turns the bytes of a request or a file into UTF-8. A byte order mark counts first, then the encoding that is declared, then UTF-8.
-/// Bytes of another encoding are refused, never guessed.
+/// Converts the bytes of a request or a file to UTF-8. A byte order mark takes precedence over the declared encoding, and the default is
+/// UTF-8. Bytes in any other encoding are refused; the encoding is never guessed.
 /// </summary>
 public static class TextBytes
 {
@@ -21,10 +21,13 @@ public static class TextBytes
         new([0xFE, 0xFF], new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true)),
     ];
 
-    /// <summary>The text in UTF-8, without a byte order mark; the same memory where it was that already.</summary>
-    /// <param name="bytes">The text as it came.</param>
-    /// <param name="charset">The encoding that is declared, by its name, such as <c>windows-1252</c>; null for none.</param>
-    /// <exception cref="EncodingException">The bytes are not in that encoding, or it is not known; says which, and where.</exception>
+    /// <summary>Returns the text in UTF-8, without a byte order mark. Text that is already UTF-8 is not copied.</summary>
+    /// <param name="bytes">The text as received.</param>
+    /// <param name="charset">The name of the declared encoding, such as <c>windows-1252</c>; null if none is declared.</param>
+    /// <exception cref="EncodingException">
+    /// The encoding is unknown, the bytes are invalid in it, or the text contains a zero byte. The message gives the problem, and the
+    /// position of an invalid byte.
+    /// </exception>
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> bytes, string? charset = null)
     {
         if (MarkOf(bytes.Span) is { } marked)
@@ -42,11 +45,13 @@ public static class TextBytes
             : Check(bytes);
     }
 
-    /// <summary>The text as a string; otherwise as <see cref="ToUtf8"/>.</summary>
-    /// <exception cref="EncodingException">As there.</exception>
+    /// <summary>Decodes the bytes to a string, by the same rules as <see cref="ToUtf8"/>.</summary>
+    /// <inheritdoc cref="ToUtf8"/>
     public static string Decode(ReadOnlyMemory<byte> bytes, string? charset = null) => Encoding.UTF8.GetString(ToUtf8(bytes, charset).Span);
 
-    /// <summary>The encoding other than UTF-8 that a byte order mark names at the beginning of a text; null where there is none.</summary>
+    /// <summary>
+    /// Returns the encoding that the text's byte order mark indicates; null if the text has no mark, or has the mark of UTF-8.
+    /// </summary>
     /// <param name="beginning">At least four bytes, or the whole text.</param>
     public static Encoding? MarkedEncodingOf(ReadOnlySpan<byte> beginning) => MarkOf(beginning)?.Encoding;
 
@@ -65,7 +70,7 @@ public static class TextBytes
 
     private static Encoding EncodingOf(string charset)
     {
-        // Names that programs write and .NET does not know.
+        // Some programs write names that .NET does not know.
         var name = charset.Trim().Trim('"', '\'').ToLowerInvariant() switch
         {
             "utf8" => "utf-8",
@@ -74,7 +79,8 @@ public static class TextBytes
         };
         try
         {
-            return CodePagesEncodingProvider.Instance.GetEncoding(name, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback)
+            return CodePagesEncodingProvider.Instance
+                .GetEncoding(name, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback)
                 ?? Encoding.GetEncoding(name, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
@@ -110,19 +116,20 @@ public static class TextBytes
         Utf8.ToUtf16(bytes.Span, new char[bytes.Length], out var valid, out _, replaceInvalidSequences: false);
         var before = bytes.Span[..valid];
         throw new EncodingException(
-            $"the byte 0x{bytes.Span[valid]:X2} at line {before.Count((byte)'\n') + 1}, byte {valid - before.LastIndexOf((byte)'\n')} is not UTF-8; "
+            $"the byte 0x{bytes.Span[valid]:X2} at line {before.Count((byte)'\n') + 1}, "
+            + $"byte {valid - before.LastIndexOf((byte)'\n')} is not UTF-8; "
             + "the text seems to be in an older encoding, such as Latin-1 or Windows-1252 (\"ANSI\")");
     }
 }
 
-/// <summary>An encoding and the byte order mark by which it is known.</summary>
+/// <summary>An encoding and the byte order mark that identifies it.</summary>
 internal sealed record MarkedEncoding(byte[] Mark, Encoding Encoding);
 
-/// <summary>Bytes that are no text in the encoding that they should be in.</summary>
-/// <param name="message">Which encoding, and where it is broken.</param>
+/// <summary>Thrown if bytes are not valid text in the expected encoding.</summary>
+/// <param name="message">Names the encoding and the position of the invalid bytes.</param>
 /// <param name="isUnknown">See <see cref="IsUnknown"/>.</param>
 public sealed class EncodingException(string message, bool isUnknown = false) : FormatException(message)
 {
-    /// <summary>The declared encoding is one that .NET does not have.</summary>
+    /// <summary>Whether the declared encoding is unknown to .NET.</summary>
     public bool IsUnknown => isUnknown;
 }

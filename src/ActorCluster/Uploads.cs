@@ -4,12 +4,12 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster;
 
 /// <summary>
-/// Gives large requests room while they arrive. They are refused instead of delayed: in HTTP/2 a request that is not read blocks the
-/// others of its connection.
+/// Reserves memory for large requests while they arrive. A request that does not fit is refused instead of delayed, because in HTTP/2 an
+/// unread request blocks the other requests on its connection.
 /// </summary>
 internal sealed class Uploads(MemoryBudget budget)
 {
-    /// <summary>The body, its parsed form, the command, and the command with its name.</summary>
+    /// <summary>A request is in memory four times: as the body, its parsed form, the command, and the command with its name.</summary>
     private const int CopiesOfBody = 4;
 
     public static readonly Failure Refusal = new()
@@ -21,13 +21,19 @@ internal sealed class Uploads(MemoryBudget budget)
 
     public bool IsExhausted => budget.IsExhausted;
 
-    /// <summary>From now on the request does not wait for its client, and is not aborted.</summary>
+    /// <summary>Marks the request as fully received. It no longer waits for its client, so it is not aborted as stalled.</summary>
     public static void Arrived(HttpContext context) => context.Features.Get<MemoryBudget.Claim>()?.Abort = null;
 
-    /// <summary>Gives the room back before the answer: the request waits for something else, or no server disposes of it.</summary>
+    /// <summary>
+    /// Releases the memory before the request is answered. Call this if the request goes on to wait for something else, or if no server
+    /// disposes of the request.
+    /// </summary>
     public static void End(HttpContext context) => context.Features.Get<MemoryBudget.Claim>()?.Dispose();
 
-    /// <summary>More of a large request has arrived: it needs room for so many bytes, until it is answered.</summary>
+    /// <summary>
+    /// Reserves memory for a request that has grown to <paramref name="bytes"/>, until the request is answered. Returns false if the budget
+    /// has no room.
+    /// </summary>
     public bool TryAdmit(HttpContext context, long bytes)
     {
         bytes *= CopiesOfBody;

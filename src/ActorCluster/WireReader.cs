@@ -3,22 +3,22 @@ using System.Buffers.Binary;
 namespace ActorCluster;
 
 /// <summary>
-/// Reads protobuf's wire form field by field, without copying what is of bytes. For the few messages that come with every command; the rest
-/// is read by the generated parsers.
+/// Reads protobuf's wire format field by field, without copying bytes fields. Used for the few messages that accompany every command; the
+/// generated parsers read all others.
 /// </summary>
-/// <exception cref="FormatException">From every method: the bytes are no message.</exception>
+/// <exception cref="FormatException">Every method throws this if the bytes are not a valid message.</exception>
 internal struct WireReader(ReadOnlyMemory<byte> bytes)
 {
-    private int _at;
+    private int _position;
     private int _wireType;
 
-    /// <summary>The field that was read last.</summary>
+    /// <summary>The number of the current field.</summary>
     public int Field { get; private set; }
 
     /// <summary>Moves to the next field; false at the end.</summary>
     public bool Next()
     {
-        if (_at == bytes.Length)
+        if (_position == bytes.Length)
         {
             return false;
         }
@@ -37,7 +37,7 @@ internal struct WireReader(ReadOnlyMemory<byte> bytes)
             throw Mismatch();
         }
 
-        var from = _at;
+        var from = _position;
         Advance(8);
         return BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span[from..]);
     }
@@ -52,17 +52,17 @@ internal struct WireReader(ReadOnlyMemory<byte> bytes)
         }
 
         var length = RawVarint();
-        if (length > (ulong)(bytes.Length - _at))
+        if (length > (ulong)(bytes.Length - _position))
         {
             throw new FormatException("a field goes on past the end of its message");
         }
 
-        var found = bytes.Slice(_at, (int)length);
-        _at += (int)length;
+        var found = bytes.Slice(_position, (int)length);
+        _position += (int)length;
         return found;
     }
 
-    /// <summary>A field of a later version.</summary>
+    /// <summary>Skips the current field, such as one that a later version added.</summary>
     public void Skip()
     {
         switch (_wireType)
@@ -87,15 +87,17 @@ internal struct WireReader(ReadOnlyMemory<byte> bytes)
     private FormatException Mismatch() => new($"field {Field} has the wrong wire type {_wireType}");
 
     private void Advance(int count) =>
-        _at = _at + count <= bytes.Length ? _at + count : throw new FormatException("a field goes on past the end of its message");
+        _position = _position + count <= bytes.Length
+            ? _position + count
+            : throw new FormatException("a field goes on past the end of its message");
 
     private ulong RawVarint()
     {
         var span = bytes.Span;
         ulong value = 0;
-        for (var shift = 0; shift < 70 && _at < span.Length; shift += 7)
+        for (var shift = 0; shift < 70 && _position < span.Length; shift += 7)
         {
-            var octet = span[_at++];
+            var octet = span[_position++];
             value |= (ulong)(octet & 0x7f) << shift;
             if (octet < 0x80)
             {
