@@ -13,8 +13,8 @@ public interface IReplica
     NodeId Name { get; }
 
     /// <summary>
-    /// Replicates and applies a command, whichever node is the leader. Completes when this node or the leader has applied the command, or
-    /// with a <see cref="Failure"/> in the answer, at the latest after <c>actorcluster.requests.timeout</c>.
+    /// Replicates and applies a command, whichever node is the leader. Completes when this node has applied the command, or with a
+    /// <see cref="Failure"/> in the answer, at the latest after <c>actorcluster.requests.timeout</c>.
     /// </summary>
     /// <param name="command">
     /// A serialized <see cref="Command"/>. The bytes become the entry's payload as they are, so they must not change afterwards.
