@@ -4,9 +4,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Machine;
 
-/// <summary>
-/// Makes the wire bytes of a command. They become the entry's payload as they are. The time at which the command came in is stamped here.
-/// </summary>
+/// <summary>Encodes commands. The bytes become the entry's payload unchanged. Each command is stamped here with its arrival time.</summary>
 public static class CommandBytes
 {
     private const int AtTag = (Wire.Command.AtUnixMsFieldNumber << 3) | 0;
@@ -24,7 +22,10 @@ public static class CommandBytes
     /// <summary>One transaction, from the wire bytes of etcd's TxnRequest.</summary>
     public static ReadOnlyMemory<byte> Txn(ReadOnlySpan<byte> txnRequest) => Of(Wire.Operation.TxnFieldNumber, txnRequest);
 
-    /// <summary>One compaction. It says no time: a member of an earlier release passes over it, and its state's clock must stay the same.</summary>
+    /// <summary>
+    /// One compaction. It carries no time: a member of an earlier release skips the command, and the state's clock must stay the same on
+    /// all members.
+    /// </summary>
     internal static ReadOnlyMemory<byte> Compact(long revision) =>
         Of(DateTimeOffset.UnixEpoch, new Wire.Operation { Compact = new Kv.Wire.CompactionRequest { Revision = revision } });
 
@@ -32,12 +33,12 @@ public static class CommandBytes
     public static ReadOnlyMemory<byte> Of(params Wire.Operation[] operations) => Of(DateTimeOffset.UtcNow, operations);
 
     /// <summary>Several operations, applied as one or not at all.</summary>
-    /// <param name="at">When the command came in, by a clock of the caller's own: its actor system's, where it has one.</param>
+    /// <param name="at">When the command arrived, by the caller's clock: that of its actor system, if it has one.</param>
     /// <param name="operations">At least one.</param>
     public static ReadOnlyMemory<byte> Of(DateTimeOffset at, params Wire.Operation[] operations) =>
         new Wire.Command { AtUnixMs = at.ToUnixTimeMilliseconds(), Operations = { operations } }.ToByteArray();
 
-    /// <summary>The command with the name of the request that it is of.</summary>
+    /// <summary>Appends the request's name to a command.</summary>
     internal static ReadOnlyMemory<byte> Named(ReadOnlyMemory<byte> command, RequestName request)
     {
         var bytes = new byte[command.Length + 1 + sizeof(ulong) + 1 + SizeOf((ulong)request.Number)];
@@ -52,11 +53,11 @@ public static class CommandBytes
     }
 
     /// <summary>
-    /// The name at the end of bytes that <see cref="Named"/> gave, whatever stands before it; the default where there is none.
+    /// The name that <see cref="Named"/> appended, even if the bytes before it are invalid; the default if there is none.
     /// </summary>
     internal static RequestName NameOf(ReadOnlySpan<byte> command)
     {
-        // The number is a varint: all of its bytes but the last one have the highest bit set, and the tag before it has not.
+        // The number is a varint: all its bytes but the last have the highest bit set, and the tag before it does not.
         var number = command.Length - 1;
         while (number > 0 && command[number - 1] >= 0x80)
         {
@@ -78,7 +79,7 @@ public static class CommandBytes
         return new RequestName(BinaryPrimitives.ReadUInt64LittleEndian(command[origin..]), (long)value);
     }
 
-    /// <summary>The time at the beginning of a command, and the bytes that it takes; 0 if there is none.</summary>
+    /// <summary>The time at the beginning of a command, and the length of that field in bytes; 0 if there is none.</summary>
     internal static long TimeOf(ReadOnlySpan<byte> command, out int length)
     {
         length = command is [AtTag, .. var rest] && rest.IndexOfAnyInRange<byte>(0, 0x7F) is >= 0 and < 10 and var last ? last + 2 : 0;

@@ -3,8 +3,8 @@ using Google.Protobuf;
 namespace ActorCluster.Machine;
 
 /// <summary>
-/// Which release can apply a command. A release that adds a kind of operation raises <see cref="Known"/>. A new meaning always needs a new
-/// kind, because earlier releases pass over fields that they do not know.
+/// Determines which release can apply a command. A release that adds a kind of operation raises <see cref="Known"/>. A new meaning always
+/// needs a new kind, because earlier releases skip fields that they do not know.
 /// </summary>
 internal static class LogFormat
 {
@@ -32,7 +32,7 @@ internal static class LogFormat
     /// <summary>The kind of operation of a receive with <see cref="Core.Events.ReceiveEvents.IsScanShort"/>. No longer written.</summary>
     public const int ShortScanKind = 1501;
 
-    /// <summary>The same with <see cref="Core.Events.ReceiveEvents.StandsIn"/>.</summary>
+    /// <summary>Like <see cref="ShortScanKind"/>, and also with <see cref="Core.Events.ReceiveEvents.StandsIn"/>.</summary>
     public const int RevisedReceiveKind = 1502;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
@@ -48,7 +48,7 @@ internal static class LogFormat
         return Wire.Operation.Parser.ParseFrom(bytes.ToArray());
     }
 
-    /// <summary>The lowest format that has all operations of a command; null if the bytes are cut off or no protobuf.</summary>
+    /// <summary>The lowest format that has all operations of a command; null if the bytes are truncated or not protobuf.</summary>
     public static int? NeededBy(ReadOnlyMemory<byte> command)
     {
         try
@@ -83,7 +83,7 @@ internal static class LogFormat
         ShortScanKind => ShortScans,
         RevisedReceiveKind => RevisedReceives,
 
-        // Later releases number their kinds here, so that this one can tell them from a caller's mistake.
+        // Later releases number their kinds in this range, so that this release can tell them from a caller's mistake.
         > RevisedReceiveKind and < 2000 => Known + 1,
         _ => First,
     };

@@ -4,22 +4,22 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster.Machine;
 
 /// <summary>
-/// On the system's event stream, once for each applied batch: a topic has new events at this node, up to and with this offset.
-/// It also comes, with the same offset again, when the topic's options or groups have changed.
+/// Published on the system's event stream, once for each applied batch: a topic has new events at this node, up to and including this
+/// offset. It is also published, with the same offset again, when the topic's options or groups have changed.
 /// </summary>
 public sealed record TopicAdvanced(string Topic, long LastOffset);
 
-/// <summary>On the system's event stream, once for each applied batch: a saga was started or has moved.</summary>
+/// <summary>Published on the system's event stream, once for each applied batch: a saga was started or has changed.</summary>
 public sealed record SagaTouched(string Id)
 {
-    /// <summary>The term of the entry that moved it last; the default where that is not known.</summary>
+    /// <summary>The term of the entry that last changed the saga; the default if that is unknown.</summary>
     internal Term Term { get; init; }
 
-    /// <summary>After the batch it has ended or is deleted.</summary>
+    /// <summary>Whether the saga has ended or is deleted after the batch.</summary>
     internal bool IsOver { get; init; }
 }
 
-/// <summary>On the system's event stream: this node knows of another leader, or of none.</summary>
+/// <summary>Published on the system's event stream when the leader or the term that this node knows has changed.</summary>
 /// <param name="Leader">The leader of <paramref name="Term"/>; null while none is known.</param>
 /// <param name="Term">This node's term.</param>
 /// <param name="IsSelf">This node leads.</param>

@@ -6,9 +6,9 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// The file that names the last entry this node has applied. The journal does not say what is committed, so without it a restarted node
-/// would answer local reads from its last snapshot until it has a leader. It also reveals a journal that has lost its end. It is never
-/// flushed: one that is old, damaged or missing only makes the node begin earlier.
+/// The file that records the last entry this node has applied. The journal does not record the commit index, so without this file a
+/// restarted node would answer local reads from its last snapshot until it has a leader. The file also reveals a journal that has lost its
+/// end. It is never flushed: if it is old, damaged or missing, the node only starts from an earlier entry.
 /// <code>
 /// file := data-id(16 octets) term(8) index(8) crc32c-of-those(4)      in the machine's byte order
 /// </code>
@@ -25,14 +25,14 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
     private EntryId? _written;
     private bool _hasWarned;
 
-    /// <summary>What the node had applied before this start, for <see cref="PersistedState.Applied"/>.</summary>
+    /// <summary>The last entry that the node had applied before this start, for <see cref="PersistedState.Applied"/>.</summary>
     public EntryId Earlier { get; private set; }
 
-    /// <summary>The mark in the folder of a stopped node; null if there is none for these data.</summary>
+    /// <summary>The mark in the folder of a stopped node; null if there is none with this data ID.</summary>
     public static EntryId? In(string folder, Guid dataId) =>
         Path.Combine(folder, Name) is var path && File.Exists(path) ? Decode(File.ReadAllBytes(path), dataId) : null;
 
-    /// <summary>Whether a node has applied anything in this folder, with whichever data.</summary>
+    /// <summary>Whether a node has applied anything in this folder, under any data ID.</summary>
     public static bool IsAnyIn(string folder) =>
         Path.Combine(folder, Name) is var path && File.Exists(path) && File.ReadAllBytes(path) is { Length: Bytes } bytes
         && Decode(bytes, new Guid(bytes.AsSpan(0, 16)))?.Index > LogIndex.Zero;
@@ -53,7 +53,8 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
                 return;
             }
 
-            // A follower applies before its own flush. What it has of the same leader's entries is committed all the same.
+            // A follower applies entries before its own flush, so the mark can be ahead of the log. If the log ends in the mark's term, its
+            // entries are still committed.
             var last = id.Term == state.Log.Last.Term && id.Index > state.Log.Last.Index ? state.Log.Last : id;
             found = state.Log.Holds(last) ? last : null;
             Judge(id, state.Log, state.IdOf(view.Name));
@@ -61,7 +62,7 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         return found;
     }
 
-    /// <summary>The state is wrong: the next start must not return to it.</summary>
+    /// <summary>Clears the mark, because the applied state is wrong and the next start must not restore it.</summary>
     public void Discard()
     {
         lock (_gate)
@@ -71,7 +72,7 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         }
     }
 
-    /// <summary>Writes regularly, and once more when the node's actors have ended.</summary>
+    /// <summary>Writes the mark regularly, and once more when the node's actors have stopped.</summary>
     public async Task RunAsync(Task ended)
     {
         for (var isLast = false; !isLast;)
@@ -94,7 +95,7 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         var isShort = marked.CompareTo(journal.Last) > 0;
         if (isShort && journal.Configuration.Electorate is [var only] && journal.Configuration.Find(only)?.Id == memberId)
         {
-            // There is nobody to wait for.
+            // This node is the only voter, so no leader can send it the missing entries.
             view.JournalLoss = $"the journal lacks entries {journal.Last.Index.Next} to {marked.Index}, which this node had applied: "
                 + "those writes are lost. Was journal.db-wal deleted, or not copied?";
             log.Error("{0}", view.JournalLoss);

@@ -4,8 +4,8 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Says when a leader may append its next batch. While batches reach a majority within a tick, each waits for the one before: more commands
-/// then share a flush and a message. A majority that is further away is sent one batch after the other.
+/// Decides when a leader may append its next batch. While batches reach a majority within a tick, each waits for the previous one, so more
+/// commands share a flush and a message. If the majority takes longer, batches are sent without waiting.
 /// </summary>
 /// <param name="clock">Measures how long batches take.</param>
 /// <param name="tick">The length of a tick.</param>

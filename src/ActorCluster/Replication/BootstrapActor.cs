@@ -7,28 +7,28 @@ using Akka.Event;
 
 namespace ActorCluster.Replication;
 
-/// <summary>What <see cref="BootstrapActor"/> works with.</summary>
+/// <summary>The dependencies of <see cref="BootstrapActor"/>.</summary>
 /// <param name="Settings">The node's settings.</param>
 /// <param name="Fault">Stops the node.</param>
 /// <param name="Resolve">Finds an actor by its system's address and its path there.</param>
 /// <param name="Lookup">Asks an existing cluster; null if this program cannot.</param>
-/// <param name="Stopping">The node stops.</param>
+/// <param name="Stopping">Cancelled when the node stops.</param>
 internal sealed record BootstrapParts(
     NodeSettings Settings, NodeFault Fault, Func<Address, string, IActorRef> Resolve, MemberLookup? Lookup, CancellationToken Stopping)
 {
-    /// <summary>Shows in the node's status why it has no cluster yet; null when that is over.</summary>
+    /// <summary>Shows in the node's status why it has no cluster yet; null clears the text.</summary>
     public Action<string?> ShowObstacle { get; init; } = _ => { };
 }
 
 /// <summary>
-/// Finds the first configuration for an empty journal. A member that the settings of a new cluster name greets the others until it has met
-/// them all, or hears of an existing cluster. An added member asks the members that its settings name. <see cref="ClusterBootstrap"/>
-/// decides, this actor translates.
+/// Finds the first configuration for an empty journal. An initial member of a new cluster greets the others until it has met them all, or
+/// hears of an existing cluster. An added member asks the members that its settings name. <see cref="ClusterBootstrap"/> decides; this
+/// actor translates.
 /// </summary>
 internal sealed class BootstrapActor : UntypedActor, IWithTimers
 {
-    private const int GreetingsBeforeWord = 10;
-    private const int GreetingsBetweenWords = 50;
+    private const int GreetingsBeforeReport = 10;
+    private const int GreetingsBetweenReports = 50;
     private static readonly TimeSpan GreetAgain = TimeSpan.FromMilliseconds(200);
 
     private readonly BootstrapParts _parts;
@@ -41,8 +41,8 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     private bool _isGreeting = true;
     private string? _restoreAdvice;
 
-    /// <param name="parts">What it works with.</param>
-    /// <param name="dataId">The name of this member's data, which is on its disk.</param>
+    /// <param name="parts">The actor's dependencies.</param>
+    /// <param name="dataId">The ID of this member's data, already on disk.</param>
     /// <param name="member">The member's actor, which receives the answers.</param>
     public BootstrapActor(BootstrapParts parts, Guid dataId, IActorRef member)
     {
@@ -61,7 +61,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         _bootstrap = new ClusterBootstrap(
             _restore?.ClusterName ?? settings.ClusterName,
             settings.Self.Info with { DataId = dataId },
-            [.. settings.Members.Select(founder => founder.Name)])
+            [.. settings.Members.Select(initialMember => initialMember.Name)])
         {
             Backup = _restore?.Checksum ?? "",
         };
@@ -83,7 +83,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             : null;
         if (trace is not null)
         {
-            // Before the first greeting, which would let empty founders begin a cluster.
+            // Stop before the first greeting, which would let initial members without data bootstrap a new cluster.
             _isGreeting = false;
             var lost = $"The journal is empty, but {trace}: its log is lost. "
                 + $"It was sought in {DataDirectory.JournalPlace(_parts.Settings)}: if actorcluster.journal was changed, change it back. "
@@ -124,8 +124,8 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             case BootstrapMessage.Greeting greeting when _isGreeting:
                 if (_bootstrap.Missing.Contains(greeting.Self.Name) && greeting.Backup == _bootstrap.Backup)
                 {
-                    // It has just started, and may have missed the earlier greetings. Founders with different backups stay missing,
-                    // and would answer each other without end.
+                    // The sender has just started, and may have missed the earlier greetings. Members with different backups get no reply:
+                    // they stay missing, and would answer each other forever.
                     Sender.Tell(new FounderMessage(greeting.Self.Name, _bootstrap.Greeting), _member);
                 }
 
@@ -155,7 +155,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>The members of the file are asked too: after a repair, those that this node once joined may be gone.</summary>
+    /// <summary>Also asks the members in the settings file: after a repair, those that this node once joined may be gone.</summary>
     private void Join()
     {
         var settings = _parts.Settings;
@@ -172,12 +172,12 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
 
     private void Greet()
     {
-        foreach (var founder in _bootstrap.Greeting.Founders)
+        foreach (var name in _bootstrap.Greeting.Founders)
         {
-            _peers.RefOf(founder)?.Tell(new FounderMessage(founder, _bootstrap.Greeting), _member);
+            _peers.RefOf(name)?.Tell(new FounderMessage(name, _bootstrap.Greeting), _member);
         }
 
-        if (++_greetings % GreetingsBetweenWords != GreetingsBeforeWord)
+        if (++_greetings % GreetingsBetweenReports != GreetingsBeforeReport)
         {
             return;
         }
@@ -222,7 +222,8 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 }
 
                 _parts.ShowObstacle(_restoreAdvice);
-                _log.Info("{0} says that there is a cluster already; its members are asked what {1} is in it", exists.By, _parts.Settings.Name);
+                _log.Info(
+                    "{0} says that there is a cluster already; its members are asked what {1} is in it", exists.By, _parts.Settings.Name);
                 Ask(_parts.Settings with { Join = ClusterJoin.ToBeAsked(_parts.Settings, exists.Members) });
                 break;
             case BootstrapOutcome.Refused refused:
@@ -234,7 +235,10 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>A new log would later be taken to continue it. An interrupted restore leaves the backup's own.</summary>
+    /// <summary>
+    /// Whether an old snapshot exists, which a new log would later seem to continue. The backup's own snapshot does not count: an
+    /// interrupted restore leaves it behind.
+    /// </summary>
     private bool HasEarlierSnapshot() =>
         new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(_parts.Settings))).List().Any(id => id != _restore?.SnapshotId);
 

@@ -4,7 +4,7 @@ using static ActorCluster.Core.Raft.ConfigurationChange;
 
 namespace ActorCluster.Replication;
 
-/// <summary>How changes of the members, and the answers to them, look in bytes between the nodes.</summary>
+/// <summary>The wire format of membership changes and their replies.</summary>
 internal static class ChangeCoding
 {
     private enum Kind : byte
@@ -22,7 +22,7 @@ internal static class ChangeCoding
         switch (request.Change)
         {
             case AddLearner add:
-                // As it will stand in the configuration.
+                // The member is encoded as it will appear in the configuration.
                 writer.Octet((byte)Kind.Add);
                 writer.Bytes(new Configuration([], null, [add.Member]).Encode().Span);
                 break;
@@ -36,7 +36,7 @@ internal static class ChangeCoding
                 writer.Text(remove.Name.Name);
                 if (remove.Among is { } among)
                 {
-                    // Last, where an earlier release overlooks it.
+                    // Written last, so that earlier releases ignore it.
                     writer.Bytes(among.Encode().Span);
                 }
 
@@ -53,7 +53,7 @@ internal static class ChangeCoding
         }
     }
 
-    /// <exception cref="FormatException">The bytes are no change that this version knows.</exception>
+    /// <exception cref="FormatException">The bytes are not a change that this version knows.</exception>
     public static ConfigurationRequest ReadRequest(ref CompactReader reader)
     {
         var (from, id) = (Node(ref reader), reader.Number());
@@ -77,7 +77,7 @@ internal static class ChangeCoding
         writer.Bytes(reply.Answer.Configuration.Encode().Span);
     }
 
-    /// <exception cref="FormatException">The bytes are no answer.</exception>
+    /// <exception cref="FormatException">The bytes are not a reply.</exception>
     public static ConfigurationReply ReadReply(ref CompactReader reader)
     {
         var (from, id, outcome, refusal) = (Node(ref reader), reader.Number(), (ChangeOutcome)reader.Octet(), reader.Octet());
@@ -86,9 +86,12 @@ internal static class ChangeCoding
     }
 
     private static MemberInfo Only(Configuration configuration) =>
-        configuration.Members.Count == 1 ? configuration.Members[0] : throw new FormatException("one member is to be added, and there is not one");
+        configuration.Members.Count == 1
+            ? configuration.Members[0]
+            : throw new FormatException("one member is to be added, and there is not one");
 
-    private static Guid DataId(ReadOnlySpan<byte> bytes) => bytes.Length == 16 ? new Guid(bytes, bigEndian: true) : throw new FormatException("a data id has 16 bytes");
+    private static Guid DataId(ReadOnlySpan<byte> bytes) =>
+        bytes.Length == 16 ? new Guid(bytes, bigEndian: true) : throw new FormatException("a data id has 16 bytes");
 
     private static NodeId Node(ref CompactReader reader) => new(reader.Text());
 }

@@ -4,11 +4,11 @@ using ActorCluster.Settings;
 namespace ActorCluster;
 
 /// <summary>Asks a cluster for its members, until a majority of it has confirmed the answer.</summary>
-/// <param name="settings">The joining node's; <see cref="NodeSettings.Join"/> names the members to ask.</param>
-/// <param name="cancellationToken">The node stops.</param>
+/// <param name="settings">The joining node's settings; <see cref="NodeSettings.Join"/> names the members to ask.</param>
+/// <param name="cancellationToken">Cancelled when the node stops.</param>
 public delegate Task<KnownCluster> MemberLookup(NodeSettings settings, CancellationToken cancellationToken);
 
-/// <summary>What a majority of a cluster says about the cluster.</summary>
+/// <summary>A cluster's members and ID, as confirmed by a majority.</summary>
 /// <param name="Members">Its members.</param>
 /// <param name="ClusterId">Its ID in their journals; 0 if an early version created it, which did not write one.</param>
 public sealed record KnownCluster(Configuration Members, ulong ClusterId);
@@ -16,13 +16,17 @@ public sealed record KnownCluster(Configuration Members, ulong ClusterId);
 /// <summary>Joins a node with empty data to an existing cluster, as the learner that was added under its name.</summary>
 internal static class ClusterJoin
 {
-    /// <exception cref="NotAdmittedException">The task: the cluster does not know this node, or knows it as one that has data.</exception>
+    /// <exception cref="NotAdmittedException">
+    /// Thrown by the task if the cluster does not know this node, or knows it as a voter that must have data.
+    /// </exception>
     public static async Task<IReadOnlyList<JournalEvent>> BeginAsync(
         NodeSettings settings, MemberLookup? lookup, CancellationToken cancellationToken)
     {
         if (lookup is null)
         {
-            throw new NotAdmittedException(NodeFailureKind.NotAdmitted, $"{settings.Name} has no data, and there is a cluster already; this program cannot ask its members");
+            throw new NotAdmittedException(
+                NodeFailureKind.NotAdmitted,
+                $"{settings.Name} has no data, and there is a cluster already; this program cannot ask its members");
         }
 
         var (members, clusterId) = await lookup(settings, cancellationToken);
@@ -31,13 +35,16 @@ internal static class ClusterJoin
         {
             throw new NotAdmittedException(
                 NodeFailureKind.NotAdmitted,
-                $"{self.Name} is no member of the cluster of {members}; first: actorcluster member add {self.Name} --remoting {self.Remoting} --client {self.Client} --http {self.Http}");
+                $"{self.Name} is no member of the cluster of {members}; "
+                + $"first: actorcluster member add {self.Name} --remoting {self.Remoting} --client {self.Client} --http {self.Http}");
         }
 
         // A voter without its data could vote twice in one term.
         if (!members.IsLearner(self.Name))
         {
-            throw new NotAdmittedException(NodeFailureKind.Refused, DataErrorMessages.Text(settings, $"are empty, and not those that {self.Name} voted with (says the cluster of {members})"));
+            throw new NotAdmittedException(
+                NodeFailureKind.Refused,
+                DataErrorMessages.Text(settings, $"are empty, and not those that {self.Name} voted with (says the cluster of {members})"));
         }
 
         var joined = new JournalEvent.Joined(found.Id, members);
@@ -55,7 +62,7 @@ internal static class ClusterJoin
 
 /// <summary>The cluster does not know the joining node, or knows it as a voter that must have data.</summary>
 /// <param name="kind">Which of the two it is.</param>
-/// <param name="message">What is wrong, and what to do.</param>
+/// <param name="message">The problem and its remedy.</param>
 internal sealed class NotAdmittedException(NodeFailureKind kind, string message) : Exception(message)
 {
     public NodeFailureKind Kind => kind;

@@ -3,7 +3,7 @@ using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Replication;
 
-/// <summary>How a <see cref="PeerEnvelope"/> looks in bytes. Payloads are read where they are.</summary>
+/// <summary>The wire format of a <see cref="PeerEnvelope"/>. Payloads are read in place, without a copy.</summary>
 internal static class EnvelopeCoding
 {
     [Flags]

@@ -11,11 +11,12 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Every request of this node's clients from its arrival to its answer; nothing else keeps any of it. Safe for use by many threads at once.
+/// Holds every request of this node's clients from its arrival to its answer, and is the only owner of that state. Thread-safe.
 /// <para>
-/// A command waits until the role hands it to a leader, here or at another node. It bears its name into the log, so that this node's own
-/// state machine answers it, whichever node led. A leader appends it in the term that it was handed over in, or never: once an entry of a
-/// later term is applied, a command that was not met is in no log, and waits for the next leader.
+/// A command waits until the role hands it to a leader, at this node or another. The command carries its request name into the log, so this
+/// node's own state machine answers it, whichever node was leader. A leader appends a command only in the term in which it was handed over.
+/// So once an entry of a later term is applied, a command that is not applied yet can no longer be committed, and waits for the next
+/// leader.
 /// </para>
 /// </summary>
 internal sealed class InFlightRequests
@@ -37,10 +38,10 @@ internal sealed class InFlightRequests
     private int _count;
     private volatile Answer? _closed;
 
-    /// <param name="settings">The node's.</param>
-    /// <param name="view">Where the member shows itself.</param>
-    /// <param name="scheduler">Says the time.</param>
-    /// <param name="wake">Sends the role <see cref="RoleMessage.RequestsWait"/>; null: at once.</param>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="view">The member's published status.</param>
+    /// <param name="scheduler">Provides the time.</param>
+    /// <param name="wake">Sends the role <see cref="RoleMessage.RequestsWait"/>; if null, the message is sent at once.</param>
     public InFlightRequests(NodeSettings settings, NodeView view, IScheduler scheduler, Action<IActorRef>? wake = null)
     {
         _wake = wake ?? TellAtOnce;
@@ -53,22 +54,22 @@ internal sealed class InFlightRequests
         Reads = new Inbox<ReadRequest>(WakeRole);
     }
 
-    /// <summary>Commands that no leader has.</summary>
+    /// <summary>Commands that wait to be handed to a leader.</summary>
     public Inbox<PendingCommand> Commands { get; }
 
-    /// <summary>Reads that need a leader's word.</summary>
+    /// <summary>Reads that need a leader's confirmation.</summary>
     public Inbox<ReadRequest> Reads { get; }
 
     /// <summary>The memory that the answer to one request may take.</summary>
     public long MaxAnswerBytes { get; }
 
-    /// <summary>How many commands have waited for another leader, because theirs did not get them into the log.</summary>
+    /// <summary>How many commands were queued again because their leader did not get them into the log.</summary>
     public int TakenBack => Volatile.Read(ref _takenBack);
 
     /// <summary>How many commands are not answered yet.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>From now on requests go to these actors; what came before has waited for them.</summary>
+    /// <summary>Sends requests to these actors from now on, including the requests that already wait.</summary>
     public void Connect(IActorRef role, IActorRef stateMachine)
     {
         Volatile.Write(ref _stateMachine, stateMachine);
@@ -88,7 +89,7 @@ internal sealed class InFlightRequests
         }
     }
 
-    /// <summary>Takes a client's command; answers at once where it is too large, or too many wait.</summary>
+    /// <summary>Accepts a client's command. Refuses it at once if it is too large or too many commands wait.</summary>
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         if (Refusal(command.Length) is { } refusal)
@@ -113,19 +114,19 @@ internal sealed class InFlightRequests
         return pending.Task;
     }
 
-    /// <summary>Takes a client's read. Where this node's own word is enough, its state machine answers.</summary>
+    /// <summary>Accepts a client's read. If the read needs no leader, it goes straight to this node's state machine.</summary>
     public Task<ReadAnswer> ReadAsync(ReadRequest read, CancellationToken cancellationToken)
     {
         read.EnqueuedAt = _scheduler.HighResMonotonicClock;
         read.CancelWith(cancellationToken);
-        var ownWord = OwnWord(read);
-        if (_closed is { } reason || !_timeouts.TryWatch(read, asksLeader: ownWord is null))
+        var localAnswer = LocalAnswer(read);
+        if (_closed is { } reason || !_timeouts.TryWatch(read, asksLeader: localAnswer is null))
         {
             read.Fail((_closed ?? Failures.Stopped()).Failure.Message);
         }
-        else if (ownWord is not null && Volatile.Read(ref _stateMachine) is { } stateMachine)
+        else if (localAnswer is not null && Volatile.Read(ref _stateMachine) is { } stateMachine)
         {
-            stateMachine.Tell(ownWord, ActorRefs.NoSender);
+            stateMachine.Tell(localAnswer, ActorRefs.NoSender);
         }
         else
         {
@@ -135,7 +136,7 @@ internal sealed class InFlightRequests
         return read.Task;
     }
 
-    /// <summary>Ends a change of the members, should it be under way when the node stops.</summary>
+    /// <summary>Tracks a membership change, so that it is answered if the node stops while it is in progress.</summary>
     public void Watch(ChangeRequest change)
     {
         while (_changes.TryPeek(out var first) && first.Task.IsCompleted)
@@ -150,8 +151,8 @@ internal sealed class InFlightRequests
         }
     }
 
-    /// <summary>What the state machine is told where no leader need be asked; null where one must.</summary>
-    public MachineMessage.AnswerReads? OwnWord(ReadRequest read) => read.Level.Consistency switch
+    /// <summary>The message that lets the state machine answer a read without a leader; null if a leader must be asked.</summary>
+    public MachineMessage.AnswerReads? LocalAnswer(ReadRequest read) => read.Level.Consistency switch
     {
         Consistency.Local => new MachineMessage.AnswerReads(LogIndex.Zero, [read]),
         Consistency.Bounded when _view.Staleness is { Latest: { } latest } ages && ages.AgeOf(latest.Index, null) <= read.Level.MaxAge =>
@@ -159,10 +160,10 @@ internal sealed class InFlightRequests
         _ => null,
     };
 
-    /// <summary>Whether a client of this node waits for the command of this name.</summary>
+    /// <summary>Whether a client of this node waits for the command with this name.</summary>
     public bool Awaits(RequestName name) => name.Origin == _origin && _commands.ContainsKey(name.Number);
 
-    /// <summary>The state machine has applied a command of this name: the client that waits for it, where one does.</summary>
+    /// <summary>Removes and returns the command that the state machine has applied; null if no client of this node waits for it.</summary>
     public PendingCommand? Applied(RequestName name)
     {
         if (name.Origin != _origin || !_commands.TryRemove(name.Number, out var pending))
@@ -175,11 +176,12 @@ internal sealed class InFlightRequests
     }
 
     /// <summary>
-    /// The state machine applies an entry of this term next: what was handed to earlier leaders and was not met is in no log.
+    /// Called before the first entry of a term is applied. Queues again the commands that earlier leaders were handed and that are not
+    /// applied yet: they can no longer be committed.
     /// </summary>
     public void TakeBackBefore(Term term) => TakeBack(_commands.Values.OrderBy(pending => pending.Number), term);
 
-    /// <summary>The leader that these were handed to has not appended them.</summary>
+    /// <summary>Handles commands that a leader was handed and did not append.</summary>
     public void Refused(RefusedCommands refused)
     {
         var commands = refused.Numbers.Select(number => _commands.GetValueOrDefault(number)).OfType<PendingCommand>();
@@ -189,14 +191,16 @@ internal sealed class InFlightRequests
             return;
         }
 
-        // A late refusal says nothing of a command that a later leader has by now.
+        // A late refusal must not fail a command that has since been handed to a later leader.
         foreach (var pending in commands.Where(pending => pending.TryWithdrawFrom(refused.Term)))
         {
             Complete(pending, Failures.TooManyUncommitted(_maxUncommittedBytes));
         }
     }
 
-    /// <summary>A snapshot has taken the place of the state. It does not say what became of the commands that leaders had.</summary>
+    /// <summary>
+    /// Fails the commands that were handed to leaders: a snapshot has replaced the state, and does not record their outcome.
+    /// </summary>
     public void Overtaken()
     {
         foreach (var pending in _commands.Values)
@@ -216,7 +220,10 @@ internal sealed class InFlightRequests
         }
     }
 
-    /// <summary>This node's removal is committed. The leader's reply to a client that asked for it here may come too late.</summary>
+    /// <summary>
+    /// Called when this node's removal is committed. Answers clients that requested the removal at this node, because the leader's reply
+    /// may come too late.
+    /// </summary>
     public void Removed(NodeId self, Configuration last)
     {
         foreach (var change in _changes.Where(each => (each.Change as ConfigurationChange.Remove)?.Name == self))
@@ -229,8 +236,8 @@ internal sealed class InFlightRequests
         IEnumerable<MemberInfo> Others(IEnumerable<NodeId> names) => names.Where(name => name != self).Select(name => last.Find(name)!);
     }
 
-    /// <summary>The node has stopped, or must not serve any more: nothing is answered from now on.</summary>
-    /// <param name="late">What clients that come now are told; where that was said before, it holds.</param>
+    /// <summary>Fails all pending and future requests, because the node has stopped or must not serve any more.</summary>
+    /// <param name="late">The answer to future requests. If an earlier call has set one, that one stays.</param>
     public void Close(Answer late)
     {
         _closed ??= late;

@@ -3,9 +3,8 @@ using System.Collections.Concurrent;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// What waits for the member's role. Any thread adds; the role takes all that is there. However many come, only the first one wakes the
-/// role.
-/// For example: 64 clients write while the leader waits for its disk; it is woken once, and finds 64 commands.
+/// A queue of requests for the member's role. Any thread adds items, and the role takes all of them. Only the first item wakes the role.
+/// For example: 64 clients write while the leader waits for its disk; the leader is woken once, and finds 64 commands.
 /// </summary>
 /// <param name="wake">Wakes the role.</param>
 internal sealed class Inbox<T>(Action wake)
@@ -24,14 +23,14 @@ internal sealed class Inbox<T>(Action wake)
     }
 
     /// <summary>
-    /// Whether anything waits. The role asks after each message: while it leaves something here it is not woken again, and where nothing is
-    /// here the next one wakes it.
+    /// Whether any item waits. The role checks after each message. While items remain, new ones do not wake the role; once the queue is
+    /// empty, the next item does.
     /// </summary>
     public bool HasAny()
     {
         if (_waiting.IsEmpty)
         {
-            // First the flag, then another look: what came between the two looks may have found the flag set, and woken nobody.
+            // Clear the flag, then check again: an item added between the two checks may have found the flag set and not woken the role.
             Interlocked.Exchange(ref _isWoken, 0);
         }
 

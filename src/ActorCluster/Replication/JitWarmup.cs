@@ -4,37 +4,37 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Runs a leader's code once, in a small cluster in memory. The runtime compiles code when it first runs, and all clients wait for a new
-/// leader's first steps; after this their code is compiled. It touches no state of the node.
+/// Runs a leader's code once, in a small in-memory cluster. The runtime compiles code when it first runs, and all clients wait for a new
+/// leader's first steps, so this warm-up compiles those steps in advance. It touches no state of the node.
 /// </summary>
 internal sealed class JitWarmup
 {
     private static readonly NodeId[] Names = [new("a"), new("b"), new("c")];
 
     private readonly Dictionary<NodeId, Role> _roles = [];
-    private readonly Queue<(NodeId To, Input Input)> _under = new();
+    private readonly Queue<(NodeId To, Input Input)> _pendingInputs = new();
     private readonly RaftOptions _options;
 
     private JitWarmup(RaftOptions options)
     {
         _options = options;
-        var founders = new Configuration(Names);
+        var initialMembers = new Configuration(Names);
         foreach (var name in Names)
         {
             var start = new ProcessStart(new Guid(name.Name[0], 0, 0, new byte[8]), name.Name[0]);
             var state = new PersistedState();
             state.Apply(state.KnownPeers.Start(start.DataId, start.Nonce));
-            foreach (var founding in Bootstrap.Events(founders))
+            foreach (var journalEvent in Bootstrap.Events(initialMembers))
             {
-                state.Apply(founding);
+                state.Apply(journalEvent);
             }
 
             _roles[name] = Core.Raft.Raft.Start(name, state, null, options, name.Name[0]);
         }
     }
 
-    /// <summary>Elects, appends, reads, hands over, and elects again because the leader is lost.</summary>
-    /// <param name="options">The node's own measures.</param>
+    /// <summary>Elects a leader, appends, reads, transfers leadership, then loses the leader and elects another.</summary>
+    /// <param name="options">The node's own Raft options.</param>
     /// <returns>The leaders, in order.</returns>
     public static IReadOnlyList<NodeId> Play(RaftOptions options)
     {
@@ -52,7 +52,7 @@ internal sealed class JitWarmup
         play.Give(first, new Input.PeerLost(second));
         play.Give(third, new Input.PeerLost(second));
 
-        // Promises to the lost leader end by time.
+        // The followers' promises to the lost leader have to expire first.
         for (var tick = 0; tick <= 2 * options.MaxElectionTimeoutTicks && !play._roles.Values.OfType<Leader>().Any(); tick++)
         {
             play.Give(third, Input.Tick.Instance);
@@ -63,7 +63,7 @@ internal sealed class JitWarmup
         return leaders;
     }
 
-    /// <summary>The leader takes commands and reads of every kind, from each member.</summary>
+    /// <summary>Gives the leader commands, and lets each member ask for every kind of read.</summary>
     private IEnumerable<NodeId> Work()
     {
         foreach (var leader in _roles.Values.OfType<Leader>().ToList())
@@ -86,11 +86,11 @@ internal sealed class JitWarmup
         }
     }
 
-    /// <summary>One input, and all that follows from it.</summary>
+    /// <summary>Delivers one input, and all inputs that result from it.</summary>
     private void Give(NodeId to, Input input)
     {
-        _under.Enqueue((to, input));
-        while (_under.TryDequeue(out var next))
+        _pendingInputs.Enqueue((to, input));
+        while (_pendingInputs.TryDequeue(out var next))
         {
             if (_roles.TryGetValue(next.To, out var role))
             {
@@ -99,19 +99,19 @@ internal sealed class JitWarmup
         }
     }
 
-    /// <summary>Disk and network take no time; messages are written to bytes and read again, as between nodes.</summary>
+    /// <summary>Disk and network take no time. Messages are serialized and deserialized, as between nodes.</summary>
     private void Step(Role role, Input input)
     {
         var output = role.Step(input);
         _roles[role.Self] = output.Next;
         if (output.Persist.Count > 0)
         {
-            _under.Enqueue((role.Self, new Input.Persisted(output.PersistedThrough)));
+            _pendingInputs.Enqueue((role.Self, new Input.Persisted(output.PersistedThrough)));
         }
 
         foreach (var (to, message) in output.Send.Concat(output.SendAfterPersist))
         {
-            _under.Enqueue((to, to == role.Self
+            _pendingInputs.Enqueue((to, to == role.Self
                 ? new Input.Received(role.Self, message)
                 : new Input.Received(role.Self, Travelled(message), role.Identity)));
         }

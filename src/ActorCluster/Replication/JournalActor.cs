@@ -13,20 +13,20 @@ using static ActorCluster.Core.Raft.JournalEvent;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// The persistent actor of the log. What arrives during a write becomes the next write: one transaction, one flush. If a write fails, it is
-/// unknown whether it is on disk: this actor ends, and the member starts another one, which reads the journal again and tries a write
+/// The persistent actor of the log. Appends that arrive during a write become the next write: one transaction, one flush. If a write fails,
+/// it may or may not be on disk. This actor then stops, and the member starts another one, which reads the journal again and tries a write
 /// before it reports. A damaged event stops the node. If the journal is new, a child of this actor finds the first configuration.
 /// </summary>
-/// <param name="founding">
-/// Makes that child, which is given the data's ID and the member's actor, and answers with <see cref="JournalBegun"/>.
+/// <param name="bootstrapProps">
+/// Makes that child from the data ID and the member's actor. The child answers with <see cref="JournalBegun"/>.
 /// </param>
 /// <param name="start">This start of the process.</param>
-/// <param name="settings">The node's, for messages.</param>
+/// <param name="settings">The node's settings, for error messages.</param>
 /// <param name="fault">Stops the node.</param>
 /// <param name="isAgain">The journal is read again, after a write that failed.</param>
-/// <param name="writes">How long writes take.</param>
+/// <param name="writes">Records how long writes take.</param>
 internal sealed class JournalActor(
-    Func<Guid, IActorRef, Props> founding,
+    Func<Guid, IActorRef, Props> bootstrapProps,
     ProcessStart start,
     NodeSettings settings,
     NodeFault fault,
@@ -113,9 +113,12 @@ internal sealed class JournalActor(
                 DeleteNext();
                 break;
             case DeleteMessagesFailure failure:
-                // Nothing relies on it; the next compaction deletes these too.
+                // The failure is harmless: the next compaction deletes these events too.
                 _isDeleting = false;
-                _log.Warning("The journal could not delete its events through {0}, which are not needed any more: {1}", failure.ToSequenceNr, failure.Cause.Message);
+                _log.Warning(
+                    "The journal could not delete its events through {0}, which are not needed any more: {1}",
+                    failure.ToSequenceNr,
+                    failure.Cause.Message);
                 break;
             default:
                 Unhandled(message);
@@ -137,7 +140,8 @@ internal sealed class JournalActor(
             return;
         }
 
-        var what = $"The journal cannot be read: {DataDirectory.JournalPlace(settings)}, table {settings.Journal.Table}, persistence id {PersistenceId}, after sequence number {LastSequenceNr}: {reason.Message}";
+        var what = $"The journal cannot be read: {DataDirectory.JournalPlace(settings)}, table {settings.Journal.Table}, "
+            + $"persistence id {PersistenceId}, after sequence number {LastSequenceNr}: {reason.Message}";
         if (IsDamage(reason))
         {
             fault.Report(DataErrorMessages.Damaged(settings, what), reason, NodeFailureKind.Damaged);
@@ -148,7 +152,7 @@ internal sealed class JournalActor(
         }
     }
 
-    /// <summary>Whether the data itself is wrong: a row, the order of rows, or SQLite's file. Otherwise it could not be read.</summary>
+    /// <summary>Whether the data is damaged (a row, the order of rows, or SQLite's file), as opposed to a failure to read it.</summary>
     public static bool IsDamage(Exception reason) =>
         reason is SerializationException or InvariantViolation
             || reason.GetBaseException() is SqliteException { SqliteErrorCode: SqliteCorrupt or SqliteNotADatabase };
@@ -157,7 +161,7 @@ internal sealed class JournalActor(
     {
         if (HeapLimit.IsExhaustedBy(cause))
         {
-            // To read the journal again would need still more.
+            // Reading the journal again would need even more memory.
             fault.Report(what, cause);
         }
         else if (!_hasFailed)
@@ -176,7 +180,7 @@ internal sealed class JournalActor(
         }
         else
         {
-            _bootstrap = Context.ActorOf(founding(_recovered.KnownPeers.DataId, _member), "founding");
+            _bootstrap = Context.ActorOf(bootstrapProps(_recovered.KnownPeers.DataId, _member), "founding");
         }
     }
 
@@ -200,7 +204,7 @@ internal sealed class JournalActor(
         var began = _clock.HighResMonotonicClock;
         PersistAllAsync(events, persisted =>
         {
-            // Until the member has begun, written events belong to what is recovered.
+            // Until recovery is reported to the member, written events are part of the recovered state.
             _recovered?.Apply(persisted);
             _rows.Written(LastSequenceNr, persisted);
             if (--left > 0)

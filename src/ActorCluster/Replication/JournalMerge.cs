@@ -3,13 +3,13 @@ using static ActorCluster.Core.Raft.JournalEvent;
 
 namespace ActorCluster.Replication;
 
-/// <summary>Makes one write of many.</summary>
+/// <summary>Merges several journal appends into one write.</summary>
 internal static class JournalMerge
 {
     /// <summary>
-    /// Only the last hard state counts, and entries that follow each other are one event. For example: entries 5 and 6 after 4, term 3,
-    /// entry 7 after 6 become: term 3, entries 5, 6 and 7 after 4. All of it is written as one, so that the order between terms and
-    /// entries does not matter; a compaction says the hard state that now stands before it.
+    /// Keeps only the last hard state, and joins consecutive entries into one event. For example, "entries 5 and 6 after 4; term 3; entry 7
+    /// after 6" becomes "term 3; entries 5, 6 and 7 after 4". The write is atomic, so the order of terms and entries does not matter. A
+    /// compaction is given the last hard state too, because that state now precedes it.
     /// </summary>
     public static IReadOnlyList<JournalEvent> Of(IReadOnlyList<JournalAppend> appends)
     {

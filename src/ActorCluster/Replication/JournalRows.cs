@@ -3,18 +3,18 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Finds journal events to delete. Once a <see cref="JournalEvent.Compacted"/> is written, events before it can go, up to the first one
-/// with an entry above its base; in steps, so that writes never wait long.
+/// Finds journal events to delete. Once a <see cref="JournalEvent.Compacted"/> is written, the events before it can be deleted, up to the
+/// first one with an entry above its base. They are deleted in steps, so that writes never wait long.
 /// </summary>
 /// <param name="maxStep">The most events of one step.</param>
 /// <param name="maxStepBytes">The most bytes of commands of one step, unless a single event has more.</param>
 internal sealed class JournalRows(int maxStep, long maxStepBytes)
 {
-    /// <summary>Events of the journal in order: whether it has entries, the highest of them, and their bytes.</summary>
+    /// <summary>The journal's events in order, each with its highest index (zero if it has no entries) and its payload bytes.</summary>
     private readonly Queue<(long SequenceNr, LogIndex Last, long Bytes)> _rows = new();
     private long _deletable;
 
-    /// <summary>An event stands in the journal.</summary>
+    /// <summary>Records that an event is in the journal.</summary>
     public void Written(long sequenceNr, JournalEvent journalEvent)
     {
         switch (journalEvent)
@@ -32,7 +32,7 @@ internal sealed class JournalRows(int maxStep, long maxStepBytes)
         }
     }
 
-    /// <summary>Through which event to delete next; null where nothing is left to delete.</summary>
+    /// <summary>The sequence number through which to delete next; null if nothing is left to delete.</summary>
     public long? NextStep()
     {
         var (through, bytes) = ((long?)null, 0L);

@@ -5,12 +5,12 @@ using ActorCluster.Replication;
 using Akka.Actor;
 using Akka.Serialization;
 
-// Settings name this type: its name stays.
+// Settings refer to this type by name, so the name must not change.
 namespace ActorCluster.Raft;
 
 /// <summary>
-/// Writes the journal's events: a version byte, a checksum (CRC-32C, four bytes, little-endian) over what follows it, then the event. An
-/// event that is damaged or of a later version is refused with its place.
+/// Serializes the journal's events: a version byte, a checksum (CRC-32C, four bytes, little-endian) of the rest, then the event. An event
+/// that is damaged or of a later version is refused; for a damaged one, the error says which event it is.
 /// </summary>
 public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
@@ -168,11 +168,11 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
 
     private static HardState ReadHardState(ref CompactReader reader) => new(new Term(reader.Number()), EntryCoding.ReadNode(ref reader));
 
-    /// <summary>None, for a founder; an earlier version did not write it.</summary>
+    /// <summary>Null for an initial member, and in events of an earlier version, which did not write the ID.</summary>
     private static ulong? ReadMemberId(ref CompactReader reader) =>
         !reader.IsAtEnd && reader.Number() is var id and not 0 ? (ulong)id : null;
 
-    /// <summary>An earlier version did not write it.</summary>
+    /// <summary>Empty in events of an earlier version, which did not write this list.</summary>
     private static JournalEvent[] ReadMet(ref CompactReader reader)
     {
         if (reader.IsAtEnd)
@@ -189,7 +189,7 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
         return met;
     }
 
-    /// <summary>What the event seems to be about; its bytes cannot be trusted.</summary>
+    /// <summary>Describes a damaged event for an error message. The result is a guess, because the bytes cannot be trusted.</summary>
     private static string Place(ReadOnlyMemory<byte> body, string manifest)
     {
         var kind = manifest switch

@@ -8,9 +8,7 @@ using Akka.Event;
 
 namespace ActorCluster.Replication;
 
-/// <content>
-/// Follows the configuration in the log, and takes requests to change it to the leader.
-/// </content>
+/// <content>Follows the configuration in the log, and passes membership changes to the leader.</content>
 internal sealed partial class MemberActor
 {
     private readonly PendingMembershipChanges _changes;
@@ -18,7 +16,7 @@ internal sealed partial class MemberActor
     private ChangeRequest? _announcing;
     private ulong _memberId;
     private MemberIdentity _identity;
-    private Configuration _founded = Configuration.None;
+    private Configuration _firstConfiguration = Configuration.None;
     private RoleReport _reported = new(null, Term.Zero, Configuration.None, null, [], null, null);
     private bool _isInGossip;
     private bool _isSweeping;
@@ -38,7 +36,7 @@ internal sealed partial class MemberActor
 
                 break;
             case ChangeRequest { Task.IsCompleted: true }:
-                // Its time was over before this node had a cluster.
+                // The request timed out before this node had a cluster.
                 break;
             case ChangeRequest request:
                 Timers.Cancel(request);
@@ -55,11 +53,12 @@ internal sealed partial class MemberActor
             case ConfigurationReply reply:
                 _changes.Answered(reply);
                 break;
-            case FounderMessage { Message: BootstrapMessage.Greeting greeting } founder when founder.To == _self:
+            case FounderMessage { Message: BootstrapMessage.Greeting greeting } bootstrap when bootstrap.To == _self:
                 if (!IsRemovalPending(greeting.Self.Name)
-                    && ClusterBootstrap.AnswerTo(greeting, _self, _identity.ClusterId, _founded, _reported.Configuration) is { } founded)
+                    && ClusterBootstrap.AnswerTo(greeting, _self, _identity.ClusterId, _firstConfiguration, _reported.Configuration)
+                        is { } bootstrapReply)
                 {
-                    Sender.Tell(new FounderMessage(greeting.Self.Name, founded), ActorRefs.NoSender);
+                    Sender.Tell(new FounderMessage(greeting.Self.Name, bootstrapReply), ActorRefs.NoSender);
                 }
 
                 break;
@@ -79,10 +78,10 @@ internal sealed partial class MemberActor
             case MemberMessage.QuarantineAnswered answered:
                 EndQuarantined(answered);
                 break;
-            case MemberMessage.CheckAdmission check:
-                CheckAdmission(check.Known);
+            case MemberMessage.CheckStillMember check:
+                CheckStillMember(check.Known);
                 break;
-            case MemberMessage.AdmissionChecked answered:
+            case MemberMessage.StillMemberChecked answered:
                 Take(answered);
                 break;
             default:
@@ -122,31 +121,31 @@ internal sealed partial class MemberActor
     }
 
     /// <summary>
-    /// Whether the last configuration in the log lacks a name that may still be a voter's by what is committed. A node of that name would
-    /// hear of a cluster without it, ask the others, and hear that it votes there: it would take its data for lost. It greets again, so
-    /// that it can be answered later.
+    /// Whether a name is missing from the log's last configuration but may still be a voter in the committed one. If a node of that name
+    /// got an answer now, it would hear of a cluster without it, ask the members, learn that it is a voter, and conclude that its data is
+    /// lost. The node repeats its greeting, so it can be answered later.
     /// </summary>
     private bool IsRemovalPending(NodeId name) =>
         _reported.Configuration.Find(name) is null
         && (_parts.View.Eras is not [.., var latest] || latest.Voters.Any(voter => voter.Name == name));
 
-    /// <summary>Takes over this member's identity and the other members from the journal.</summary>
+    /// <summary>Loads this member's identity and the other members from the journal.</summary>
     private void Follow(PersistedState state)
     {
         _memberId = state.IdOf(_self);
         _identity = state.KnownPeers.IdentityOf(_memberId);
-        _founded = ClusterBootstrap.FirstOf(state.Log);
+        _firstConfiguration = ClusterBootstrap.FirstOf(state.Log);
         _parts.View.ClusterId = state.KnownPeers.ClusterId;
         _parts.View.MemberId = _memberId;
         Follow(state.Known);
         Follow(state.Log.Configuration);
         if (state.MemberId is { } id && state.Log.LastConfigurationWith(_self, id) is null)
         {
-            CheckAdmissionLater(state.Known);
+            CheckStillMemberLater(state.Known);
         }
     }
 
-    /// <summary>The last configuration in the log, or, before there is one, what was known when this member was added.</summary>
+    /// <summary>Follows the log's last configuration or, until there is one, the configuration known when this member was added.</summary>
     private void Follow(Configuration configuration)
     {
         _peers.Follow(configuration);
@@ -156,7 +155,7 @@ internal sealed partial class MemberActor
         }
     }
 
-    /// <summary>Members that the settings name are looked for at once, and there: they may have moved since the log was written.</summary>
+    /// <summary>Joins gossip at once, at the addresses in the settings: members may have moved since the log was written.</summary>
     private void JoinGossipOfSettings()
     {
         var members = _parts.Settings.Members;
@@ -179,7 +178,7 @@ internal sealed partial class MemberActor
         HostPort.TryParse(member.Name == _self ? _parts.Settings.Self.Info.Remoting : member.Remoting, out var remoting)
             ? MemberAddress.Of(_parts.Settings, remoting) : null;
 
-    /// <summary>The role has news: another leader, term or configuration, or the end of something that was asked of it.</summary>
+    /// <summary>Handles the role's report of a new leader, term or configuration, or of a request's outcome.</summary>
     private void Take(RoleReport report)
     {
         var before = _reported;
@@ -227,7 +226,7 @@ internal sealed partial class MemberActor
         Take(_reported with { Leader = null, TransferringTo = null, Changes = [] });
     }
 
-    /// <summary>Looks at requests to change the members once in a tick, as long as there are any.</summary>
+    /// <summary>Checks membership changes and leadership transfers once per tick, while any are pending.</summary>
     private void KeepSweeping()
     {
         if (!_isSweeping)

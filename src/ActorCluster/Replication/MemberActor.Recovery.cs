@@ -9,15 +9,16 @@ using Akka.Event;
 namespace ActorCluster.Replication;
 
 /// <content>
-/// Reads the journal and starts the first role: when the node starts, and again after a write has failed. Then it is unknown what is on
-/// disk, so everything that waited for the write is dropped, as in a crash. The state machine keeps its state, which is committed.
+/// Reads the journal and starts the first role: when the node starts, and again after a failed write. After a failed write the disk's
+/// content is unknown, so everything that waited for the write is dropped, as in a crash. The state machine keeps its state, which is
+/// committed.
 /// </content>
 internal sealed partial class MemberActor
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
-    /// <summary>The pauses start short again after the journal has worked for this long.</summary>
+    /// <summary>The pause before a retry is reset once the journal has worked for this long.</summary>
     private static readonly TimeSpan HealthyAfter = TimeSpan.FromSeconds(10);
 
     private MemberMessage.Recovered? _recovered;
@@ -28,7 +29,10 @@ internal sealed partial class MemberActor
     private TimeSpan _pause = FirstPause;
     private TimeSpan _journalFailedAt;
 
-    /// <summary>Until the journal and the newest snapshot are read, everything waits except the messages of a new cluster.</summary>
+    /// <summary>
+    /// Until the journal and the newest snapshot are read, bootstrap messages pass, leadership transfers are refused, and other messages
+    /// wait.
+    /// </summary>
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -71,7 +75,7 @@ internal sealed partial class MemberActor
     }
 
     /// <summary>
-    /// Begins with the newest snapshot whose last entry the log holds. A newer one is of entries that a crash has taken away.
+    /// Starts from the newest snapshot whose last entry is in the log. A newer snapshot covers entries that the log lost in a crash.
     /// </summary>
     private void BeginOnceRead()
     {
@@ -83,7 +87,7 @@ internal sealed partial class MemberActor
         _loaded = null;
         if (isNew && recovered.Log.Base != EntryId.Zero && !_hasLookedForBackup)
         {
-            // The cluster was founded from a backup, which became a snapshot after the folder was read.
+            // The cluster was bootstrapped from a backup, which became a snapshot after the folder was read.
             _hasLookedForBackup = true;
             _snapshots.Tell(new SnapshotMessage.LoadNewest(null), Self);
             return;
@@ -118,7 +122,10 @@ internal sealed partial class MemberActor
         Stash.UnstashAll();
     }
 
-    /// <summary>Null if some are missing, or if this member was added and its log does not reach that moment yet.</summary>
+    /// <summary>
+    /// The log's entries after <paramref name="applied"/>. Null if some are missing, or if this member was added and its log does not hold
+    /// the entry that added it yet.
+    /// </summary>
     private IReadOnlyList<Entry>? EntriesAfter(LogIndex applied, PersistedState state) =>
         applied < state.Log.Base.Index || (state.MemberId is { } id && state.Log.LastConfigurationWith(_self, id) is null)
             ? null
@@ -126,10 +133,14 @@ internal sealed partial class MemberActor
 
     private void ReadJournalLater(MemberMessage.JournalFailed failed)
     {
-        // A nearly full disk takes the small write after the reading, and then fails again.
+        // A nearly full disk accepts the small write after recovery and then fails again, so one success does not reset the pause.
         var now = _clock.HighResMonotonicClock;
         (_pause, _journalFailedAt) = (now - _journalFailedAt < HealthyAfter ? _pause : FirstPause, now);
-        _log.Warning("{0}: {1}. It is read again in {2} ms; until it can be written this member takes no part", failed.What, failed.Cause.Message, _pause.TotalMilliseconds);
+        _log.Warning(
+            "{0}: {1}. It is read again in {2} ms; until it can be written this member takes no part",
+            failed.What,
+            failed.Cause.Message,
+            _pause.TotalMilliseconds);
         _parts.View.Warn("the journal cannot be written, so this member takes no part: check its disk; the node's log says more", now);
         Timers.StartSingleTimer("journal", MemberMessage.ReadJournal.Instance, _pause);
         _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
@@ -137,14 +148,14 @@ internal sealed partial class MemberActor
 
     private void ReadJournal() => _journal = Context.ActorOf(_parts.Journal(true), $"journal-{++_journals}");
 
-    /// <summary>The journal is read again and takes writes.</summary>
+    /// <summary>Resumes once the journal has been read again and accepts writes.</summary>
     private void GoOn(PersistedState state)
     {
         _log.Info("The disk takes writes again: {0}", state);
         Play(state, null, isNew: false, replayed: null);
     }
 
-    /// <summary>Starts the first role on what is on disk.</summary>
+    /// <summary>Starts the first role from the persisted state.</summary>
     private void Play(PersistedState state, SnapshotInfo? newest, bool isNew, (EntryId, AppliedMark)? replayed)
     {
         Follow(state);

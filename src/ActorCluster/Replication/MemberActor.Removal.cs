@@ -7,13 +7,13 @@ using Akka.Event;
 
 namespace ActorCluster.Replication;
 
-/// <content>Ends the node when its member is removed, refused or quarantined.</content>
+/// <content>Stops the node when its member is removed, refused or quarantined.</content>
 internal sealed partial class MemberActor
 {
-    /// <summary>Less than a node's parent process waits for it to stop.</summary>
+    /// <summary>Shorter than the time for which a node's parent process waits for the node to stop.</summary>
     private static readonly TimeSpan AsksWhetherRemovedFor = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan ChecksAdmissionAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StillMemberCheckDelay = TimeSpan.FromSeconds(5);
 
     private bool _isRemoved;
     private bool _isQuarantined;
@@ -60,11 +60,15 @@ internal sealed partial class MemberActor
         }
     }
 
-    private void CheckAdmissionLater(Configuration known) =>
-        Timers.StartSingleTimer(nameof(MemberMessage.CheckAdmission), new MemberMessage.CheckAdmission(known), ChecksAdmissionAfter);
+    private void CheckStillMemberLater(Configuration known) =>
+        Timers.StartSingleTimer(
+            nameof(MemberMessage.CheckStillMember), new MemberMessage.CheckStillMember(known), StillMemberCheckDelay);
 
-    /// <summary>Until its log holds the entry that added it, a member cannot learn of its removal from the log. So it asks.</summary>
-    private void CheckAdmission(Configuration known)
+    /// <summary>
+    /// Asks the cluster whether this node is still a member. Until its log holds the entry that added it, a member cannot learn of its
+    /// removal from the log.
+    /// </summary>
+    private void CheckStillMember(Configuration known)
     {
         if (_isRemoved || _reported.Configuration.Find(_self)?.Id == _memberId || _parts.Lookup is not { } lookup)
         {
@@ -74,11 +78,11 @@ internal sealed partial class MemberActor
         lookup(SettingsToAsk(known)).PipeTo(
             Self,
             useConfigureAwait: true,
-            success: cluster => new MemberMessage.AdmissionChecked(known, cluster),
-            failure: cause => new MemberMessage.AdmissionChecked(known, null, cause));
+            success: cluster => new MemberMessage.StillMemberChecked(known, cluster),
+            failure: cause => new MemberMessage.StillMemberChecked(known, null, cause));
     }
 
-    private void Take(MemberMessage.AdmissionChecked answer)
+    private void Take(MemberMessage.StillMemberChecked answer)
     {
         if (answer.Cause is { } cause)
         {
@@ -86,12 +90,12 @@ internal sealed partial class MemberActor
         }
 
         EndIfMissingIn(answer.Cluster);
-        CheckAdmissionLater(answer.Known);
+        CheckStillMemberLater(answer.Known);
     }
 
     /// <summary>
-    /// Remoting does not let a quarantined process talk to the other members again, and normally only a removed one is quarantined. This
-    /// asks a majority at their client addresses; the process ends in any case.
+    /// Remoting does not let a quarantined process talk to the other members again, and normally only a removed member is quarantined. This
+    /// method asks a majority at their client addresses; the process stops whatever the answer.
     /// </summary>
     private void AskWhetherRemoved(Address by)
     {

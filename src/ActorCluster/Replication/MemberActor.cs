@@ -9,8 +9,8 @@ using Akka.Event;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// /user/raft: supervises what this member is made of: the journal, the snapshots, the state machine and the role. It reads what is on the
-/// disk, lets the first role play, and carries changes of the members. Nothing that clients write or read passes it.
+/// /user/raft: supervises this member's journal, snapshots, state machine and role. It recovers the state from disk, starts the first role,
+/// and handles membership changes. Clients' reads and writes do not pass through it.
 /// </summary>
 internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStash
 {
@@ -62,7 +62,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
         _snapshots.Tell(new SnapshotMessage.LoadNewest(null), Self);
     }
 
-    /// <summary>Nothing restarts with half a state: the node stops.</summary>
+    /// <summary>A failure stops the node, because a restarted actor would have only part of its state.</summary>
     protected override void PreRestart(Exception reason, object message)
     {
         _parts.Fault.Report($"{Self.Path.ToStringWithoutAddress()} failed at a {message?.GetType().Name}", reason);
@@ -71,7 +71,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
 
     protected override void PostRestart(Exception reason) => Context.Stop(Self);
 
-    /// <summary>A role that ends is restarted as the next one. Whatever else fails stops the node.</summary>
+    /// <summary>A role that ends is restarted as the next one. Any other failure stops the node.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         cause =>
         {

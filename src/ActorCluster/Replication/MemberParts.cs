@@ -5,17 +5,17 @@ using Akka.Actor;
 
 namespace ActorCluster.Replication;
 
-/// <summary>What a member's actor works with.</summary>
+/// <summary>The dependencies of <see cref="MemberActor"/>.</summary>
 /// <param name="Settings">The node's settings.</param>
-/// <param name="View">Where it shows itself.</param>
+/// <param name="View">The member's published status.</param>
 /// <param name="Fault">Stops the node.</param>
 /// <param name="Requests">The requests of this node's clients.</param>
 /// <param name="Random">Gives each start of the rules its seed.</param>
-/// <param name="Journal">Makes its journal's actor; is told whether the journal is read again, after a write that failed.</param>
-/// <param name="StateMachine">Makes its state machine's actor, which is told who writes and reads snapshots.</param>
-/// <param name="Snapshots">Where its snapshots are.</param>
-/// <param name="Resolve">Finds an actor of another member: its system's address, and the path there.</param>
-/// <param name="PeerWatcher">Makes the actor that tells where peers are; null for none.</param>
+/// <param name="Journal">Makes the journal's actor; the argument is true if the journal is read again after a failed write.</param>
+/// <param name="StateMachine">Makes the state machine's actor; the argument is the actor that writes and reads snapshots.</param>
+/// <param name="Snapshots">The snapshot folder.</param>
+/// <param name="Resolve">Finds an actor of another member by its system's address and its path there.</param>
+/// <param name="PeerWatcher">Makes the actor that reports peers' addresses; null for none.</param>
 internal sealed record MemberParts(
     NodeSettings Settings,
     NodeView View,
@@ -29,13 +29,14 @@ internal sealed record MemberParts(
     Func<PeerDirectory, IActorRef, Props>? PeerWatcher)
 {
     /// <summary>
-    /// Asks the cluster who its members are, where this one is shut out; ends with the node. Null where this program cannot ask.
+    /// Asks the cluster for its members, when this member is quarantined or newly added. The call ends when the node stops. Null if this
+    /// program cannot ask.
     /// </summary>
     public Func<NodeSettings, Task<KnownCluster>>? Lookup { get; init; }
 
     /// <summary>How far the node had applied its log; null for a node without a folder of its own.</summary>
     public AppliedMark? Mark { get; init; }
 
-    /// <summary>Where the other members are, as the member's actor keeps it for the whole node.</summary>
+    /// <summary>The other members' addresses, which the member's actor maintains for the whole node.</summary>
     public PeerDirectory Peers { get; init; } = new(Settings, Resolve);
 }

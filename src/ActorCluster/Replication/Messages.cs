@@ -5,33 +5,33 @@ using Akka.Actor;
 
 namespace ActorCluster.Replication;
 
-/// <summary>What travels between the members' actors of different nodes; <see cref="Raft.RaftSerializer"/> writes it.</summary>
+/// <summary>A message between members on different nodes; <see cref="Raft.RaftSerializer"/> serializes it.</summary>
 internal interface IRaftWire;
 
-/// <summary>A change of the members, for the leader.</summary>
+/// <summary>Asks the leader for a membership change.</summary>
 /// <param name="From">The node that waits for the answer.</param>
-/// <param name="Id">Its ID at that node; never used twice.</param>
-/// <param name="Change">What is to change.</param>
+/// <param name="Id">The request's ID at that node; never used twice.</param>
+/// <param name="Change">The requested change.</param>
 internal sealed record ConfigurationRequest(NodeId From, long Id, ConfigurationChange Change) : IRaftWire;
 
-/// <summary>Its outcome, or that the receiver does not lead and has begun nothing.</summary>
+/// <summary>The outcome of a membership change, or a notice that the node asked is not the leader and has not started it.</summary>
 internal sealed record ConfigurationReply(NodeId From, long Id, MembershipAnswer Answer) : IRaftWire;
 
-/// <summary>A message between the members of a new cluster, or an answer to one that starts late.</summary>
+/// <summary>A bootstrap message between initial members, or an answer to an initial member that starts late.</summary>
 /// <param name="To">The receiving member: its address may belong to another one by now.</param>
 /// <param name="Message">The message.</param>
 internal sealed record FounderMessage(NodeId To, BootstrapMessage Message) : IRaftWire;
 
-/// <summary>What the actors of one node say to its member's actor.</summary>
+/// <summary>Messages to a member's actor from the other actors of its node.</summary>
 internal abstract record MemberMessage : INoSerializationVerificationNeeded
 {
     private MemberMessage()
     {
     }
 
-    /// <summary>The journal is read.</summary>
-    /// <param name="State">What it holds; belongs to the receiver.</param>
-    /// <param name="IsNew">The member has just founded its cluster.</param>
+    /// <summary>The journal has been read.</summary>
+    /// <param name="State">The journal's content; the receiver owns it from now on.</param>
+    /// <param name="IsNew">The member has just bootstrapped its cluster.</param>
     public sealed record Recovered(PersistedState State, bool IsNew = false) : MemberMessage;
 
     /// <summary>
@@ -46,17 +46,17 @@ internal abstract record MemberMessage : INoSerializationVerificationNeeded
         public static readonly ReadJournal Instance = new();
     }
 
-    /// <summary>Where a peer is found.</summary>
+    /// <summary>A peer was found at this address.</summary>
     public sealed record PeerFound(NodeId Peer, Address Address) : MemberMessage;
 
     /// <summary>The connection to a peer is lost, or it left.</summary>
     public sealed record PeerLost(NodeId Peer) : MemberMessage;
 
-    /// <summary>An added member should ask those that it knew at its joining whether it is still a member.</summary>
-    public sealed record CheckAdmission(Configuration Known) : MemberMessage;
+    /// <summary>Tells an added member to ask the members that it knew when it joined whether it is still a member.</summary>
+    public sealed record CheckStillMember(Configuration Known) : MemberMessage;
 
-    /// <summary>Their answer, or why there is none.</summary>
-    public sealed record AdmissionChecked(Configuration Known, KnownCluster? Cluster, Exception? Cause = null) : MemberMessage;
+    /// <summary>The answer to <see cref="CheckStillMember"/>, or why there is none.</summary>
+    public sealed record StillMemberChecked(Configuration Known, KnownCluster? Cluster, Exception? Cause = null) : MemberMessage;
 
     /// <summary>The system at this address has quarantined this process for good.</summary>
     public sealed record Quarantined(Address By) : MemberMessage;
@@ -67,29 +67,29 @@ internal abstract record MemberMessage : INoSerializationVerificationNeeded
     /// <param name="Cause">Why no member could be asked.</param>
     public sealed record QuarantineAnswered(Address By, KnownCluster? Cluster, Exception? Cause = null) : MemberMessage;
 
-    /// <summary>Look for requests whose time is over.</summary>
+    /// <summary>Check for requests that have timed out.</summary>
     public sealed record Sweep : MemberMessage
     {
         public static readonly Sweep Instance = new();
     }
 }
 
-/// <summary>What a role says to the journal.</summary>
-/// <param name="AppendId">Counts upwards; repeated in the reply once it is on disk.</param>
-/// <param name="Events">To be written as one, after everything before.</param>
+/// <summary>Asks the journal to write a role's events.</summary>
+/// <param name="AppendId">Increases with each append; the reply repeats it once the events are on disk.</param>
+/// <param name="Events">Written atomically, after all earlier appends.</param>
 internal sealed record JournalAppend(long AppendId, IReadOnlyList<JournalEvent> Events) : INoSerializationVerificationNeeded;
 
 /// <summary>The first events of a new journal.</summary>
 internal sealed record JournalBegun(IReadOnlyList<JournalEvent> Events) : INoSerializationVerificationNeeded;
 
-/// <summary>What the member's actor says to the state machine.</summary>
+/// <summary>Messages to the state machine.</summary>
 internal abstract record MachineMessage : INoSerializationVerificationNeeded
 {
     private MachineMessage()
     {
     }
 
-    /// <summary>Begin with this state: that of the snapshot, or an empty one where there is none.</summary>
+    /// <summary>Start from this state: the snapshot's, or an empty one if there is no snapshot.</summary>
     public sealed record Begin(SnapshotInfo? Snapshot, ReplicatedState State) : MachineMessage
     {
         /// <summary>The entries after that state that were applied before the node's restart.</summary>
@@ -102,7 +102,7 @@ internal abstract record MachineMessage : INoSerializationVerificationNeeded
         public long EventFileBytes { get; init; }
     }
 
-    /// <summary>A leader's snapshot, which is on the disk, takes the place of the state; what is applied next follows it.</summary>
+    /// <summary>Replace the state with a leader's snapshot, which is on disk. The next entries to apply follow that snapshot.</summary>
     public sealed record Restore(SnapshotInfo Snapshot) : MachineMessage;
 
     /// <summary>These entries are committed; they follow the ones before without a gap.</summary>
@@ -112,7 +112,7 @@ internal abstract record MachineMessage : INoSerializationVerificationNeeded
     /// <param name="Index">The index.</param>
     /// <param name="Reads">The reads.</param>
     /// <param name="Proof">The leader's proof; null if no leader was asked.</param>
-    /// <param name="Known">What was known about the state's age when the wait began.</param>
+    /// <param name="Known">The proof of the state's age that was known when the wait began.</param>
     public sealed record AnswerReads(LogIndex Index, IReadOnlyList<ReadRequest> Reads, ReadProof? Proof = null, Freshness? Known = null)
         : MachineMessage;
 }

@@ -6,11 +6,11 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Notices messages from members of another cluster. For example: n1 has lost its data and is started with a file that names only itself,
-/// so it creates a cluster of its own; n2 and n3 still count it as theirs, and clients that know all three get different answers.
+/// Detects messages from members of another cluster. For example: n1 has lost its data and is started with a file that names only itself,
+/// so it creates a cluster of its own; n2 and n3 still count it as a member, and clients that know all three get different answers.
 /// <para>
-/// Of the two, the cluster that has just been created stops: nobody relies on it yet. An older one goes on whatever others send to it, and
-/// both sides warn.
+/// The newly created cluster stops, because no client relies on it yet. An older cluster keeps running whatever messages it receives, and
+/// both sides log a warning.
 /// </para>
 /// </summary>
 /// <param name="parts">The node's settings, its fault and its view.</param>
@@ -24,9 +24,9 @@ internal sealed class OtherCluster(RoleParts parts)
 
     private TimeSpan Now => parts.Scheduler.HighResMonotonicClock;
 
-    /// <summary>The journal is read.</summary>
+    /// <summary>Called once the journal has been read.</summary>
     /// <param name="isNew">This process has created the cluster.</param>
-    /// <returns>False if the node has stopped for another cluster before, and stops now again.</returns>
+    /// <returns>False if the node was refused at an earlier start; it then stops again.</returns>
     public bool Begin(bool isNew)
     {
         if (isNew)
@@ -43,7 +43,7 @@ internal sealed class OtherCluster(RoleParts parts)
         return false;
     }
 
-    /// <summary>Takes a message whose sender belongs to another cluster, or does not say to which.</summary>
+    /// <summary>Handles a message whose sender belongs to another cluster, or does not name its cluster.</summary>
     /// <returns>A warning for the log, if one is due.</returns>
     public string? Hear(PeerEnvelope envelope, Address from)
     {
@@ -59,13 +59,16 @@ internal sealed class OtherCluster(RoleParts parts)
         // Only a leader sends entries, and only to members: the other cluster works, and counts on this node.
         if (!isOurs && _createdAt is { } created && Now - created < NewFor && envelope.Messages.Any(message => message is AppendRequest))
         {
-            Stop($"{self} has just created a cluster of its own, {own:x16}, but {sender} at {from} leads cluster {other:x16}, of which {self} is a member too: "
-                + $"clients would get different answers. If {self} belongs to {sender}, let its settings name {sender} and get its data from there: "
-                + $"actorcluster member repair {self} --config FILE. If it is to be a cluster of its own, remove it there first: actorcluster member remove {self}");
+            Stop($"{self} has just created a cluster of its own, {own:x16}, but {sender} at {from} leads cluster {other:x16}, "
+                + $"of which {self} is a member too: clients would get different answers. "
+                + $"If {self} belongs to {sender}, let its settings name {sender} and get its data from there: "
+                + $"actorcluster member repair {self} --config FILE. "
+                + $"If it is to be a cluster of its own, remove it there first: actorcluster member remove {self}");
             return null;
         }
 
-        var warning = $"{sender} at {from} belongs to another cluster, {other:x16}; that of {self} is {own:x16}. Their data differs: clients must not use both as one. "
+        var warning = $"{sender} at {from} belongs to another cluster, {other:x16}; that of {self} is {own:x16}. "
+            + "Their data differs: clients must not use both as one. "
             + (isOurs
                 ? $"{DataErrorMessages.AfterRestore}. "
                     + $"Otherwise, if {sender} belongs here: actorcluster member repair {sender} --config FILE"

@@ -7,22 +7,22 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// The addresses of the other members: from the configuration in the log, else from the settings, and then wherever gossip has found them
-/// or their messages come from. It keeps removed members, which may still need an answer. Safe for use by many threads at once.
+/// The addresses of the other members. They come from the configuration in the log, or else from the settings, and are updated from gossip
+/// and from the senders of messages. Removed members are kept, because they may still need an answer. Thread-safe.
 /// </summary>
 internal sealed class PeerDirectory
 {
-    /// <summary>Where a member's actor is in its system.</summary>
+    /// <summary>The path of a member's actor in its system.</summary>
     public const string MemberPath = "/user/raft";
 
-    /// <summary>Where the actor of its role is.</summary>
+    /// <summary>The path of its role's actor.</summary>
     public const string RolePath = "/user/raft/role";
 
     private readonly ConcurrentDictionary<NodeId, Known> _peers = new();
     private readonly NodeSettings _settings;
     private readonly Func<Address, string, IActorRef> _resolve;
 
-    /// <param name="settings">Name this node, and the first addresses of members.</param>
+    /// <param name="settings">Provide this node's name and the members' initial addresses.</param>
     /// <param name="resolve">Finds an actor by its system's address and its path there.</param>
     public PeerDirectory(NodeSettings settings, Func<Address, string, IActorRef> resolve)
     {
@@ -33,13 +33,13 @@ internal sealed class PeerDirectory
         }
     }
 
-    /// <summary>A peer's member actor; null where nothing is known of the peer.</summary>
+    /// <summary>A peer's member actor; null if the peer is unknown.</summary>
     public IActorRef? RefOf(NodeId peer) => _peers.TryGetValue(peer, out var known) ? known.Ref : null;
 
-    /// <summary>The actor of a peer's role; null where nothing is known of the peer.</summary>
+    /// <summary>The actor of a peer's role; null if the peer is unknown.</summary>
     public IActorRef? RoleOf(NodeId peer) => _peers.TryGetValue(peer, out var known) ? known.Role : null;
 
-    /// <summary>Where a peer is; null where nothing is known of the peer.</summary>
+    /// <summary>A peer's address; null if the peer is unknown.</summary>
     public Address? AddressOf(NodeId peer) => _peers.TryGetValue(peer, out var known) ? known.Address : null;
 
     public NodeId? PeerAt(Address address)
@@ -55,7 +55,7 @@ internal sealed class PeerDirectory
         return null;
     }
 
-    /// <summary>Takes over the addresses that differ from the last configuration.</summary>
+    /// <summary>Adopts the addresses that differ from the previous configuration.</summary>
     public void Follow(Configuration configuration)
     {
         foreach (var member in configuration.Members)
@@ -82,10 +82,10 @@ internal sealed class PeerDirectory
         }
     }
 
-    /// <summary>An unknown member has asked for something, and needs an answer.</summary>
+    /// <summary>Records the sender's address if the peer is unknown, so that its request can be answered.</summary>
     public void Asked(NodeId peer, IActorRef by)
     {
-        // The address counts, not this actor: a new process there has another one.
+        // Keep the address, not the actor reference: a new process at that address has another actor.
         if (!by.IsNobody() && !_peers.ContainsKey(peer))
         {
             Found(peer, by.Path.Address);
@@ -93,11 +93,13 @@ internal sealed class PeerDirectory
     }
 
     /// <summary>
-    /// A member of this cluster has spoken, and is answered at that address. The log can have an older one: the member may need a leader
-    /// to correct it, or this node may be replaying old entries.
+    /// Records the address from which a member of this cluster has sent a message, so that replies go there. The log can hold an older
+    /// address: the member may need a leader to correct it, or this node may be replaying old entries.
     /// </summary>
     /// <param name="peer">Its name.</param>
-    /// <param name="id">Its ID: a removed member must not take the address from a new one of its name. Null for the leader.</param>
+    /// <param name="id">
+    /// Its ID, so that a removed member cannot overwrite the address of a new member with the same name. Null for the leader.
+    /// </param>
     /// <param name="by">The sender.</param>
     public void Heard(NodeId peer, ulong? id, IActorRef by)
     {
@@ -110,10 +112,10 @@ internal sealed class PeerDirectory
     private Known At(Address address, ulong? id, string? configured) =>
         new(address, _resolve(address, MemberPath), _resolve(address, RolePath), id, configured);
 
-    /// <param name="Address">Where the peer is.</param>
+    /// <param name="Address">The peer's address.</param>
     /// <param name="Ref">Its member's actor.</param>
     /// <param name="Role">The actor of its role.</param>
-    /// <param name="Id">The member's, in the last configuration that named it.</param>
-    /// <param name="Configured">What that one said of its address.</param>
+    /// <param name="Id">The member's ID in the last configuration that named it.</param>
+    /// <param name="Configured">The member's address in that configuration.</param>
     private sealed record Known(Address Address, IActorRef Ref, IActorRef Role, ulong? Id, string? Configured);
 }

@@ -4,11 +4,11 @@ using ActorCluster.Replication;
 
 namespace ActorCluster.Replication;
 
-/// <summary>All that one member's role has to say to another's at a time: one message between the nodes, however much it is.</summary>
+/// <summary>Everything that one member's role sends to another's at one time, as a single network message.</summary>
 /// <param name="From">Its sender.</param>
-/// <param name="To">The member that it is meant for: an address may have come to belong to another one.</param>
-/// <param name="Identity">As whom the sender speaks.</param>
-/// <param name="Messages">Messages of the rules, in order.</param>
+/// <param name="To">The intended receiver: its address may belong to another member by now.</param>
+/// <param name="Identity">The sender's identity.</param>
+/// <param name="Messages">Raft messages, in order.</param>
 /// <param name="Commands">Clients' commands for the leader; null for none.</param>
 /// <param name="Refused">Commands that the sender was handed and did not append; null for none.</param>
 internal sealed record PeerEnvelope(
@@ -19,22 +19,24 @@ internal sealed record PeerEnvelope(
     ForwardedCommands? Commands = null,
     RefusedCommands? Refused = null) : IRaftWire
 {
-    /// <summary>The sender's time of day, for <see cref="ClusterClock"/>; earlier releases tell none.</summary>
+    /// <summary>The sender's time of day, for <see cref="ClusterClock"/>; earlier releases do not send it.</summary>
     public long? UnixMs { get; init; }
 
-    /// <summary>How long the sender's ticks are; earlier releases do not tell.</summary>
+    /// <summary>The length of the sender's tick; earlier releases do not send it.</summary>
     public TimeSpan? Tick { get; init; }
 }
 
-/// <summary>Commands of a node's clients for the leader of a term: in no other term may they be appended.</summary>
+/// <summary>Commands of a node's clients for the leader of a term. They may be appended only in that term.</summary>
 internal sealed record ForwardedCommands(Term Term, IReadOnlyList<ForwardedCommand> Commands);
 
-/// <param name="Number">Its name at the node that it comes from.</param>
-/// <param name="Bytes">What is to stand in the log.</param>
+/// <param name="Number">The command's request number at the node that it comes from.</param>
+/// <param name="Bytes">The payload of the log entry.</param>
 internal readonly record struct ForwardedCommand(long Number, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>Commands that were not appended, and never will be by this handing over.</summary>
+/// <summary>Forwarded commands that were not appended, and will not be unless they are forwarded again.</summary>
 /// <param name="Term">The term that they were handed over in.</param>
-/// <param name="Numbers">Their names at the node that they came from.</param>
-/// <param name="IsOverLimit">The leader has as much uncommitted as it may; otherwise it does not lead in that term.</param>
+/// <param name="Numbers">Their request numbers at the node that they came from.</param>
+/// <param name="IsOverLimit">
+/// True if the leader has reached its limit of uncommitted bytes; false if the node is not the leader of that term.
+/// </param>
 internal sealed record RefusedCommands(Term Term, IReadOnlyList<long> Numbers, bool IsOverLimit);

@@ -7,14 +7,14 @@ using Akka.Remote;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Tells the member's actor what gossip and remoting know about the other members: their addresses, and lost connections. These are hints;
-/// no decision rests on them. The leader's watcher removes dead nodes that are no members from gossip, which cannot agree while a node is
+/// Reports the other members' addresses and lost connections to the member's actor, as gossip and remoting see them. These are hints; no
+/// decision depends on them. The leader's watcher also removes dead non-members from gossip, because gossip cannot converge while a node is
 /// unreachable.
 /// </summary>
 internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : UntypedActor, IWithTimers
 {
     /// <summary>
-    /// After so long a leader's configuration is committed, and a removed member that runs has heard of it and left gossip itself.
+    /// Long enough for a leader's configuration to be committed, and for a running removed member to learn of it and leave gossip.
     /// </summary>
     private static readonly TimeSpan ForgetsAfter = TimeSpan.FromSeconds(5);
 
@@ -49,7 +49,7 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
                 _cluster.JoinSeedNodes(seeds.Addresses);
                 break;
             case Seeds:
-                // The settings have named some.
+                // The settings already name seed nodes.
                 break;
             case Members told:
                 Follow(told.Names);
@@ -61,7 +61,7 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
                 member.Tell(new MemberMessage.Quarantined(quarantined.RemoteAddress));
                 break;
             case ThisActorSystemQuarantinedEvent:
-                // This node stops.
+                // This node is already shutting down.
                 break;
             case ClusterEvent.MemberRemoved removed:
                 Lost(removed.Member.Address);
@@ -91,11 +91,12 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
     }
 
     /// <summary>
-    /// Where gossip is looked for, or begun by the first: the members' addresses in the settings, or in the log if those name nobody else.
+    /// The seed nodes of gossip; the first one may start it. They are the members' addresses in the settings, or in the log if the settings
+    /// name no other member.
     /// </summary>
     public sealed record Seeds(IReadOnlyList<Address> Addresses) : INoSerializationVerificationNeeded;
 
-    /// <summary>The members; null if this one does not lead.</summary>
+    /// <summary>The members; null if this node is not the leader.</summary>
     public sealed record Members(HashSet<NodeId>? Names) : INoSerializationVerificationNeeded;
 
     private sealed record ForgetGone;
@@ -115,7 +116,7 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
     }
 
     /// <summary>
-    /// Downs nodes that are unreachable for the second time in a row and are no members, or have moved to another address.
+    /// Downs nodes that are unreachable at two checks in a row, and either are not members or have moved to another address.
     /// </summary>
     private void Forget()
     {
@@ -130,7 +131,7 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
         _gone = gone;
     }
 
-    // Downing affects every process at an address. If a new process there is heard, it replaces the dead one by itself.
+    // Downing affects every process at an address. A reachable new process at that address replaces the dead one without help.
     private bool IsGone(Member lost, IReadOnlyList<Member> heard) =>
         NameOf(lost) is { } name
         && heard.All(other => other.Address != lost.Address)

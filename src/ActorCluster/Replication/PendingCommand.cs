@@ -3,13 +3,11 @@ using ActorCluster.Machine.Wire;
 
 namespace ActorCluster.Replication;
 
-/// <summary>
-/// A client's command from its arrival to its answer. Safe for use by many threads at once; answered once, whoever comes first.
-/// </summary>
-/// <param name="number">Its name in the log, beside this node's.</param>
-/// <param name="bytes">What stands in the log: the client's command, and its name.</param>
-/// <param name="size">The bytes of the client's command.</param>
-/// <param name="arrivedAt">On the monotonic clock.</param>
+/// <summary>A client's command from its arrival to its answer. Thread-safe; only the first answer counts.</summary>
+/// <param name="number">The request number. Together with this node's ID, it names the command in the log.</param>
+/// <param name="bytes">The payload of the log entry: the client's command and its request name.</param>
+/// <param name="size">The size of the client's command in bytes.</param>
+/// <param name="arrivedAt">The arrival time, on the monotonic clock.</param>
 internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, int size, TimeSpan arrivedAt)
 {
     private const long Waiting = 0;
@@ -31,26 +29,29 @@ internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, in
 
     public bool IsCompleted => _answer.Task.IsCompleted;
 
-    /// <summary>No leader has it: it is in no log.</summary>
+    /// <summary>Whether the command waits to be handed to a leader.</summary>
     public bool IsWaiting => Volatile.Read(ref _handedInTerm) == Waiting;
 
     /// <summary>
-    /// It goes to the leader of a term, which may append it in that term alone. False where nobody waits for it any more.
+    /// Marks the command as handed to the leader of a term, which may append it only in that term. False if the command is completed or no
+    /// longer waiting.
     /// </summary>
     public bool TryHandTo(Term leadersTerm) =>
         !IsCompleted && Interlocked.CompareExchange(ref _handedInTerm, leadersTerm.Value, Waiting) == Waiting;
 
-    /// <summary>It was handed to a leader of an earlier term than this one, which did not get it into the log: it waits again.</summary>
+    /// <summary>
+    /// Makes the command wait again if it was handed to the leader of an earlier term, which did not get it into the log.
+    /// </summary>
     public bool TryTakeBack(Term before)
     {
         var handed = Volatile.Read(ref _handedInTerm);
         return handed > Waiting && handed < before.Value && Interlocked.CompareExchange(ref _handedInTerm, Waiting, handed) == handed;
     }
 
-    /// <summary>Whether it still waited, and will never be handed to a leader.</summary>
+    /// <summary>Withdraws the command if it is still waiting; it is then never handed to a leader.</summary>
     public bool TryWithdraw() => Interlocked.CompareExchange(ref _handedInTerm, Withdrawn, Waiting) == Waiting;
 
-    /// <summary>Whether the leader of this term had it last; then it will never be handed to another.</summary>
+    /// <summary>Withdraws the command if it was last handed to the leader of this term; it is then never handed to another.</summary>
     public bool TryWithdrawFrom(Term term) => Interlocked.CompareExchange(ref _handedInTerm, Withdrawn, term.Value) == term.Value;
 
     /// <summary>Lets the client give up. The command may still be applied.</summary>

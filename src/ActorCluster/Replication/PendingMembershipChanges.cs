@@ -4,7 +4,7 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster.Replication;
 
 /// <summary>A request at this node to change the members.</summary>
-/// <param name="change">What is to change.</param>
+/// <param name="change">The requested change.</param>
 internal sealed class ChangeRequest(ConfigurationChange change)
 {
     private readonly TaskCompletionSource<MembershipAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -15,14 +15,17 @@ internal sealed class ChangeRequest(ConfigurationChange change)
 
     public void Complete(MembershipAnswer answer) => _answer.TrySetResult(answer);
 
-    /// <summary>This node stops; the reason is part of the answer.</summary>
+    /// <summary>Answers the request because this node is stopping; the answer includes the reason.</summary>
     public void Stop(string reason) => Complete(new MembershipAnswer(
-        ChangeOutcome.Unknown, null, $"{reason}; the change of the members may yet happen: look at them before repeating it", Configuration.None));
+        ChangeOutcome.Unknown,
+        null,
+        $"{reason}; the change of the members may yet happen: look at them before repeating it",
+        Configuration.None));
 }
 
 /// <summary>
-/// Requests to change the members, until their outcome is known: this node's own, which go to the leader, and at the leader those of other
-/// nodes. A request that was not begun, and may soon be possible, is sent again.
+/// Tracks membership changes until their outcome is known: this node's own, which go to the leader, and at the leader also those of other
+/// nodes. A request that was not started, and may soon be possible, is sent again.
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="ids">IDs for the requests.</param>
@@ -35,21 +38,21 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
     /// <summary>Whether no request waits.</summary>
     public bool IsEmpty => _asked.Count == 0 && _waiting.Count == 0;
 
-    /// <summary>A request of this node's.</summary>
+    /// <summary>Accepts a request made at this node.</summary>
     public void Take(ChangeRequest request, TimeSpan now) => _waiting.Add(new Pending(request, null, now + patience));
 
-    /// <summary>A request of another node's; this one leads.</summary>
+    /// <summary>Accepts a request that another node has forwarded to this leader.</summary>
     public Input.ConfigurationProposed Take(ConfigurationRequest forwarded, TimeSpan now) =>
         Ask(new Pending(new ChangeRequest(forwarded.Change), forwarded, now + patience), self);
 
-    /// <summary>What waits, for the role at this node.</summary>
+    /// <summary>Turns the waiting requests into inputs for this node's role.</summary>
     public IReadOnlyList<Input.ConfigurationProposed> Propose() => [.. TakeWaiting().Select(pending => Ask(pending, self))];
 
-    /// <summary>What waits, for the leader at another node.</summary>
+    /// <summary>Turns the waiting requests into messages for the leader at another node.</summary>
     public IReadOnlyList<ConfigurationRequest> Forward(NodeId leader) =>
         [.. TakeWaiting().Select(pending => new ConfigurationRequest(self, Ask(pending, leader).RequestId, pending.Request.Change))];
 
-    /// <summary>The role at this node has decided. Returns the reply to another node; null for none.</summary>
+    /// <summary>Handles a decision of this node's role. Returns the reply if another node has asked; otherwise null.</summary>
     public (NodeId To, ConfigurationReply Reply)? Decided(ChangeDecision decision, Configuration configuration)
     {
         if (!_asked.Remove(decision.RequestId, out var pending))
@@ -77,7 +80,7 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
         }
     }
 
-    /// <summary>The member that was asked is lost, or this one's role has ended: it will not answer.</summary>
+    /// <summary>Ends the requests sent to a member that will not answer: it is lost, or it is this node and its role has ended.</summary>
     public void Lost(NodeId asked, Configuration configuration)
     {
         foreach (var (id, pending) in _asked.Where(one => one.Value.AskedOf == asked).ToList())
@@ -87,13 +90,17 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
         }
     }
 
-    /// <summary>Answers those whose time is over.</summary>
+    /// <summary>Answers the requests that have timed out.</summary>
     public void Sweep(TimeSpan now, Configuration configuration)
     {
         foreach (var pending in _waiting.Where(pending => HasWaitedEnough(pending, now)))
         {
             pending.Request.Complete(pending.Refused ?? new MembershipAnswer(
-                ChangeOutcome.NotLeader, null, $"no leader was known for {patience.TotalSeconds:0.###} s: nothing was begun; repeat it once a majority of the members runs", configuration));
+                ChangeOutcome.NotLeader,
+                null,
+                $"no leader was known for {patience.TotalSeconds:0.###} s: nothing was begun; "
+                + "repeat it once a majority of the members runs",
+                configuration));
         }
 
         _waiting.RemoveAll(pending => HasWaitedEnough(pending, now));
@@ -107,12 +114,15 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
     private static MembershipAnswer Unknown(Configuration configuration, string what) =>
         new(ChangeOutcome.Unknown, null, $"{what}: it may yet happen; look at the members before repeating it", configuration);
 
-    /// <summary>Not begun, and soon possible: it waits.</summary>
+    /// <summary>Whether the change was not started and may soon be possible, so that the request waits for another try.</summary>
     private static bool IsForNow(MembershipAnswer answer) => answer.Outcome == ChangeOutcome.NotLeader
         || answer.Refusal is ChangeRefusal.AnotherUnderWay or ChangeRefusal.TermNotOpen or ChangeRefusal.HandingOver
             or ChangeRefusal.QuorumAtRisk;
 
-    /// <summary>A member may be silent for a moment only. If it is not, the refusal must come before etcdctl stops waiting.</summary>
+    /// <summary>
+    /// A request refused for a quorum at risk waits half as long: a member may be silent only briefly, but a lasting refusal must arrive
+    /// before etcdctl times out.
+    /// </summary>
     private bool HasWaitedEnough(Pending pending, TimeSpan now) =>
         pending.Deadline <= (pending.Refused?.Refusal == ChangeRefusal.QuorumAtRisk ? now + (patience / 2) : now);
 
@@ -144,7 +154,7 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
 
     /// <param name="Request">The request.</param>
     /// <param name="Forwarded">The other node's message, if it comes from one.</param>
-    /// <param name="Deadline">Until when it waits.</param>
+    /// <param name="Deadline">When the request times out.</param>
     /// <param name="AskedOf">The member that decides.</param>
     /// <param name="Refused">Why it was refused last time.</param>
     private sealed record Pending(

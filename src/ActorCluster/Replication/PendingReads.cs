@@ -4,11 +4,11 @@ using ActorCluster.Replication;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Reads that wait for the index from which on they may be answered. All that wait ask together; what comes while they ask is the next
-/// group, because an index that was confirmed before a read began proves nothing for it.
+/// Reads that wait for their read index. All waiting reads share one request. Reads that arrive during that request form the next group,
+/// because an index confirmed before a read began proves nothing for that read.
 /// </summary>
-/// <param name="ids">Names for questions.</param>
-/// <param name="mayUseLease">The leader's lease is enough for all of them.</param>
+/// <param name="ids">IDs for the read index requests.</param>
+/// <param name="mayUseLease">Whether the leader's lease is enough for these reads.</param>
 internal sealed class PendingReads(RequestIds ids, bool mayUseLease)
 {
     private List<ReadRequest> _waiting = [];
@@ -29,7 +29,7 @@ internal sealed class PendingReads(RequestIds ids, bool mayUseLease)
         _waiting.Add(read);
     }
 
-    /// <summary>What to ask the rules; null where there is nothing to ask now.</summary>
+    /// <summary>The next read index request for the rules; null if none can be made now.</summary>
     public Input.ReadRequested? Ask()
     {
         if (!MayAsk)
@@ -42,11 +42,11 @@ internal sealed class PendingReads(RequestIds ids, bool mayUseLease)
         return new Input.ReadRequested(_askingId, mayUseLease);
     }
 
-    /// <summary>The role that was asked is no more: the reads wait again.</summary>
+    /// <summary>The role that was asked has ended, so the reads wait again.</summary>
     public void Undecided() => Decided(new ReadDecision(_askingId, null));
 
-    /// <summary>The rules have decided.</summary>
-    /// <returns>The reads that may be answered; none where they wait again, or where the question was another one's.</returns>
+    /// <summary>Handles the rules' decision on a read index request.</summary>
+    /// <returns>The reads that may be answered; empty if they wait again, or if the decision is for another request.</returns>
     public IReadOnlyList<ReadRequest> Decided(ReadDecision decision)
     {
         if (_asking is not { } asked || decision.ReadId != _askingId)

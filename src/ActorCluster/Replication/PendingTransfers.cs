@@ -17,15 +17,15 @@ internal sealed class TransferRequest(NodeId? to)
     public void Complete(TransferAnswer answer) => _answer.TrySetResult(answer);
 }
 
-/// <summary>Requests to hand leadership over, until their outcome is known.</summary>
+/// <summary>Tracks leadership transfers until their outcome is known.</summary>
 internal sealed class PendingTransfers(NodeId self, TimeSpan patience)
 {
     private readonly List<Waiting> _waiting = [];
 
-    /// <summary>Whether none waits.</summary>
+    /// <summary>Whether no request waits.</summary>
     public bool IsEmpty => _waiting.Count == 0;
 
-    /// <summary>Takes a request. The input for the role; null where there is nothing to be done, and the request is answered.</summary>
+    /// <summary>Accepts a request. Returns the input for the role, or null if the request was answered at once.</summary>
     public Input.TransferRequested? Take(TransferRequest request, RoleReport shown, TimeSpan now)
     {
         var isPossible = request.To is { } to ? shown.Configuration.Voters.Contains(to) : shown.Configuration.Voters.Count > 1;
@@ -42,7 +42,7 @@ internal sealed class PendingTransfers(NodeId self, TimeSpan patience)
         return new Input.TransferRequested(request.To);
     }
 
-    /// <summary>The role has news.</summary>
+    /// <summary>Answers the waiting requests if the role reports another leader, or has given up the transfer.</summary>
     public void Reported(RoleReport before, RoleReport now)
     {
         var gaveUp = before.TransferringTo is not null && now.TransferringTo is null && now.Leader == self;
@@ -53,7 +53,7 @@ internal sealed class PendingTransfers(NodeId self, TimeSpan patience)
         }
     }
 
-    /// <summary>Answers requests whose time is over: there was no member to hand over to, or no leader is known.</summary>
+    /// <summary>Answers requests that have timed out: there was no member to hand over to, or no leader is known.</summary>
     public void Sweep(RoleReport shown, TimeSpan now)
     {
         if (_waiting.Count > 0)

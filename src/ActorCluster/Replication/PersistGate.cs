@@ -2,8 +2,8 @@ using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Replication;
 
-/// <summary>Holds messages back until what they promise is on disk: votes and acknowledgements.</summary>
-/// <param name="after">The number of the last earlier append; replies to it and to earlier ones are ignored.</param>
+/// <summary>Holds back votes and acknowledgements until the state that they promise is on disk.</summary>
+/// <param name="after">The number of the last append before this gate; replies to it and to earlier ones are ignored.</param>
 internal sealed class PersistGate(long after = 0)
 {
     private readonly Queue<(long AppendId, EntryId Through)> _writing = new();
@@ -14,18 +14,18 @@ internal sealed class PersistGate(long after = 0)
     /// <summary>The number of the last append.</summary>
     public long LastAppend => _lastAppend;
 
-    /// <summary>Whether everything that was put out is on disk.</summary>
+    /// <summary>Whether all appends are on disk.</summary>
     public bool IsAllPersisted => _lastPersisted == _lastAppend;
 
-    /// <summary>The next append to the journal; returns its number.</summary>
-    /// <param name="through">The log's last entry once it is on disk.</param>
+    /// <summary>Registers the next append to the journal, and returns its number.</summary>
+    /// <param name="through">The log's last entry once this append is on disk.</param>
     public long Append(EntryId through)
     {
         _writing.Enqueue((++_lastAppend, through));
         return _lastAppend;
     }
 
-    /// <summary>True where everything that was put out is on disk, so that the envelopes may go at once; else they are kept.</summary>
+    /// <summary>True if all appends are on disk, so that the envelopes may be sent at once. Otherwise the gate keeps them.</summary>
     public bool MaySend(IReadOnlyList<Envelope> envelopes)
     {
         if (IsAllPersisted)
@@ -41,8 +41,8 @@ internal sealed class PersistGate(long after = 0)
         return false;
     }
 
-    /// <summary>Everything up to and with this number is on disk.</summary>
-    /// <param name="appendId">The number.</param>
+    /// <summary>Records that all appends up to and including this one are on disk.</summary>
+    /// <param name="appendId">The append's number.</param>
     /// <returns>
     /// The log's last entry on disk; the number of writes that ended with it, each of which is an input of the rules; and the messages to
     /// send now.

@@ -2,9 +2,9 @@ using static ActorCluster.Core.Raft.JournalEvent;
 
 namespace ActorCluster.Replication;
 
-/// <summary>What this start of the process writes into the journal before anything else, as <see cref="Started"/>.</summary>
+/// <summary>Identifies this start of the process. It is written to the journal before anything else, as <see cref="Started"/>.</summary>
 /// <param name="DataId">The ID of the data, if the journal is empty.</param>
-/// <param name="Nonce">Tells this start from every other.</param>
+/// <param name="Nonce">Distinguishes this start from every other.</param>
 internal sealed record ProcessStart(Guid DataId, ulong Nonce)
 {
     /// <summary>The last event whose write the journal has confirmed to this process.</summary>

@@ -6,18 +6,18 @@ using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
 
-// Settings name this type: its name stays.
+// Settings refer to this type by name, so the name must not change.
 namespace ActorCluster.Raft;
 
 /// <summary>
-/// Writes what members say to each other, compactly: the envelopes of their roles, changes of the members, and a founding.
+/// Serializes messages between members compactly: the envelopes of their roles, membership changes, and bootstrap messages.
 /// </summary>
 public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string PeerManifest = "M";
     private const string ChangeManifest = "C";
     private const string ChangeReplyManifest = "D";
-    private const string FounderManifest = "G";
+    private const string BootstrapManifest = "G";
 
     /// <inheritdoc />
     public override int Identifier => 4100;
@@ -28,7 +28,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
         PeerEnvelope => PeerManifest,
         ConfigurationRequest => ChangeManifest,
         ConfigurationReply => ChangeReplyManifest,
-        FounderMessage => FounderManifest,
+        FounderMessage => BootstrapManifest,
         _ => throw new ArgumentOutOfRangeException(nameof(o), o, "not a message between members"),
     };
 
@@ -54,7 +54,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
                 PeerManifest => EnvelopeCoding.Read(ref reader),
                 ChangeManifest => ChangeCoding.ReadRequest(ref reader),
                 ChangeReplyManifest => ChangeCoding.ReadReply(ref reader),
-                FounderManifest => new FounderMessage(Node(ref reader), BootstrapCoding.Read(ref reader)),
+                BootstrapManifest => new FounderMessage(Node(ref reader), BootstrapCoding.Read(ref reader)),
                 _ => throw new FormatException("its kind is not known"),
             };
         }
@@ -77,9 +77,9 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
             case ConfigurationReply reply:
                 ChangeCoding.Write(ref writer, reply);
                 break;
-            case FounderMessage founder:
-                writer.Text(founder.To.Name);
-                BootstrapCoding.Write(ref writer, founder.Message);
+            case FounderMessage bootstrap:
+                writer.Text(bootstrap.To.Name);
+                BootstrapCoding.Write(ref writer, bootstrap.Message);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(message), message, "not a message between members");

@@ -22,7 +22,9 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
 
     public bool IsCompleted => _answer.Task.IsCompleted;
 
-    /// <summary>The read is confirmed as far as it had to be, and waits only for the state to have what it asks for.</summary>
+    /// <summary>
+    /// Whether the read needs no further confirmation, and waits only for the state machine to reach its index or revision.
+    /// </summary>
     public bool WaitsForState
     {
         get => _waitsForState;
@@ -46,13 +48,14 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
         }
     }
 
-    /// <summary>It could not be proved in time that this node's state is as fresh as the read demands.</summary>
+    /// <summary>Fails the read because this node could not prove in time that its state is fresh enough.</summary>
     /// <param name="age">The age that could be proved; null for none.</param>
     public void FailTooOld(TimeSpan? age) => Fail(
-        $"the state of this node is {(age is { } known ? $"up to {known.TotalMilliseconds:0} ms old" : "of no provable age")}, and the read allows {level.MaxAge.TotalMilliseconds:0} ms: "
+        $"the state of this node is {(age is { } known ? $"up to {known.TotalMilliseconds:0} ms old" : "of no provable age")}, "
+        + $"and the read allows {level.MaxAge.TotalMilliseconds:0} ms: "
         + "no leader has confirmed it; allow a greater age, or read locally");
 
-    /// <summary>Its time is over.</summary>
+    /// <summary>Fails the read because it has timed out.</summary>
     public void FailLate(TimeSpan waited)
     {
         var seconds = $"{waited.TotalSeconds:0.###} s";
@@ -61,7 +64,8 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
             { Consistency: Consistency.Local, MinRevision: 0 } =>
                 $"this node has not read its log within {seconds}: it has no state yet; repeat the read later, or ask another node",
             { MinRevision: > 0 } when WaitsForState || level.Consistency is Consistency.Local or Consistency.Bounded =>
-                $"revision {level.MinRevision} was not applied at this node within {seconds}: the node is behind, or there is no such revision yet",
+                $"revision {level.MinRevision} was not applied at this node within {seconds}: "
+                + "the node is behind, or there is no such revision yet",
             _ => $"no leader confirmed the read within {seconds}; repeat it once a majority of the members runs, or read locally",
         });
     }

@@ -5,20 +5,18 @@ using Akka.Actor;
 
 namespace ActorCluster.Replication;
 
-/// <summary>Takes clients' reads to the rules, and from there to the state machine.</summary>
+/// <summary>Passes clients' reads to the rules, and from there to the state machine.</summary>
 internal sealed class ReadRouter(InFlightRequests requests, IActorRef stateMachine, RequestIds ids)
 {
     private readonly PendingReads _confirmed = new(ids, mayUseLease: false);
     private readonly PendingReads _leased = new(ids, mayUseLease: true);
 
-    /// <summary>
-    /// Takes what clients have asked for since the last look. What this node can answer by itself goes to the state machine at once.
-    /// </summary>
+    /// <summary>Takes the reads that have arrived since the last call. Reads that need no leader go to the state machine at once.</summary>
     public void TakeNew()
     {
         while (requests.Reads.HasAny() && requests.Reads.TryTake(out var read))
         {
-            if (requests.OwnWord(read) is { } known)
+            if (requests.LocalAnswer(read) is { } known)
             {
                 stateMachine.Tell(known, ActorRefs.NoSender);
             }
@@ -29,10 +27,10 @@ internal sealed class ReadRouter(InFlightRequests requests, IActorRef stateMachi
         }
     }
 
-    /// <summary>Whether reads wait that the rules can be asked for now.</summary>
+    /// <summary>Whether a read index can be requested now for waiting reads.</summary>
     public bool MayAsk => _confirmed.MayAsk || _leased.MayAsk;
 
-    /// <summary>What to ask the rules now: for all reads of a kind that wait.</summary>
+    /// <summary>The read index requests to make now: one for all waiting reads of each kind.</summary>
     public IEnumerable<Input.ReadRequested> Ask()
     {
         if (_confirmed.Ask() is { } asked)
@@ -60,7 +58,7 @@ internal sealed class ReadRouter(InFlightRequests requests, IActorRef stateMachi
         }
     }
 
-    /// <summary>The role that was asked is no more: all reads wait again.</summary>
+    /// <summary>The role that was asked has ended, so all reads wait again.</summary>
     public void Undecided()
     {
         _confirmed.Undecided();

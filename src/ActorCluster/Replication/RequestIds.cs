@@ -1,14 +1,13 @@
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Numbers that are never used twice at one node, not even after a restart: they begin at the milliseconds of the clock at the start,
-/// times four million. Safe for use by many threads at once.
-/// A node would have to give out four million of them in each millisecond to reach those of its next start.
+/// Numbers that are never used twice at one node, even after a restart. They begin at the start time in milliseconds, times about four
+/// million, so a node would have to use four million per millisecond to reach the numbers of its next start. Thread-safe.
 /// </summary>
 internal sealed class RequestIds(long startedAtUnixMs)
 {
     private long _last = startedAtUnixMs << 22;
 
-    /// <summary>The first of <paramref name="count"/> numbers that follow each other.</summary>
+    /// <summary>Reserves <paramref name="count"/> consecutive numbers, and returns the first.</summary>
     public long Take(int count) => Interlocked.Add(ref _last, count) - count + 1;
 }

@@ -6,8 +6,8 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Ends requests whose time is over. All wait equally long, so that a look at the oldest is enough; it looks once in a tick, and only while
-/// requests are under way. Safe for use by many threads at once.
+/// Fails requests that have timed out. All requests have the same timeout, so checking the oldest is enough. The check runs once per tick,
+/// and only while requests are pending. Thread-safe.
 /// </summary>
 internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings settings, NodeView view, IScheduler scheduler)
 {
@@ -19,17 +19,18 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
 
     private bool IsEmpty => _commands.IsEmpty && _reads.IsEmpty && _boundedReads.IsEmpty;
 
-    /// <summary>False where the node has stopped, and with it its timers.</summary>
+    /// <summary>Starts the request's timeout. False if the node has stopped, and with it its timers.</summary>
     public bool TryWatch(PendingCommand pending)
     {
         _commands.Enqueue(pending);
         return TryLookSoon();
     }
 
-    /// <summary>False where the node has stopped, and with it its timers.</summary>
+    /// <summary>Starts the request's timeout. False if the node has stopped, and with it its timers.</summary>
     /// <param name="read">The read.</param>
     /// <param name="asksLeader">
-    /// A bounded read asks for no longer than the age that it allows: what it would learn later is of no use to it.
+    /// Whether the read needs a leader. A bounded read then waits no longer than its maximum age, because a later confirmation is useless
+    /// to it.
     /// </param>
     public bool TryWatch(ReadRequest read, bool asksLeader)
     {
@@ -98,7 +99,10 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
         }
     }
 
-    /// <summary>An answered read has its answer with it, so it must not stay behind one that waits.</summary>
+    /// <summary>
+    /// Fails late reads and drops all answered ones. An answered read holds its answer in memory, so it must not stay queued behind a
+    /// waiting read.
+    /// </summary>
     /// <returns>Whether reads still wait.</returns>
     private bool EndLateReads(TimeSpan now, TimeSpan timeout)
     {

@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace ActorCluster.Replication;
 
-/// <summary>Makes the actor of whichever role plays now, at each restart.</summary>
+/// <summary>Creates the actor for the current role, at each restart.</summary>
 internal sealed class RoleProducer(RoleParts parts) : IIndirectActorProducer
 {
     private readonly RuleRunner _rules = new(parts);
@@ -21,7 +21,7 @@ internal sealed class RoleProducer(RoleParts parts) : IIndirectActorProducer
 
     public void Release(ActorBase actor)
     {
-        // An actor holds nothing that its end does not give back.
+        // An actor releases all its resources when it stops.
     }
 }
 
@@ -36,7 +36,7 @@ internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleA
                 Rules.Begin(begin);
                 break;
             case PeerEnvelope or Input or RoleMessage.Persisted:
-                // What other members say is said again, and what an earlier role has put out for the journal counts for nothing.
+                // Other members repeat their messages, and replies to an earlier role's appends no longer count.
                 break;
             default:
                 base.Handle(message);
@@ -44,12 +44,12 @@ internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleA
         }
     }
 
-    /// <summary>They wait for a leader.</summary>
+    /// <summary>Commands wait until there is a leader.</summary>
     protected override bool MayHandOnCommands => false;
 
     protected override void HandOnCommands()
     {
-        // There is none to hand them to.
+        // There is no leader to hand commands to.
     }
 }
 
@@ -85,11 +85,11 @@ internal sealed class FollowerActor(RoleParts parts, RuleRunner rules) : RoleAct
 /// <summary>Stands for election.</summary>
 internal sealed class CandidateActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
 {
-    /// <summary>They wait for a leader.</summary>
+    /// <summary>Commands wait until there is a leader.</summary>
     protected override bool MayHandOnCommands => false;
 
     protected override void HandOnCommands()
     {
-        // There is none to hand them to.
+        // There is no leader to hand commands to.
     }
 }

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace ActorCluster.Replication;
 
-/// <summary>What stands before each event in the journal: a version byte and a checksum (CRC-32C, four bytes, little-endian).</summary>
+/// <summary>The header of each event in the journal: a version byte and a checksum (CRC-32C, four bytes, little-endian).</summary>
 internal static class RowFrame
 {
     public const int HeaderSize = 5;

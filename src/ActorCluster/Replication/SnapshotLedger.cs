@@ -3,8 +3,8 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Which snapshots are on this member's disk, and which of them the journal reaches: a snapshot of entries that a crash takes away is of no
-/// use at the next start, so that the one before it must stay until then.
+/// Tracks the snapshots on this member's disk, and which of them the journal has reached. A snapshot is useless at the next start if a
+/// crash loses its entries from the journal, so the previous snapshot must stay until those entries are on disk.
 /// </summary>
 internal sealed class SnapshotLedger
 {
@@ -18,10 +18,12 @@ internal sealed class SnapshotLedger
     /// <summary>The last entry of the newest snapshot that the journal reaches.</summary>
     public LogIndex Newest { get; private set; }
 
-    /// <summary>The snapshots to begin with, oldest first; among them always the newest one that the journal reaches.</summary>
+    /// <summary>
+    /// The snapshots that a role can start from, oldest first. They always include the newest one that the journal reaches.
+    /// </summary>
     public IReadOnlyList<SnapshotInfo> Whole => _whole;
 
-    /// <summary>The member begins with what is on its disk.</summary>
+    /// <summary>Starts from the log and the snapshot that are on disk.</summary>
     public void Begin(EntryId persisted, SnapshotInfo? newest)
     {
         _persisted = persisted;
@@ -33,14 +35,14 @@ internal sealed class SnapshotLedger
         Newest = newest?.Last.Index ?? LogIndex.Zero;
     }
 
-    /// <summary>This member's own state machine has written one.</summary>
+    /// <summary>Records a snapshot that this member's own state machine has written.</summary>
     public void Written(SnapshotInfo info)
     {
         Received(info);
         _untold.Enqueue(info);
     }
 
-    /// <summary>A leader's has come, and is whole.</summary>
+    /// <summary>Records a snapshot that was received intact from a leader.</summary>
     public void Received(SnapshotInfo info)
     {
         _whole.Add(info);
@@ -52,10 +54,10 @@ internal sealed class SnapshotLedger
     }
 
     /// <summary>
-    /// The journal holds everything through an entry. Terms come first in the order of entries: no log of as late a term is without what is
-    /// committed.
+    /// Records that the journal holds everything through an entry. Entries compare by term first: a log that ends in a later term than a
+    /// committed entry holds that entry (§5.4).
     /// </summary>
-    /// <returns>The snapshot before which all may be deleted; null where nothing has changed.</returns>
+    /// <returns>The snapshot whose predecessors may be deleted; null if nothing has changed.</returns>
     public SnapshotId? Persisted(EntryId through)
     {
         _persisted = through;
@@ -74,12 +76,12 @@ internal sealed class SnapshotLedger
         return newest.Id;
     }
 
-    /// <summary>What <see cref="Persisted(EntryId)"/> gives for what the journal holds already.</summary>
+    /// <summary>Calls <see cref="Persisted(EntryId)"/> with the entry that the journal already holds.</summary>
     public SnapshotId? Persisted() => Persisted(_persisted);
 
     /// <summary>
-    /// A snapshot that the rules have not been told of, and whose last entry they call committed. After a restart or a failed write the
-    /// state machine is ahead of them: they hear of its snapshots once they have caught up.
+    /// Takes the next snapshot that the rules do not know yet, if their commit index has reached its last entry. After a restart or a
+    /// failed write the state machine is ahead of the rules, which learn of its snapshots once they have caught up.
     /// </summary>
     public bool TryTell(LogIndex committed, out SnapshotInfo info) =>
         _untold.TryPeek(out info!) && info.Last.Index <= committed && _untold.TryDequeue(out _);

@@ -4,12 +4,12 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Tells how old this member's state can be at most. A new one begins with each start of the rules. The role's actor writes; reads look
-/// from any thread.
+/// Gives an upper bound for the age of this member's state. Each start of the rules creates a new tracker. The role's actor updates it; any
+/// thread may read it.
 /// </summary>
-/// <param name="clock">The time: its HighResMonotonicClock, because MonotonicClock shows whole milliseconds.</param>
+/// <param name="clock">The clock. Its HighResMonotonicClock is used, because MonotonicClock has only whole milliseconds.</param>
 /// <param name="tick">The length of a tick.</param>
-/// <param name="options">How exact clocks are.</param>
+/// <param name="options">The assumed accuracy of clocks.</param>
 internal sealed class StalenessTracker(ITimeProvider clock, TimeSpan tick, TimeOptions options)
 {
     private const int MaxLooks = 4;
@@ -25,7 +25,7 @@ internal sealed class StalenessTracker(ITimeProvider clock, TimeSpan tick, TimeO
     /// <summary>The latest proof; null if there is none.</summary>
     public Freshness? Latest => _known?.Freshness;
 
-    /// <summary>A role has taken a step.</summary>
+    /// <summary>Publishes the role's latest proof after a step.</summary>
     public void Show(Freshness? freshness)
     {
         if (_known?.Freshness != freshness)
@@ -34,7 +34,7 @@ internal sealed class StalenessTracker(ITimeProvider clock, TimeSpan tick, TimeO
         }
     }
 
-    /// <summary>What the clock shows.</summary>
+    /// <summary>Reads the clock, and checks whether it has run steadily.</summary>
     public Input.Clock Look()
     {
         lock (_gate)
@@ -51,8 +51,8 @@ internal sealed class StalenessTracker(ITimeProvider clock, TimeSpan tick, TimeO
     }
 
     /// <summary>The greatest age that a state can have now; null if that cannot be proved.</summary>
-    /// <param name="applied">What the state holds.</param>
-    /// <param name="earlier">What was known when the wait for that state began.</param>
+    /// <param name="applied">The state's last applied index.</param>
+    /// <param name="earlier">The proof that was known when the wait for that state began.</param>
     public TimeSpan? AgeOf(LogIndex applied, Freshness? earlier)
     {
         var latest = Latest;

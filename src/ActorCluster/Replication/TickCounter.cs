@@ -3,18 +3,18 @@ using Akka.Actor;
 
 namespace ActorCluster.Replication;
 
-/// <summary>The time of a role.</summary>
+/// <summary>The timing settings of a role.</summary>
 /// <param name="Tick">The length of a tick.</param>
 /// <param name="LongestNap">A role that has nothing to do sleeps at most this many ticks.</param>
 internal sealed record TickLength(TimeSpan Tick, int LongestNap);
 
 /// <summary>
-/// Counts a role's ticks by the clock, so that no timer has to fire at each. At most as many ticks pass between two looks as the role was
-/// going to sleep: any further time counts as a pause of this process, which is not a silence of the leader.
-/// For example: ticks of 20 ms and a nap of 7; a look after 3 s counts 7 ticks, and the next one is due 20 ms later.
+/// Counts a role's ticks by the clock, so that no timer has to fire at each tick. Between two readings it counts at most as many ticks as
+/// the role was going to sleep. Any further time counts as a pause of this process, not as silence of the leader. For example: with ticks
+/// of 20 ms and a nap of 7 ticks, a reading after 3 s counts 7 ticks, and the next tick is due 20 ms later.
 /// </summary>
 /// <param name="length">How long a tick is.</param>
-/// <param name="clock">Says the time.</param>
+/// <param name="clock">Provides the time.</param>
 /// <param name="origin">When this member's first tick began; all its roles count from there.</param>
 internal sealed class TickCounter(TickLength length, ITimeProvider clock, TimeSpan origin)
 {
@@ -40,8 +40,8 @@ internal sealed class TickCounter(TickLength length, ITimeProvider clock, TimeSp
     /// <summary>The timer has fired.</summary>
     public void Woke() => _wakesAt = TimeSpan.MaxValue;
 
-    /// <summary>How long to sleep: until the due tick, or for the longest nap. Null if a timer already ends as soon.</summary>
-    /// <param name="ticksUntilDue">The role's, after all that has passed.</param>
+    /// <summary>How long to sleep: until the due tick, or for the longest nap. Null if a running timer fires no later than that.</summary>
+    /// <param name="ticksUntilDue">The ticks until the role's next deadline, after the passed ticks are counted.</param>
     public TimeSpan? NextNap(int ticksUntilDue)
     {
         _nap = Math.Min(ticksUntilDue, length.LongestNap);

@@ -10,12 +10,14 @@ using ActorCluster.Sagas;
 
 namespace ActorCluster.Machine;
 
-/// <summary>Makes answers of what the state machine gave. Headers of etcd's responses are the edge's to fill in.</summary>
+/// <summary>
+/// Converts the state machine's results to wire answers. The gRPC or HTTP layer fills in the headers of etcd's responses.
+/// </summary>
 public static class AnswerTranslation
 {
     /// <param name="id">The entry that held the command.</param>
     /// <param name="revision">The store's revision after it.</param>
-    /// <param name="result">What became of it.</param>
+    /// <param name="result">The command's result.</param>
     public static Answer ToWire(EntryId id, Revision revision, ApplyResult result)
     {
         var answer = new Answer { Term = id.Term.Value, Index = id.Index.Value, Revision = revision.Value };

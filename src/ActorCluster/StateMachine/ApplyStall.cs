@@ -3,11 +3,11 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster.StateMachine;
 
 /// <summary>
-/// Finds a state machine that stands still, for example in a read of an event file. The log goes on without it, but sagas, web hooks and
-/// the expiry of leases run on the leader's state.
+/// Detects a stalled state machine, for example one that hangs in a read of an event file. Replication continues without it, but sagas, web
+/// hooks and the expiry of leases depend on the leader's state.
 /// </summary>
-/// <param name="view">Shows what is committed and applied.</param>
-/// <param name="stepAside">Hands leadership over, if this node has it.</param>
+/// <param name="view">Provides the commit index and the applied index.</param>
+/// <param name="stepAside">Transfers leadership, if this node is the leader.</param>
 internal sealed class ApplyStall(NodeView view, Action stepAside)
 {
     private const int ChecksUntilStalled = 5;
@@ -25,7 +25,7 @@ internal sealed class ApplyStall(NodeView view, Action stepAside)
             return [];
         }
 
-        // At each check, because a member with a high priority is handed leadership back.
+        // Step aside at every check, because a member with a high priority is handed leadership back.
         stepAside();
         return ["this node has applied nothing for a while: it loads a snapshot, or its disk hangs"];
     }

@@ -5,14 +5,14 @@ using Akka.Event;
 
 namespace ActorCluster.StateMachine;
 
-/// <summary>Gathers which topics and sagas have moved, and says it on the event stream once for each batch.</summary>
+/// <summary>Collects the topics and sagas that have changed, and publishes them on the event stream once for each batch.</summary>
 internal sealed class BatchNotifier(EventStream stream)
 {
     private readonly Dictionary<string, long> _topics = [];
     private readonly Dictionary<string, Term> _sagas = [];
 
-    /// <param name="changes">What has moved.</param>
-    /// <param name="term">The term of the entry that did it; the default where that is not known.</param>
+    /// <param name="changes">The topics and sagas that have changed.</param>
+    /// <param name="term">The term of the entry that changed them; the default if that is unknown.</param>
     public void Note(Changes changes, Term term)
     {
         foreach (var topic in changes.Topics)

@@ -12,18 +12,18 @@ using Google.Protobuf;
 namespace ActorCluster.Machine;
 
 /// <summary>
-/// Reads a command's wire bytes, once on each node, when it is applied. Keys and values of puts stay where they are: in the entry's
+/// Decodes a command's wire bytes, once on each node, when it is applied. Keys and values of puts are not copied out of the entry's
 /// payload.
 /// </summary>
 public static class CommandCodec
 {
-    /// <summary>What is said to whoever proposed bytes that are no command.</summary>
+    /// <summary>The error message for a client that proposed bytes that are not a command.</summary>
     internal const string NotACommand = "the bytes are not a command of a version that this node knows; nothing was applied";
 
-    /// <summary>False where the bytes are no command of this version: the same on every node.</summary>
+    /// <summary>Returns false if the bytes are not a command of this version. The result is the same on every node.</summary>
     /// <param name="bytes">Wire bytes of machine.proto's Command.</param>
     /// <param name="command">The command.</param>
-    /// <param name="error">What is wrong with it.</param>
+    /// <param name="error">Why the bytes cannot be decoded.</param>
     public static bool TryDecode(
         ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out Command? command, [NotNullWhen(false)] out string? error)
     {

@@ -10,11 +10,11 @@ using Operation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.StateMachine;
 
-/// <summary>Keeps this node's deadlines of leases. While the node leads, it proposes to end the leases that have run out.</summary>
+/// <summary>Keeps this node's lease deadlines. While the node is leader, it proposes to end the leases that have expired.</summary>
 /// <param name="view">Has the deadlines, and says whether this node leads.</param>
 /// <param name="requests">Takes the proposals.</param>
-/// <param name="scheduler">Says the time.</param>
-/// <param name="self">The state machine's actor, which hears <see cref="Look"/> while there are leases.</param>
+/// <param name="scheduler">Provides the time.</param>
+/// <param name="self">The state machine's actor, which receives <see cref="Look"/> while there are leases.</param>
 internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, IScheduler scheduler, IActorRef self)
 {
     private const int MaxEndedAtOnce = 2000;
@@ -41,9 +41,12 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
     public void Elected() => Change(_deadlines.Elected);
 
     /// <summary>
-    /// Each lease ends in an entry of its own, and so with a revision of its own. A lease whose entry fails is still due at the next look.
+    /// Each lease ends in its own entry, and so with its own revision. A lease whose entry fails is still due at the next check.
     /// </summary>
-    /// <param name="applied">The term of the last entry applied: a new leader has not given its grace before that is its own.</param>
+    /// <param name="applied">
+    /// The term of the last applied entry. A new leader grants the leases a grace period only when it applies an entry of its own term, and
+    /// must end none before that.
+    /// </param>
     public void EndThoseDue(Term applied)
     {
         _isLookDue = false;
@@ -83,7 +86,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
         }
     }
 
-    /// <summary>It is time to look for leases that have run out.</summary>
+    /// <summary>It is time to check for expired leases.</summary>
     public sealed record Look : INoSerializationVerificationNeeded
     {
         public static readonly Look Instance = new();

@@ -7,13 +7,13 @@ using Akka.Actor;
 namespace ActorCluster.StateMachine;
 
 /// <summary>
-/// Writes the state out between batches, a slice of a millisecond or a few at a time, while the apply goes on. It hands the files' actor
-/// no more than a few megabytes that are not yet written.
+/// Writes a snapshot between batches, in slices of one or a few milliseconds, while entries are still applied. At most a few unwritten
+/// megabytes wait at the snapshot actor.
 /// </summary>
 /// <param name="settings">When a snapshot is due.</param>
 /// <param name="clock">Measures the slices.</param>
-/// <param name="self">The state machine's actor, which hears <see cref="Slice"/> and the files' actor's answers.</param>
-/// <param name="files">The files' actor.</param>
+/// <param name="self">The state machine's actor, which receives <see cref="Slice"/> and the snapshot actor's replies.</param>
+/// <param name="files">The snapshot actor, which writes the files.</param>
 internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider clock, IActorRef self, IActorRef files)
 {
     private const int MaxUnwritten = 128;
@@ -21,8 +21,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private const int LongestSliceMs = 50;
 
     /// <summary>
-    /// What is written of a large state must not become many times what clients write; but the log since the last snapshot is in memory,
-    /// too.
+    /// A large state waits for more log between snapshots, so that snapshots do not write many times as much as clients do. That log is in
+    /// memory too, so the wait ends at this multiple of the configured bytes.
     /// </summary>
     private const int MostLogs = 8;
 
@@ -46,11 +46,13 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private ((long, long) EventBytes, (long, long) Archive) _beforeBegin;
     private TimeSpan _freesFrom;
 
-    /// <summary>Whether a snapshot is being written, or the files' actor has not yet said that it is done with one.</summary>
+    /// <summary>Whether a snapshot is being written, or the snapshot actor has not yet reported its end.</summary>
     public bool IsBusy { get; private set; }
 
-    /// <summary>Counts what was applied, and begins a snapshot where enough was.</summary>
-    /// <param name="isReplay">No leader has confirmed them since the node's start, so they only count.</param>
+    /// <summary>Counts the applied entries, and begins a snapshot if one is due.</summary>
+    /// <param name="isReplay">
+    /// No leader has confirmed these entries since the node's start, so they are counted but begin no snapshot.
+    /// </param>
     public void Applied(IReadOnlyList<Entry> entries, ReplicatedState state, bool isReplay = false)
     {
         _entries += entries.Count;
@@ -81,7 +83,10 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         }
     }
 
-    /// <summary>The newest snapshot cannot be read: another one is due. If that cannot be read either, a third would not help.</summary>
+    /// <summary>
+    /// Makes a new snapshot due, because the newest one cannot be read. If the replacement cannot be read either, no third one is written:
+    /// it would not help.
+    /// </summary>
     public void Replace(SnapshotId unusable, ReplicatedState state)
     {
         if (unusable.Last.Index != _replacement && !IsBusy)
@@ -91,9 +96,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         }
     }
 
-    /// <summary>The events are in files: the snapshot that refers to them begins, unless the state was replaced meanwhile.</summary>
-    /// <param name="filed">Where they are.</param>
-    /// <param name="state">The present state; null while another one is being read.</param>
+    /// <summary>Begins the snapshot once the events are in files, unless the state was replaced meanwhile.</summary>
+    /// <param name="filed">The events' places in the files.</param>
+    /// <param name="state">The current state; null while another one is being loaded.</param>
     public void Filed(SnapshotMessage.EventsFiled filed, ReplicatedState? state)
     {
         if (state is not null && _filing == state)
@@ -105,7 +110,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         _filing = null;
     }
 
-    /// <summary>Writes the next slice. Another one follows through the mailbox, after what waits in it.</summary>
+    /// <summary>Writes the next slice. The one after it is requested through the mailbox, behind the messages that wait there.</summary>
     public void WriteSlice()
     {
         _isSliceDue = false;
@@ -142,7 +147,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     }
 
     /// <summary>
-    /// The files' actor is done with it, one way or the other. Where it was given up the next one is tried in its own time.
+    /// The snapshot actor has finished or abandoned the snapshot. After an abandoned one, the next begins when it is due.
     /// </summary>
     public void Ended(bool hasFailed)
     {
@@ -157,8 +162,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         IsBusy = false;
     }
 
-    /// <summary>The state has been replaced by that of a snapshot: what is being written is of no use.</summary>
-    /// <param name="bytes">The snapshot's, with its event files.</param>
+    /// <summary>Abandons any snapshot in progress, because a loaded snapshot has replaced the state.</summary>
+    /// <param name="bytes">The loaded snapshot's size, including its event files.</param>
     /// <param name="state">Its state.</param>
     public void Replaced(long bytes, ReplicatedState state)
     {
@@ -174,7 +179,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         _lastArchive = (state.EventArchive.UsedBytes, state.EventArchive.UsedBytes);
     }
 
-    /// <summary>At a start: the older snapshot may still keep files of events that are removed.</summary>
+    /// <summary>Records the size of the event files at startup: the older snapshot may still keep files of removed events.</summary>
     public void Found(long eventFileBytes) => _eventBytes.BeforeLast = eventFileBytes;
 
     /// <summary>Whether most events that the two kept snapshots refer to are removed: only newer snapshots free their files.</summary>
@@ -188,7 +193,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         _cursor = state.BeginSnapshotBeside(eventFiles);
         (_replacement, _unusable) = (_unusable is null ? _replacement : _cursor.Applied.Index, null);
 
-        // Removed events that are still in the files call for another snapshot, but only while something shrinks: the disk may be full.
+        // Removed events that are still in the files trigger another snapshot, but only while the events or their files keep shrinking: the
+        // disk may be full.
         var (used, ofFiles) = (state.EventArchive.UsedBytes, eventFiles.Sum(file => file.Length));
         _beforeBegin = (_eventBytes, _lastArchive);
         _eventBytes = (used < _lastArchive.Used || ofFiles < _lastArchive.OfFiles ? ofFiles : used, _eventBytes.Last);

@@ -11,14 +11,14 @@ using Akka.Actor;
 namespace ActorCluster.StateMachine;
 
 /// <summary>
-/// /user/raft/machine: applies what is committed, in order and in batches; answers this node's clients, whichever node led, and reads once
-/// their index is applied; writes the state out between batches. While a snapshot is read that takes the place of the state, what is to be
-/// applied waits.
+/// /user/raft/machine: applies committed entries, in order and in batches. It answers the commands of this node's clients, whichever node
+/// was leader, and answers reads once their index is applied. It writes snapshots between batches. While a snapshot is being loaded to
+/// replace the state, entries wait.
 /// </summary>
-/// <param name="view">Where it shows itself.</param>
-/// <param name="requests">The clients that wait.</param>
+/// <param name="view">Receives the state machine's status.</param>
+/// <param name="requests">The pending requests of this node's clients.</param>
 /// <param name="fault">Stops the node.</param>
-/// <param name="settings">When the state is written out.</param>
+/// <param name="settings">When a snapshot is due.</param>
 /// <param name="files">Writes and reads snapshots.</param>
 internal sealed class StateMachineActor(
     NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) : UntypedActor
@@ -70,7 +70,7 @@ internal sealed class StateMachineActor(
                 break;
         }
 
-        // The end of a backup or snapshot frees room without an entry, and puts that are refused make none.
+        // The end of a backup or snapshot frees space without a log entry, and refused puts add no entry that would update the view.
         if (view.KeySpace.IsCompactionWaiting && !_state.Keys.IsCompactionWaiting)
         {
             ShowKeySpace();
@@ -122,7 +122,7 @@ internal sealed class StateMachineActor(
         }
     }
 
-    /// <summary>Takes what has come while there was no state.</summary>
+    /// <summary>Handles the messages that arrived while there was no state.</summary>
     private void GoOn()
     {
         _hasState = true;
@@ -132,7 +132,7 @@ internal sealed class StateMachineActor(
         }
     }
 
-    /// <summary>Another state takes the place of this one: that of a snapshot, which is further.</summary>
+    /// <summary>Replaces the state with that of a snapshot, which is further ahead.</summary>
     private void Replace(ReplicatedState state, long bytes)
     {
         _pump.Replaced(bytes, state);
@@ -209,12 +209,12 @@ internal sealed class StateMachineActor(
 
                 break;
             case EntryKind.Command when LogFormat.NeededBy(entry.Payload) > LogFormat.Known:
-                // The others have applied it. Nothing more is applied or answered until the node has stopped.
+                // The other members have applied this entry. This node applies and answers nothing more until it has stopped.
                 _hasState = false;
                 fault.Report($"entry {entry.Id} needs a later release: upgrade this node", null, NodeFailureKind.NotAdmitted);
                 break;
             case EntryKind.Command:
-                // The same on every node: bytes that are no command change nothing.
+                // Bytes that are not a command change nothing, on every node alike.
                 _state.ApplyNothing(entry.Id);
                 if (requests.Applied(CommandBytes.NameOf(entry.Payload.Span)) is { } mistaken)
                 {

@@ -8,12 +8,13 @@ using Google.Protobuf;
 namespace ActorCluster.StateMachine;
 
 /// <summary>
-/// Holds transactions to <c>actorcluster.requests.max-operations</c> before they enter the log, because applying an entry must not depend
-/// on a node's settings. In the log a plain transaction has at most <see cref="KvRules.MaxTxnOperations"/>: earlier releases refused a
-/// longer one there, and their logs must give the same state. So a longer one goes in as <see cref="LogFormat.LongTxnKind"/>.
+/// Enforces <c>actorcluster.requests.max-operations</c> before a transaction enters the log, because applying an entry must not depend on a
+/// node's settings. In the log a plain transaction has at most <see cref="KvRules.MaxTxnOperations"/> operations: earlier releases refused
+/// a longer one when they applied it, and their logs must give the same state. So a longer one is written as
+/// <see cref="LogFormat.LongTxnKind"/>.
 /// </summary>
 /// <param name="maxOperations">The setting.</param>
-/// <param name="execute">The way into the log.</param>
+/// <param name="execute">Submits a command to the log.</param>
 internal sealed class TxnLimit(int maxOperations, Func<ReadOnlyMemory<byte>, CancellationToken, Task<Answer>> execute)
 {
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
@@ -56,7 +57,7 @@ internal sealed class TxnLimit(int maxOperations, Func<ReadOnlyMemory<byte>, Can
         var wire = Command.Parser.ParseFrom(command.Span);
         var hasLong = false;
 
-        // A saga that has begun must be able to end.
+        // A lower limit does not apply to a saga's step, because a saga that has begun must be able to end.
         var most = wire.Operations[0].AdvanceSaga is null ? maxOperations : Math.Max(maxOperations, KvRules.MaxTxnOperations);
         for (var i = 0; i < wire.Operations.Count; i++)
         {

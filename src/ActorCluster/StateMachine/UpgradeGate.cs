@@ -6,11 +6,11 @@ namespace ActorCluster.StateMachine;
 
 /// <summary>
 /// Keeps commands of a new <see cref="LogFormat"/> out of the log while a member runs a release that cannot apply them. The gate opens for
-/// a format once no member is known to be older. A silent member counts with its last answer, and not at all if it has never answered.
+/// a format once no member is known to be older. For a silent member its last answer counts; a member that has never answered is ignored.
 /// </summary>
 /// <param name="others">The other members, once this node is in touch with a majority.</param>
-/// <param name="formatOf">Asks a member; null if it does not answer.</param>
-/// <param name="execute">The way into the log.</param>
+/// <param name="formatOf">Asks a member for its latest format; null if it does not answer.</param>
+/// <param name="execute">Submits a command to the log.</param>
 internal sealed class UpgradeGate(
     Func<Task<IEnumerable<NodeId>>> others,
     Func<NodeId, Task<int?>> formatOf,
@@ -29,8 +29,8 @@ internal sealed class UpgradeGate(
     };
 
     /// <summary>
-    /// Whether every member has answered that it can apply a format. A node needs this to use the format unasked: a silent member may be
-    /// an older one that is down in the middle of an upgrade.
+    /// Whether every member has answered that it can apply a format. A node needs this before it uses the format on its own initiative: a
+    /// silent member may be an older one that is down in the middle of an upgrade.
     /// </summary>
     public async Task<bool> HasConsentAsync(int format)
     {

@@ -5,8 +5,10 @@ using ActorCluster.Replication;
 
 namespace ActorCluster.StateMachine;
 
-/// <summary>Reads that wait for an index or a revision, and their answers: each says what it rests on.</summary>
-/// <param name="view">Where the member and its clock show themselves.</param>
+/// <summary>
+/// Holds reads until their index or revision is applied, and answers them. Each answer reports its consistency, term and age.
+/// </summary>
+/// <param name="view">Provides the member's status and its staleness tracker.</param>
 /// <param name="maxAnswerBytes">The memory that the answer to a transaction may take.</param>
 internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.MaxValue)
 {
@@ -15,7 +17,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
     private readonly List<(ReadRequest Read, MachineMessage.AnswerReads Why)> _waiting = [];
     private int _cleanAt = CleanAtLeast;
 
-    /// <summary>Answers what can be answered now; the rest waits.</summary>
+    /// <summary>Answers the reads that are due, and keeps the others.</summary>
     public void Add(MachineMessage.AnswerReads reads, ReplicatedState state)
     {
         foreach (var read in reads.Reads)
@@ -31,7 +33,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             }
         }
 
-        // What waits for a revision that never comes is ended by its time-out, and must not stay here.
+        // A read that waits for a revision that never comes ends by its timeout, and must not stay in this list.
         if (_waiting.Count >= _cleanAt)
         {
             _waiting.RemoveAll(one => one.Read.IsCompleted);
@@ -39,7 +41,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
         }
     }
 
-    /// <summary>More is applied.</summary>
+    /// <summary>Answers the reads that are due now that more entries are applied.</summary>
     public void Applied(ReplicatedState state)
     {
         if (_waiting.Count == 0)
@@ -58,7 +60,9 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
         _waiting.RemoveAll(one => IsDue(one.Read, one.Why, state));
     }
 
-    /// <summary>The leader's word covers what was before the read; what has come since the node cannot know.</summary>
+    /// <summary>
+    /// The age of the answer. A leader's confirmation covers the writes before the read arrived; the node cannot know of later ones.
+    /// </summary>
     private TimeSpan? AgeOf(ReadRequest read, MachineMessage.AnswerReads why, ReplicatedState state) =>
         (why.Proof, read.Level.Consistency) switch
         {
@@ -67,7 +71,10 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             _ => TimeSpan.Zero,
         };
 
-    /// <summary>A leader names an index of its own term. An earlier term there is a replayed entry that the majority has lost.</summary>
+    /// <summary>
+    /// Whether the read can be answered. A leader names an index of its own term, so an applied entry of an earlier term at that index is a
+    /// replayed one that the majority has lost.
+    /// </summary>
     private static bool IsDue(ReadRequest read, MachineMessage.AnswerReads why, ReplicatedState state) =>
         why.Index <= state.Applied.Index && read.Level.MinRevision <= state.Revision.Value
         && (why.Proof is not { } proof || proof.Term <= state.Applied.Term);
@@ -122,7 +129,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
         }
         catch (Exception cause) when (cause is ArgumentException or NullReferenceException)
         {
-            // An application in this process can ask anything.
+            // An application in this process can pass an invalid query.
             read.Fail(new ArgumentException($"The {read.Query!.GetType().Name} cannot be answered. Is a name or an ID in it null?", cause));
             return null;
         }
