@@ -1,16 +1,18 @@
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// The time of day that a member takes for the cluster's. Members tell their own with each message. The leader takes the median of the
-/// voters, and the others take the leader's, so a minority of wrong clocks moves nothing.
-/// A time is kept as an offset: a time of day less this member's monotonic clock, in milliseconds.
+/// A member's estimate of the cluster's time of day. Members report their own time with each message. The leader uses the median of the
+/// voters' times and the other members use the leader's, so a minority of wrong clocks has no effect. Each time is stored as an offset in
+/// milliseconds: the time of day minus this member's monotonic clock.
 /// </summary>
 public sealed class AgreedTime
 {
-    /// <summary>A clock that is nearer than this to the cluster's time is believed. All members must use the same value.</summary>
+    /// <summary>A clock that differs from the cluster's time by less than this is trusted. All members must use the same value.</summary>
     public const long ToleranceMs = 10_000;
 
-    /// <summary>A member's time goes back only if it keeps to that for this long: messages can wait during a pause.</summary>
+    /// <summary>
+    /// A step back of more than this in a member's time is accepted only once it has lasted this long, because a pause can delay messages.
+    /// </summary>
     private const long SetBackAfterMs = 2_000;
 
     private const long Unknown = long.MinValue;
@@ -18,10 +20,10 @@ public sealed class AgreedTime
     private readonly Dictionary<NodeId, (long Offset, long? LowerSince)> _peers = [];
     private long _offset = Unknown;
 
-    /// <summary>The cluster's time; null while no other member has told its own.</summary>
+    /// <summary>The cluster's time; null until another member has reported its time.</summary>
     public long? UnixMsAt(long monotonicMs) => _offset == Unknown ? null : _offset + monotonicMs;
 
-    /// <summary>A member has told its time, or none.</summary>
+    /// <summary>Records the time that a member reported. Null discards that member's time.</summary>
     public void Hear(NodeId peer, long? unixMs, long monotonicMs)
     {
         if (unixMs is null)
@@ -33,27 +35,28 @@ public sealed class AgreedTime
         var offset = unixMs.Value - monotonicMs;
         var isKnown = _peers.TryGetValue(peer, out var known);
 
-        // A member whose clock is ahead tells the cluster's time once it leads. That is no step back for the cluster.
+        // A member whose clock is ahead reports the cluster's time once it becomes leader. That is not a step back for the cluster.
         var floor = _offset == Unknown ? known.Offset : Math.Min(known.Offset, _offset);
         var since = known.LowerSince ?? monotonicMs;
         var isHeld = isKnown && offset < floor - SetBackAfterMs && monotonicMs - since < SetBackAfterMs;
         _peers[peer] = isHeld ? (floor, since) : (offset, null);
     }
 
-    /// <summary>Takes the time that the leader has told.</summary>
+    /// <summary>Adopts the time that the leader reported.</summary>
     public void Follow(NodeId leader) => _offset = _peers.TryGetValue(leader, out var known) ? known.Offset : Unknown;
 
-    /// <summary>Takes the median of the voters.</summary>
-    /// <param name="otherVoters">Their clocks count, as far as they have told them.</param>
+    /// <summary>Adopts the median of the voters' times.</summary>
+    /// <param name="otherVoters">The other voters. Only those that have reported a time count.</param>
     /// <param name="logUnixMs">The log's time.</param>
     /// <param name="ownUnixMs">This machine's time of day.</param>
-    /// <param name="monotonicMs">Its monotonic clock.</param>
+    /// <param name="monotonicMs">This machine's monotonic clock.</param>
     public void Lead(IEnumerable<NodeId> otherVoters, long logUnixMs, long ownUnixMs, long monotonicMs)
     {
         List<long> offsets = [ownUnixMs - monotonicMs, .. otherVoters.Where(_peers.ContainsKey).Select(peer => _peers[peer].Offset)];
         offsets.Sort();
 
-        // An even number has two in the middle. The earlier one does less harm, unless the log or the time so far speaks against it.
+        // An even count has two middle values. The earlier one does less harm, so it is used unless it is too far behind the log's time or
+        // the current estimate is closer to the later one.
         var (early, late) = (offsets[(offsets.Count - 1) / 2], offsets[offsets.Count / 2]);
         var isEarlyWrong = early + monotonicMs < logUnixMs - ToleranceMs || (_offset != Unknown && _offset > (early + late) / 2);
         _offset = offsets.Count == 1 ? Unknown : isEarlyWrong ? late : early;

@@ -1,14 +1,14 @@
 namespace ActorCluster.Core.Machine;
 
-/// <summary>What became of a command.</summary>
-/// <param name="Results">One for each operation; empty where the command was rejected.</param>
-/// <param name="Rejection">Why nothing was applied; null where all was.</param>
-/// <param name="Changes">What readers may want to hear of.</param>
+/// <summary>The outcome of a command.</summary>
+/// <param name="Results">One result per operation; empty if the command was rejected.</param>
+/// <param name="Rejection">Why the command was rejected; null if it was applied.</param>
+/// <param name="Changes">The changes to notify readers of.</param>
 public sealed record ApplyResult(IReadOnlyList<OperationResult> Results, Rejection? Rejection, Changes Changes);
 
-/// <summary>What a command touched.</summary>
+/// <summary>The topics and sagas that a command changed.</summary>
 /// <param name="Topics">Topics with new events.</param>
-/// <param name="Sagas">Ids of sagas that were started or moved.</param>
+/// <param name="Sagas">The IDs of sagas that were started or advanced.</param>
 public sealed record Changes(IReadOnlyList<Events.TopicInfo> Topics, IReadOnlyList<string> Sagas)
 {
     public static readonly Changes None = new([], []);

@@ -1,12 +1,14 @@
 namespace ActorCluster.Core.Machine;
 
-/// <summary>What one entry of the log does: its operations are applied as one, in order, or not at all.</summary>
-/// <param name="AtUnixMs">When the command came in, in milliseconds since 1970 (UTC). The state's own clock is the latest of these.</param>
-/// <param name="Operations">At least one.</param>
-/// <param name="Request">Who waits for the answer, where that is at another node than the leader's. Changes nothing.</param>
+/// <summary>The content of one log entry. Its operations are applied atomically and in order.</summary>
+/// <param name="AtUnixMs">When the command arrived, in milliseconds since 1970 (UTC). The state's clock is the latest such time.</param>
+/// <param name="Operations">The operations; at least one.</param>
+/// <param name="Request">
+/// The request that waits for the result, so that its node can answer the client. It does not affect the state.
+/// </param>
 public sealed record Command(long AtUnixMs, IReadOnlyList<Operation> Operations, RequestName Request = default);
 
-/// <summary>The name of a request among those of all nodes; the default names none.</summary>
+/// <summary>Identifies a request across all nodes. The default value means no request.</summary>
 /// <param name="Origin">The node's number (<see cref="StableId"/> of its name).</param>
-/// <param name="Number">That node's own name for it, never used twice.</param>
+/// <param name="Number">That node's number for the request; never reused.</param>
 public readonly record struct RequestName(ulong Origin, long Number);

@@ -7,12 +7,12 @@ using ActorCluster.Core.Sagas;
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// What the operations of one command may not do to each other: each is checked against the state before the command, so no two may
-/// depend on each other's outcome.
+/// Rules for combining operations in one command. Each operation is checked against the state before the command, so no operation may
+/// depend on another's outcome.
 /// </summary>
 public static class CommandRules
 {
-    /// <summary>What is wrong with the operations together, or null.</summary>
+    /// <summary>Returns why the operations cannot form one command, or null if they can.</summary>
     public static Rejection? Check(IReadOnlyList<Operation> operations)
     {
         if (operations.Count == 0)

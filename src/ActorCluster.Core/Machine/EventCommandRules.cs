@@ -3,29 +3,30 @@ using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Machine;
 
-/// <summary>How an operation on events depends on the operations before it in its command.</summary>
+/// <summary>Checks how an event operation depends on the earlier operations in its command.</summary>
 internal struct EventCommandRules
 {
-    // Operations of one kind differ only by their topics, so one of each kind stands for all: of each topic, and of the whole command.
-    private List<EventOperation>? _ofAnyTopic;
+    // Operations of one kind differ only by topic here, so it is enough to keep one of each kind per topic and one of each kind for the
+    // whole command.
+    private List<EventOperation>? _acrossTopics;
     private Dictionary<string, List<EventOperation>>? _byTopic;
     private DecidedTxn? _lastTxn;
 
-    /// <summary>Takes a prepared operation that another one follows.</summary>
+    /// <summary>Records a prepared operation, for checking the operations that follow it.</summary>
     public void Note(Operation prepared)
     {
         _lastTxn = prepared as DecidedTxn ?? _lastTxn;
         if (prepared is EventOperation operation && TopicOf(operation) is { } topic)
         {
             _byTopic ??= [];
-            AddIfNewKind(_ofAnyTopic ??= [], operation);
+            AddIfNewKind(_acrossTopics ??= [], operation);
             AddIfNewKind(_byTopic[topic] = _byTopic.GetValueOrDefault(topic) ?? [], operation);
         }
     }
 
     /// <summary>Decides whether a publish belongs to the branch that its transaction takes, and checks the operation.</summary>
     /// <param name="operation">The operation.</param>
-    /// <param name="decided">What is to be applied.</param>
+    /// <param name="decided">The operation to apply.</param>
     public readonly Rejection? Decide(EventOperation operation, out EventOperation decided)
     {
         decided = operation;
@@ -39,14 +40,14 @@ internal struct EventCommandRules
             decided = txn.Succeeded == (publish.When == PublishWhen.TxnSucceeded) ? publish : new SkippedPublish(publish);
         }
 
-        if (_ofAnyTopic is null || decided is Publish { ExpectedLast: null })
+        if (_acrossTopics is null || decided is Publish { ExpectedLast: null })
         {
             return null;
         }
 
-        foreach (var earlier in _ofAnyTopic.Concat(_byTopic!.GetValueOrDefault(TopicOf(decided) ?? "") ?? []))
+        foreach (var earlier in _acrossTopics.Concat(_byTopic!.GetValueOrDefault(TopicOf(decided) ?? "") ?? []))
         {
-            if (MayOutdate(earlier, decided))
+            if (MayInvalidate(earlier, decided))
             {
                 return new(RejectionReason.Invalid,
                     $"an operation on topic '{TopicOf(decided)}' depends on one before it in the same command: send two commands");
@@ -66,8 +67,11 @@ internal struct EventCommandRules
         static (Type, Settlement?) KindOf(EventOperation each) => (each.GetType(), (each as SettleEvents)?.Outcome);
     }
 
-    /// <summary>Each operation is checked against the state before the command, so an earlier one must not change that verdict.</summary>
-    private static bool MayOutdate(EventOperation earlier, EventOperation later) => (earlier, later) switch
+    /// <summary>
+    /// Whether the earlier operation could change the result of checking the later one. That is not allowed, because each operation is
+    /// checked against the state before the command.
+    /// </summary>
+    private static bool MayInvalidate(EventOperation earlier, EventOperation later) => (earlier, later) switch
     {
         (SkippedPublish, _) or (_, SkippedPublish or MaintainTopic or ConfigureTopic) => false,
         (Publish or FetchGroup or AcknowledgeGroup, FetchGroup or AcknowledgeGroup) => false,

@@ -8,8 +8,8 @@ using ActorCluster.Core.Sagas;
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// The replicated state: what the committed entries, applied in order, make of an empty one. Deterministic. Not safe for use by several
-/// threads at once; what it hands out never changes.
+/// The replicated state: the result of applying the committed entries, in order, to an empty state. Deterministic. Not thread-safe; the
+/// values that it returns never change. Invariants:
 /// <list type="number">
 /// <item>Entries are applied in order, without gaps.</item>
 /// <item>A rejected command changes nothing but <see cref="Applied"/> and the clock.</item>
@@ -24,7 +24,7 @@ public sealed class ReplicatedState
     private readonly SagaStore _sagas;
     private readonly ActorState _actors;
 
-    /// <summary>The state that no entry was applied to.</summary>
+    /// <summary>Creates the empty state, with no entry applied.</summary>
     public ReplicatedState()
     {
         (_kv, _events, _sagas) = (new KvStore(), new EventStore(), new SagaStore());
@@ -32,7 +32,7 @@ public sealed class ReplicatedState
         Counts = new StateCounts(_events, _sagas);
     }
 
-    /// <summary>A state as a <see cref="StateLoader"/> has read it.</summary>
+    /// <summary>Creates a state from the parts that a <see cref="StateLoader"/> has read.</summary>
     internal ReplicatedState(StateHead head, KvStore kv, EventStore events, SagaStore sagas, ActorState? actors = null)
     {
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
@@ -44,19 +44,19 @@ public sealed class ReplicatedState
     /// <summary>The last entry applied.</summary>
     public EntryId Applied { get; private set; } = EntryId.Zero;
 
-    /// <summary>What the last entry applied that names the members says; <see cref="Configuration.None"/> before the first.</summary>
+    /// <summary>The last configuration applied; <see cref="Configuration.None"/> before the first.</summary>
     public Configuration Configuration { get; private set; } = Configuration.None;
 
     /// <summary>The key-value store's newest revision.</summary>
     public Revision Revision => _kv.Revision;
 
-    /// <summary>The key-value store, to be read. Only <see cref="Apply(EntryId, Command)"/> may change it.</summary>
+    /// <summary>The key-value store, for reading. Only <see cref="Apply(EntryId, Command)"/> may change it.</summary>
     public KvStore Keys => _kv;
 
     /// <summary>Users and roles.</summary>
     public AuthState Auth { get; internal set; } = AuthState.Empty;
 
-    /// <summary>What other threads may read.</summary>
+    /// <summary>Counts that other threads may read.</summary>
     public StateCounts Counts { get; }
 
     /// <summary>How many sagas are stuck.</summary>
@@ -68,10 +68,10 @@ public sealed class ReplicatedState
     /// <summary>Whether a saga exists, and is running or compensating.</summary>
     public bool IsSagaUnderWay(string id) => _sagas.IsUnderWay(id);
 
-    /// <summary>Keeps ended sagas in an archive instead of the memory. It changes no answer.</summary>
+    /// <summary>Keeps finished sagas in an archive instead of in memory. Query results are not affected.</summary>
     public void Use(ISagaArchive archive) => _sagas.Use(archive);
 
-    /// <summary>Applies an entry that says nothing to the state: a leader's first one.</summary>
+    /// <summary>Applies a no-op entry, which a leader appends at the start of its term.</summary>
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
     public void ApplyNothing(EntryId id)
     {
@@ -83,7 +83,7 @@ public sealed class ReplicatedState
         Applied = id;
     }
 
-    /// <summary>Applies an entry that names the members.</summary>
+    /// <summary>Applies a configuration entry.</summary>
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
     public void ApplyConfiguration(EntryId id, Configuration configuration)
     {
@@ -92,11 +92,12 @@ public sealed class ReplicatedState
     }
 
     /// <summary>
-    /// Begins to write out the state as it is now. It may go on meanwhile; what it would forget it keeps until the cursor is closed.
+    /// Starts writing a snapshot of the current state. Entries may be applied meanwhile; the state keeps any data that it would otherwise
+    /// discard until the cursor is disposed.
     /// </summary>
     public StateCursor BeginSnapshot() => BeginSnapshot(StateFormat.BlockSize);
 
-    /// <summary>Which of the events are on disk.</summary>
+    /// <summary>The archive of events on disk.</summary>
     public EventArchive EventArchive => _events.Archive;
 
     /// <summary>As <see cref="BeginSnapshot()"/>, but the stream refers to the archive's files instead of copying their events.</summary>
@@ -106,7 +107,7 @@ public sealed class ReplicatedState
     {
         var traces = new TraceRecords();
 
-        // First, because it opens files: if that fails, no other cursor is left open.
+        // This cursor comes first because it opens files. If that fails, no other cursor is left open.
         var eventCursor = _events.BeginSnapshot(traces, eventFiles);
         return new(
             new StateHead(Applied, NowUnixMs, Configuration, _kv.Revision, _kv.CompactedRevision),
@@ -130,13 +131,15 @@ public sealed class ReplicatedState
         ApplyNothing(id);
         NowUnixMs = Math.Max(NowUnixMs, command.AtUnixMs);
         var (prepared, rejection) = Prepare(command.Operations);
-        return rejection is null ? Do(prepared) : new ApplyResult([], rejection, Changes.None);
+        return rejection is null ? ApplyPrepared(prepared) : new ApplyResult([], rejection, Changes.None);
     }
 
     /// <summary>Applies a command in the same way, but leaves keys out of its results once they would take too much memory.</summary>
     /// <param name="id">The entry.</param>
-    /// <param name="command">Its command.</param>
-    /// <param name="maxAnswerBytes">About what the keys of its results may take until they are sent; 0 if no client waits for them.</param>
+    /// <param name="command">The entry's command.</param>
+    /// <param name="maxAnswerBytes">
+    /// The approximate memory limit for the keys in the results until they are sent; 0 if no client waits for the results.
+    /// </param>
     /// <param name="isWhole">False if the results may lack keys.</param>
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
     public ApplyResult Apply(EntryId id, Command command, long maxAnswerBytes, out bool isWhole)
@@ -148,7 +151,9 @@ public sealed class ReplicatedState
         return result;
     }
 
-    /// <summary>Answers a transaction that only reads, or refuses it if its keys would take more memory than this.</summary>
+    /// <summary>
+    /// Answers a read-only transaction, or refuses it if its keys would take more memory than <paramref name="maxAnswerBytes"/>.
+    /// </summary>
     /// <returns>The answer, or why there is none.</returns>
     public (QueryResult? Result, Rejection? Rejection) Ask(TxnQuery query, long maxAnswerBytes)
     {
@@ -164,7 +169,7 @@ public sealed class ReplicatedState
         }
     }
 
-    /// <summary>Answers a question about the present state.</summary>
+    /// <summary>Answers a query about the current state.</summary>
     /// <returns>The answer, or why there is none.</returns>
     public (QueryResult? Result, Rejection? Rejection) Ask(Query query)
     {
@@ -173,19 +178,19 @@ public sealed class ReplicatedState
             case RangeQuery range:
                 var (read, refused) = _kv.Read(range.Read);
                 return (read is null ? null : new RangeQueryResult(read), refused);
-            case ActorQuery ofActors:
-                return (_actors.Ask(ofActors), null);
+            case ActorQuery actors:
+                return (_actors.Ask(actors), null);
             case StateCopy copy:
                 return (copy.Next(this), null);
-            case KvQuery ofKeys:
-                return _kv.Ask(ofKeys);
-            case TxnQuery reading:
-                var (txn, why) = _kv.Read(reading.Txn);
-                return (txn is null ? null : new TxnQueryResult(txn), why);
-            case EventsQuery ofTopic:
-                return _events.Ask(ofTopic);
-            case EventQuery ofEvents:
-                return _events.Ask(ofEvents);
+            case KvQuery keys:
+                return _kv.Ask(keys);
+            case TxnQuery txnQuery:
+                var (txn, txnRejection) = _kv.Read(txnQuery.Txn);
+                return (txn is null ? null : new TxnQueryResult(txn), txnRejection);
+            case EventsQuery topicEvents:
+                return _events.Ask(topicEvents);
+            case EventQuery events:
+                return _events.Ask(events);
             case TopicsQuery topics:
                 return (_events.Ask(topics), null);
             case GroupQuery group:
@@ -194,15 +199,16 @@ public sealed class ReplicatedState
                 return _sagas.Ask(saga);
             case SagaFeedQuery feed:
                 return (_sagas.Ask(feed, Applied.Index), null);
-            case SagasQuery some:
-                return _sagas.Ask(some);
+            case SagasQuery sagas:
+                return _sagas.Ask(sagas);
             default:
                 throw new ArgumentOutOfRangeException(nameof(query), query, "no part of the state answers it");
         }
     }
 
-    /// <summary>What readers of an earlier state, or of an empty one, may want to hear of.</summary>
-    public Changes ChangesSince(ReplicatedState earlier) => new([.. _events.AdvancedSince(earlier._events)], [.. _sagas.ChangedSince(earlier._sagas)]);
+    /// <summary>The changes to notify readers of, relative to an earlier or empty state.</summary>
+    public Changes ChangesSince(ReplicatedState earlier) =>
+        new([.. _events.AdvancedSince(earlier._events)], [.. _sagas.ChangedSince(earlier._sagas)]);
 
     private (Operation[] Prepared, Rejection? Rejection) Prepare(IReadOnlyList<Operation> operations)
     {
@@ -212,15 +218,15 @@ public sealed class ReplicatedState
             return (prepared, rejection);
         }
 
-        EventCommandRules before = default;
+        EventCommandRules eventRules = default;
         for (var i = 0; i < prepared.Length; i++)
         {
             if (i > 0)
             {
-                before.Note(prepared[i - 1]);
+                eventRules.Note(prepared[i - 1]);
             }
 
-            if (Prepare(operations[i], before, out prepared[i]) is { } refused)
+            if (Prepare(operations[i], eventRules, out prepared[i]) is { } refused)
             {
                 return (prepared, refused);
             }
@@ -234,31 +240,31 @@ public sealed class ReplicatedState
         return (prepared, null);
     }
 
-    private Rejection? Prepare(Operation operation, in EventCommandRules before, out Operation prepared)
+    private Rejection? Prepare(Operation operation, in EventCommandRules eventRules, out Operation prepared)
     {
         prepared = operation;
         switch (operation)
         {
-            case AuthOperation ofAuth:
-                return AuthRules.Check(Auth, ofAuth);
+            case AuthOperation auth:
+                return AuthRules.Check(Auth, auth);
             case KvOperation keys:
                 var rejection = _kv.Prepare(keys, out var decided);
                 prepared = decided;
                 return rejection;
-            case EventOperation ofEvents:
-                var wrong = before.Decide(ofEvents, out var taken);
-                prepared = taken;
-                return wrong ?? _events.Check(taken, NowUnixMs);
-            case SagaOperation ofSagas:
-                return _sagas.Check(ofSagas, Applied.Term);
-            case ChangeActors ofActors:
-                return Names.Check("store", ofActors.Store);
+            case EventOperation events:
+                var conflict = eventRules.Decide(events, out var decidedEvent);
+                prepared = decidedEvent;
+                return conflict ?? _events.Check(decidedEvent, NowUnixMs);
+            case SagaOperation sagas:
+                return _sagas.Check(sagas, Applied.Term);
+            case ChangeActors actors:
+                return Names.Check("store", actors.Store);
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "no part of the state knows it");
         }
     }
 
-    private ApplyResult Do(Operation[] prepared)
+    private ApplyResult ApplyPrepared(Operation[] prepared)
     {
         var results = new OperationResult[prepared.Length];
         List<TopicInfo>? topics = null;
@@ -266,31 +272,31 @@ public sealed class ReplicatedState
         {
             switch (prepared[i])
             {
-                case AuthOperation ofAuth:
-                    Auth = AuthRules.Apply(Auth, ofAuth);
+                case AuthOperation auth:
+                    Auth = AuthRules.Apply(Auth, auth);
                     results[i] = new AuthChanged(Auth.Revision);
                     break;
                 case KvOperation keys:
                     results[i] = _kv.Apply(keys);
                     break;
-                case EventOperation ofEvents:
-                    results[i] = _events.Apply(ofEvents, NowUnixMs);
+                case EventOperation events:
+                    results[i] = _events.Apply(events, NowUnixMs);
                     foreach (var topic in _events.Touched)
                     {
                         (topics ??= []).Add(new TopicInfo(topic.Name, new(topic.Log.Last)));
                     }
 
-                    if (ofEvents is Publish heard)
+                    if (events is Publish publish)
                     {
-                        _sagas.Hear(_events.WithoutDuplicates(heard, (Published)results[i]));
+                        _sagas.Hear(_events.WithoutDuplicates(publish, (Published)results[i]));
                     }
 
                     break;
-                case SagaOperation ofSagas:
-                    results[i] = _sagas.Apply(ofSagas, NowUnixMs, Applied.Index);
+                case SagaOperation sagas:
+                    results[i] = _sagas.Apply(sagas, NowUnixMs, Applied.Index);
                     break;
-                case ChangeActors ofActors:
-                    results[i] = _actors.Apply(ofActors);
+                case ChangeActors actors:
+                    results[i] = _actors.Apply(actors);
                     break;
             }
         }

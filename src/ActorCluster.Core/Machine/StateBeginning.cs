@@ -6,14 +6,15 @@ using static ActorCluster.Core.Machine.StateFormat;
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// The first block of a written state. Only it names the members, so another one makes the state that of another cluster.
+/// The first block of a serialized state. No other block names the members, so replacing this block turns the state into that of another
+/// cluster.
 /// </summary>
 public sealed class StateBeginning
 {
     private readonly StateHead _head;
 
     /// <param name="bytes">The start of the stream.</param>
-    /// <exception cref="FormatException">They are no state of a version that is known here.</exception>
+    /// <exception cref="FormatException">The bytes are not a state in a known format version.</exception>
     public StateBeginning(ReadOnlyMemory<byte> bytes)
     {
         new StateLoader().Take(bytes[..PreambleSize]);
@@ -22,17 +23,17 @@ public sealed class StateBeginning
         _head = StateHead.Read(ref reader);
     }
 
-    /// <summary>How many bytes of the stream it takes.</summary>
+    /// <summary>The length in bytes of the preamble and the first block.</summary>
     public int Length { get; }
 
     public EntryId Applied => _head.Applied;
 
     public Revision Revision => _head.Revision;
 
-    /// <summary>When the last command came in, in milliseconds since 1970.</summary>
+    /// <summary>When the last command arrived, in milliseconds since 1970.</summary>
     public long NowUnixMs => _head.NowUnixMs;
 
-    /// <summary>The bytes that take its place in a cluster with other members.</summary>
+    /// <summary>The bytes that replace the preamble and the first block for a cluster with other members.</summary>
     public ReadOnlyMemory<byte> For(Configuration members)
     {
         using var cursor = new StateCursor(_head with { Configuration = members }, BlockSize, new TraceRecords());

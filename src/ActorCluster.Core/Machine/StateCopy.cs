@@ -1,8 +1,8 @@
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// Asks for the whole state as it is at the first asking, a piece each time. Entries are applied between the pieces. It must be asked
-/// until its end, or once more after <see cref="IsGivenUp"/> was set.
+/// A query for the whole state as of the first call. Each call returns one piece, and entries are applied between calls. The caller must
+/// repeat the query until the stream ends, or once more after setting <see cref="IsGivenUp"/>.
 /// </summary>
 public sealed record StateCopy : Query
 {
@@ -30,5 +30,5 @@ public sealed record StateCopy : Query
     }
 }
 
-/// <param name="Blocks">The next bytes of the stream; none after the last.</param>
+/// <param name="Blocks">The next bytes of the stream; empty at its end.</param>
 public sealed record StatePiece(IReadOnlyList<ReadOnlyMemory<byte>> Blocks) : QueryResult;

@@ -3,7 +3,10 @@ using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Core.Machine;
 
-/// <summary>What any thread may read of a <see cref="ReplicatedState"/> while entries are applied to it. Each number is right by itself.</summary>
+/// <summary>
+/// Counts that any thread may read while entries are applied to a <see cref="ReplicatedState"/>. Each number is correct on its own, but two
+/// numbers may come from different moments.
+/// </summary>
 public sealed class StateCounts
 {
     private readonly EventStore _events;
@@ -32,9 +35,9 @@ public sealed class StateCounts
     /// <summary>The last offset of a topic; 0 if it does not exist.</summary>
     public Offset LastOffsetOf(string topic) => _events.LastOf(topic);
 
-    /// <summary>Where each consumer group stands.</summary>
+    /// <summary>The position of each consumer group.</summary>
     public IEnumerable<GroupPosition> GroupPositions() => _events.GroupPositions();
 
-    /// <summary>How many sagas have a status.</summary>
+    /// <summary>How many sagas have the given status.</summary>
     public int SagasOf(SagaStatus status) => _sagas.CountOf(status);
 }

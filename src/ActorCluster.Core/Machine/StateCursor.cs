@@ -5,8 +5,9 @@ using static ActorCluster.Core.Machine.StateFormat;
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// Writes the state out as it was when <see cref="ReplicatedState.BeginSnapshot()"/> was called, block by block, while commands are applied between
-/// the blocks. To be closed in the end, also where it is given up: until then the state keeps what it would forget.
+/// Serializes the state as of the call to <see cref="ReplicatedState.BeginSnapshot()"/>, block by block, while commands are applied between
+/// the blocks. Always dispose the cursor, even if the snapshot is abandoned: until then the state keeps data that it would otherwise
+/// discard.
 /// </summary>
 public sealed class StateCursor : IDisposable
 {
@@ -24,16 +25,16 @@ public sealed class StateCursor : IDisposable
         _parts = new(parts.Where(part => !part.Source.IsUnused));
     }
 
-    /// <summary>The last entry that the written state has applied.</summary>
+    /// <summary>The last entry applied to the serialized state.</summary>
     public EntryId Applied => _head.Applied;
 
-    /// <summary>The configuration there.</summary>
+    /// <summary>The configuration at that entry.</summary>
     public Configuration Configuration => _head.Configuration;
 
     /// <summary>The records of <see cref="Kv.ChangeOrder"/>.</summary>
     internal ReadOnlyMemory<byte> ChangeOrder { get; init; }
 
-    /// <summary>The next bytes of the stream, the caller's own from now on; null after the last.</summary>
+    /// <summary>The next bytes of the stream, which the caller then owns; null at the end of the stream.</summary>
     public ReadOnlyMemory<byte>? Next()
     {
         if (_isEnded)
@@ -43,7 +44,7 @@ public sealed class StateCursor : IDisposable
 
         if (_blocks == 0)
         {
-            return First();
+            return WriteHeadBlock();
         }
 
         _block.Begin(_blockSize + (_blockSize / 2) + BlockHeaderSize, BlockHeaderSize);
@@ -54,14 +55,14 @@ public sealed class StateCursor : IDisposable
                 _parts.Dequeue().Source.Dispose();
             }
 
-            return End(part.Kind);
+            return FinishBlock(part.Kind);
         }
 
         _isEnded = true;
         _block.Number(_blocks);
-        Add(Addition.Traces, _traces.Take());
-        Add(Addition.ChangeOrder, ChangeOrder);
-        return End(Block.End);
+        WriteAddition(Addition.Traces, _traces.Take());
+        WriteAddition(Addition.ChangeOrder, ChangeOrder);
+        return FinishBlock(Block.End);
     }
 
     /// <inheritdoc/>
@@ -74,7 +75,7 @@ public sealed class StateCursor : IDisposable
         }
     }
 
-    private void Add(Addition kind, ReadOnlyMemory<byte> content)
+    private void WriteAddition(Addition kind, ReadOnlyMemory<byte> content)
     {
         if (!content.IsEmpty)
         {
@@ -83,23 +84,23 @@ public sealed class StateCursor : IDisposable
         }
     }
 
-    private ReadOnlyMemory<byte> First()
+    private ReadOnlyMemory<byte> WriteHeadBlock()
     {
         _block.Begin(256, PreambleSize + BlockHeaderSize);
         _head.Write(_block);
-        var bytes = End(Block.Head, PreambleSize);
+        var bytes = FinishBlock(Block.Head, PreambleSize);
         Magic.CopyTo(bytes.Span);
         bytes.Span[PreambleSize - 1] = StateFormat.Version;
         return bytes;
     }
 
-    private Memory<byte> End(Block kind, int at = 0)
+    private Memory<byte> FinishBlock(Block kind, int offset = 0)
     {
         _blocks++;
         var bytes = _block.Take();
-        var whole = bytes.Span[at..];
-        whole[0] = (byte)kind;
-        BinaryPrimitives.WriteInt32LittleEndian(whole[1..], whole.Length - BlockHeaderSize);
+        var block = bytes.Span[offset..];
+        block[0] = (byte)kind;
+        BinaryPrimitives.WriteInt32LittleEndian(block[1..], block.Length - BlockHeaderSize);
         return bytes;
     }
 }

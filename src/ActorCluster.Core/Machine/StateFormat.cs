@@ -1,37 +1,40 @@
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// The replicated state as a stream of bytes, of version 1. Numbers are varints, bytes and text (UTF-8) stand after their length, unless it says otherwise.
+/// The replicated state as a stream of bytes, format version 1. Unless stated otherwise, numbers are varints, and byte strings and text
+/// (UTF-8) are prefixed with their length.
 /// <code>
 /// stream  := "ACSTATE" version-octet block…
 /// block   := kind-octet length(4 octets, little-endian) content
-/// 1 Head    the first: term index (of the last entry applied) clock configuration revision compacted-revision
-/// 2 Keys    records as <see cref="Kv.KvCursor"/> has them
-/// 3 Events  records as <see cref="Events.EventCursor"/> has them
-/// 4 Sagas   records as <see cref="Sagas.SagaCursor"/> has them
-/// 6 Leases  records as <see cref="Kv.LeaseCursor"/> has them
-/// 8 Auth    records as <see cref="Auth.AuthCursor"/> has them
-/// 14 Actors records as <see cref="ActorStores.ActorCursor"/> has them
-/// 5 End     the last: how many blocks stand before it addition…
+/// 1 Head    the first block: term index (of the last entry applied) clock configuration revision compacted-revision
+/// 2 Keys    records in the format of <see cref="Kv.KvCursor"/>
+/// 3 Events  records in the format of <see cref="Events.EventCursor"/>
+/// 4 Sagas   records in the format of <see cref="Sagas.SagaCursor"/>
+/// 6 Leases  records in the format of <see cref="Kv.LeaseCursor"/>
+/// 8 Auth    records in the format of <see cref="Auth.AuthCursor"/>
+/// 14 Actors records in the format of <see cref="ActorStores.ActorCursor"/>
+/// 5 End     the last block: number-of-preceding-blocks addition…
 /// addition := kind-octet content
-/// 1 Traces  records as <see cref="TraceRecords"/> has them
-/// 2 ChangeOrder  records as <see cref="Kv.ChangeOrder"/> has them
+/// 1 Traces  records in the format of <see cref="TraceRecords"/>
+/// 2 ChangeOrder  records in the format of <see cref="Kv.ChangeOrder"/>
 /// </code>
-/// The blocks of a kind stand together, and the kinds in the order of their numbers, but for End.
-/// A reader refuses a version or a kind of block that it does not know: what it left out would be lost. It passes over
-/// additions that it does not know, and the first releases over all of them: they hold what a member can do without, so that members of two releases can send each other their states.
+/// Blocks of one kind are contiguous, and the kinds appear in numeric order, except that End comes last. A reader refuses an unknown
+/// version or block kind, because skipping it would lose data. A reader skips unknown additions, and the first releases skip all additions.
+/// Additions hold only data that a member can do without, so members of different releases can send each other their states.
 /// </summary>
 internal static class StateFormat
 {
     public const byte Version = 1;
 
-    /// <summary>The first bytes, with the version.</summary>
+    /// <summary>The size of the stream's first bytes: the magic string and the version.</summary>
     public const int PreambleSize = 8;
 
-    /// <summary>The kind and the length.</summary>
+    /// <summary>The size of a block's kind and length fields.</summary>
     public const int BlockHeaderSize = 5;
 
-    /// <summary>What a block has when it ends, unless a single record is larger: a fraction of a millisecond's work.</summary>
+    /// <summary>
+    /// The size at which a block ends, unless a single record is larger. Writing this much takes a fraction of a millisecond.
+    /// </summary>
     public const int BlockSize = 32 << 10;
 
     public static ReadOnlySpan<byte> Magic => "ACSTATE"u8;

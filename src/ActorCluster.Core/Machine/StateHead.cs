@@ -3,7 +3,7 @@ using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Machine;
 
-/// <summary>What stands first in a written state: where it is, and its numbers.</summary>
+/// <summary>The first block of a serialized state: the last applied entry, the clock, the configuration and the revisions.</summary>
 internal sealed record StateHead(EntryId Applied, long NowUnixMs, Configuration Configuration, Revision Revision, Revision Compacted)
 {
     public static StateHead Read(ref CompactReader reader) => new(

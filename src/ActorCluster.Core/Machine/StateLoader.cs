@@ -10,11 +10,12 @@ using static ActorCluster.Core.Machine.StateFormat;
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// Makes a state of what a <see cref="StateCursor"/> wrote. It says how many bytes it wants next and takes exactly these, so that nobody copies them:
+/// Builds a state from the bytes that a <see cref="StateCursor"/> wrote. The loader says how many bytes it needs next and takes exactly
+/// that many, so that the bytes need not be copied:
 /// <code>
 /// while (!loader.IsComplete) loader.Take(the next loader.Needed bytes)
 /// </code>
-/// Keys and values stay where they are, in the bytes that it was given.
+/// The loaded keys and values point into the buffers that were passed in.
 /// </summary>
 public sealed class StateLoader
 {
@@ -27,23 +28,26 @@ public sealed class StateLoader
     private ActorLoader? _actors;
     private KeyHistory? _lastKey;
     private Topic? _lastTopic;
-    private Block _last = Block.None;
+    private Block _blockKind = Block.None;
     private AuthState _auth = AuthState.Empty;
     private long _blocks;
     private ReadOnlyMemory<byte> _changeOrder;
-    private Reading _reading = Reading.Preamble;
+    private Phase _phase = Phase.Preamble;
 
-    private enum Reading
+    private enum Phase
     {
         Preamble,
         Header,
         Content,
     }
 
-    /// <summary>How many bytes are to be given next; 0 once it is complete. From the stream itself: more than what is left of it means damage.</summary>
+    /// <summary>
+    /// How many bytes to pass next; 0 once the state is complete. The value is read from the stream, so a value larger than the rest of the
+    /// stream means that the stream is damaged.
+    /// </summary>
     public int Needed { get; private set; } = PreambleSize;
 
-    /// <summary>The files that the stream refers to, as <see cref="ReplicatedState.BeginSnapshotBeside"/> was given them.</summary>
+    /// <summary>The event files that the stream refers to, as passed to <see cref="ReplicatedState.BeginSnapshotBeside"/>.</summary>
     public IReadOnlyList<IEventFile> EventFiles { get; init; } = [];
 
     /// <summary>The events that were read so far.</summary>
@@ -56,11 +60,11 @@ public sealed class StateLoader
     /// <summary>The state; null before it is complete.</summary>
     public ReplicatedState? State { get; private set; }
 
-    /// <summary>Moves ended sagas to an archive as they are read. The state goes on using it.</summary>
+    /// <summary>Moves finished sagas to an archive as they are read. The loaded state keeps using the archive.</summary>
     public void Use(ISagaArchive archive) => _sagas.Use(archive);
 
     /// <summary>Takes the next <see cref="Needed"/> bytes; they must not change afterwards.</summary>
-    /// <exception cref="FormatException">They are no state of a version that is known here.</exception>
+    /// <exception cref="FormatException">The bytes are not a state in a known format version.</exception>
     public void Take(ReadOnlyMemory<byte> bytes)
     {
         if (IsComplete || bytes.Length != Needed)
@@ -68,15 +72,15 @@ public sealed class StateLoader
             throw new ArgumentException($"{bytes.Length} bytes, where {Needed} are wanted", nameof(bytes));
         }
 
-        switch (_reading)
+        switch (_phase)
         {
-            case Reading.Preamble:
+            case Phase.Preamble:
                 CheckPreamble(bytes.Span);
-                (_reading, Needed) = (Reading.Header, BlockHeaderSize);
+                (_phase, Needed) = (Phase.Header, BlockHeaderSize);
                 break;
-            case Reading.Header:
-                (_last, Needed) = ReadHeader(bytes.Span);
-                _reading = Reading.Content;
+            case Phase.Header:
+                (_blockKind, Needed) = ReadHeader(bytes.Span);
+                _phase = Phase.Content;
                 if (Needed == 0)
                 {
                     TakeContent(default);
@@ -99,7 +103,8 @@ public sealed class StateLoader
         if (bytes[^1] != StateFormat.Version)
         {
             throw new FormatException(
-                $"the state is written in version {bytes[^1]}; this program knows {StateFormat.Version}: start one that is not older than the one that wrote it");
+                $"the state is written in version {bytes[^1]}; this program knows {StateFormat.Version}: "
+                + "start one that is not older than the one that wrote it");
         }
     }
 
@@ -112,10 +117,12 @@ public sealed class StateLoader
             throw new FormatException($"the state has a block of kind {bytes[0]}, which this program does not know");
         }
 
-        var isInOrder = _last == Block.None ? kind == Block.Head : (kind >= _last || kind == Block.End) && kind != Block.Head;
+        var isInOrder = _blockKind == Block.None
+            ? kind == Block.Head
+            : (kind >= _blockKind || kind == Block.End) && kind != Block.Head;
         if (!isInOrder || length < 0)
         {
-            throw new FormatException($"the state has a block {kind} of length {length} after a block {_last}");
+            throw new FormatException($"the state has a block {kind} of length {length} after a block {_blockKind}");
         }
 
         return (kind, length);
@@ -124,7 +131,7 @@ public sealed class StateLoader
     private void TakeContent(ReadOnlyMemory<byte> bytes)
     {
         var reader = new CompactReader(bytes);
-        if (_last == Block.End)
+        if (_blockKind == Block.End)
         {
             var expected = reader.Number();
             while (!reader.IsAtEnd)
@@ -136,7 +143,7 @@ public sealed class StateLoader
             return;
         }
 
-        if (_last == Block.Head)
+        if (_blockKind == Block.Head)
         {
             _head = StateHead.Read(ref reader);
         }
@@ -147,12 +154,12 @@ public sealed class StateLoader
         }
 
         _blocks++;
-        (_reading, Needed) = (Reading.Header, BlockHeaderSize);
+        (_phase, Needed) = (Phase.Header, BlockHeaderSize);
     }
 
     private void ReadRecord(ref CompactReader reader)
     {
-        switch (_last)
+        switch (_blockKind)
         {
             case Block.Leases:
                 LeaseCursor.Read(ref reader, _leases, _alarms);
@@ -173,7 +180,7 @@ public sealed class StateLoader
                 _sagas.Restore(SagaCursor.Read(ref reader));
                 break;
             default:
-                throw new FormatException($"the state's block {_last} is longer than it should be");
+                throw new FormatException($"the state's block {_blockKind} is longer than it should be");
         }
     }
 

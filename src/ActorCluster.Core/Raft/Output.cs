@@ -1,16 +1,24 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>What a step asks for. The shell does it in this order: persist, send, complete; what waits for the disk is sent after it.</summary>
-/// <param name="Next">The role that takes the next input; the same object where nothing changed.</param>
-/// <param name="Persist">Journal events, to be written in this order as one atomic write; empty where nothing is to be written.</param>
-/// <param name="PersistedThrough">The log's last entry after <paramref name="Persist"/>: what <see cref="Input.Persisted"/> must say once it is on disk.</param>
-/// <param name="Send">To be sent at once.</param>
-/// <param name="SendAfterPersist">To be sent once everything put out for the journal up to and with this step is on disk (votes, acknowledgements).</param>
+/// <summary>
+/// The effects of one step. The shell runs them in this order: persist, send, complete. Messages that depend on the disk are sent after the
+/// write finishes.
+/// </summary>
+/// <param name="Next">The role that takes the next input; the same object if the role did not change.</param>
+/// <param name="Persist">Journal events to write in this order, as one atomic write; empty if there is nothing to write.</param>
+/// <param name="PersistedThrough">
+/// The log's last entry after <paramref name="Persist"/>. <see cref="Input.Persisted"/> must report this entry once the write is on disk.
+/// </param>
+/// <param name="Send">Messages to send at once.</param>
+/// <param name="SendAfterPersist">
+/// Messages (votes, acknowledgements) to send once all journal writes up to and including this step's are on disk.
+/// </param>
 /// <param name="Committed">The commit index after the step.</param>
-/// <param name="Reads">Reads of this member that are decided by the step.</param>
+/// <param name="Reads">This member's reads that the step decided.</param>
 /// <param name="Leader">The leader this member knows of in its term, if any.</param>
 /// <param name="TransferringTo">
-/// To whom this leader is about to hand its part; it takes no proposals meanwhile. Null again while it still leads: it gave up and goes on.
+/// The target of this leader's leadership transfer; the leader takes no proposals during the transfer. If this becomes null again while the
+/// member still leads, the leader has abandoned the transfer.
 /// </param>
 public sealed record Output(
     Role Next,
@@ -23,12 +31,15 @@ public sealed record Output(
     NodeId? Leader,
     NodeId? TransferringTo)
 {
-    /// <summary>A piece of the leader's snapshot to be written; in the order of the steps. Done before anything is sent; need not be flushed but for the last one.</summary>
+    /// <summary>
+    /// A chunk of the leader's snapshot to write. The shell writes chunks in step order, before it sends any message. Only the last chunk
+    /// must be flushed.
+    /// </summary>
     public StoreChunk? StoreChunk { get; init; }
 
     /// <summary>
-    /// The state machine is to replace its state by this snapshot, which is on disk, before it applies anything that <see cref="Committed"/> calls committed by
-    /// this step; entries go on after the snapshot's last.
+    /// A snapshot on disk that must replace the state machine's state before it applies any entry that this step's <see cref="Committed"/>
+    /// covers. Applying resumes after the snapshot's last entry.
     /// </summary>
     public SnapshotInfo? Restore { get; init; }
 
@@ -36,30 +47,34 @@ public sealed record Output(
     public Configuration Configuration { get; init; } = Configuration.None;
 
     /// <summary>
-    /// The configuration at this index, which is committed, has this member no more: it must stop serving for good. Null where nothing is known of that.
+    /// The index of a committed configuration that no longer contains this member, which must then stop serving permanently. Null if no
+    /// removal is known.
     /// </summary>
     public LogIndex? RemovedAt { get; init; }
 
     /// <summary>
-    /// How many of the proposed commands the step has appended: the first so many, and they end the log. The others stand nowhere, and never will by this proposal.
+    /// How many of the proposed commands the step appended, counted from the first. They are the log's last entries. The remaining commands
+    /// were not appended, and this proposal will never append them.
     /// </summary>
     public int Taken { get; init; }
 
-    /// <summary>This member's data are not what they should be: it must stop, and takes no input any more. Null where nothing is known of that.</summary>
+    /// <summary>Why this member's data were refused. The member must stop and takes no more input. Null if no refusal is known.</summary>
     public Refusal? Refused { get; init; }
 
-    /// <summary>Changes of the members that are decided by the step.</summary>
+    /// <summary>The membership changes that the step decided.</summary>
     public IReadOnlyList<ChangeDecision> Changes { get; init; } = [];
 }
 
-/// <summary>A read may be answered once <paramref name="Index"/> is applied; null: it cannot be confirmed now, ask again.</summary>
-/// <param name="ReadId">The reads' name.</param>
-/// <param name="Index">They may be answered once it is applied.</param>
-/// <param name="Proof">Why; null where there is no index.</param>
+/// <summary>The index from which a batch of reads may be answered.</summary>
+/// <param name="ReadId">The ID of the batch of reads.</param>
+/// <param name="Index">
+/// The reads may be answered once this index is applied. Null if they cannot be confirmed now; request them again.
+/// </param>
+/// <param name="Proof">How the index was confirmed; null if there is no index.</param>
 public sealed record ReadDecision(long ReadId, LogIndex? Index, ReadProof? Proof = null);
 
-/// <summary>On what the answer to a linearizable read rests.</summary>
-/// <param name="Leader">Who led…</param>
-/// <param name="Term">…in this term, when it said the index.</param>
-/// <param name="FromLease">It relied on its lease; otherwise a quorum confirmed it.</param>
+/// <summary>The evidence that a read is linearizable.</summary>
+/// <param name="Leader">The leader that gave the read index.</param>
+/// <param name="Term">The leader's term at that time.</param>
+/// <param name="FromLease">True if the leader relied on its lease; false if a quorum confirmed its leadership.</param>
 public readonly record struct ReadProof(NodeId Leader, Term Term, bool FromLease);

@@ -1,6 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>Gathers what one step asks for. Lists exist only where something is in them; a step that changes nothing gives the same output again.</summary>
+/// <summary>
+/// Collects the effects of one step. Lists are allocated only when needed, and consecutive steps that change nothing return the same
+/// <see cref="Output"/> object.
+/// </summary>
 internal sealed class OutputBuilder
 {
     private readonly List<JournalEvent> _appended = [];
@@ -8,16 +11,16 @@ internal sealed class OutputBuilder
     private List<Envelope>? _sendAfterPersist;
     private List<ReadDecision>? _reads;
     private List<ChangeDecision>? _changes;
-    private HardState _before = HardState.Initial;
+    private HardState _initialHardState = HardState.Initial;
     private StoreChunk? _storeChunk;
     private SnapshotInfo? _restore;
     private int _taken;
-    private Output? _quiet;
+    private Output? _idleOutput;
 
-    /// <summary>A step begins.</summary>
+    /// <summary>Resets the builder for a new step.</summary>
     public void Begin(Member member)
     {
-        _before = member.HardState;
+        _initialHardState = member.HardState;
         _appended.Clear();
         _send = _sendAfterPersist = null;
         _reads = null;
@@ -27,33 +30,34 @@ internal sealed class OutputBuilder
         _taken = 0;
     }
 
-    /// <summary>Whether the step so far asks the journal for anything.</summary>
-    public bool Persists(Member member) => _appended.Count > 0 || member.HardState != _before;
+    /// <summary>Whether the step has produced anything to write to the journal so far.</summary>
+    public bool Persists(Member member) => _appended.Count > 0 || member.HardState != _initialHardState;
 
     public void Append(JournalEvent journalEvent) => _appended.Add(journalEvent);
 
     public void Send(NodeId to, RaftMessage message) => (_send ??= []).Add(new Envelope(to, message));
 
-    /// <summary>For votes and acknowledgements: they promise what must be on disk first.</summary>
+    /// <summary>Queues a vote or an acknowledgement. The state that such a message promises must be on disk before it is sent.</summary>
     public void SendAfterPersist(NodeId to, RaftMessage message) => (_sendAfterPersist ??= []).Add(new Envelope(to, message));
 
-    public void Decide(long readId, LogIndex? index, ReadProof? proof = null) => (_reads ??= []).Add(new ReadDecision(readId, index, proof));
+    public void Decide(long readId, LogIndex? index, ReadProof? proof = null) =>
+        (_reads ??= []).Add(new ReadDecision(readId, index, proof));
 
     public void Store(StoreChunk chunk) => _storeChunk = chunk;
 
     public void Restore(SnapshotInfo snapshot) => _restore = snapshot;
 
-    /// <summary>So many of the proposed commands are appended.</summary>
+    /// <summary>Records how many of the proposed commands were appended.</summary>
     public void Take(int proposals) => _taken = proposals;
 
     public void Decide(ChangeDecision change) => (_changes ??= []).Add(change);
 
-    /// <summary>The step's output.</summary>
+    /// <summary>Builds the step's output.</summary>
     public Output Finish(Member member, Role next)
     {
-        if (member.HardState != _before)
+        if (member.HardState != _initialHardState)
         {
-            Guard.HardState(_before, member.HardState, member.ToString);
+            Guard.HardState(_initialHardState, member.HardState, member.ToString);
         }
 
         if (Persists(member))
@@ -62,12 +66,12 @@ internal sealed class OutputBuilder
         }
         else if (_send is null && _sendAfterPersist is null && _reads is null && _storeChunk is null && _changes is null)
         {
-            return Quiet(member, next);
+            return IdleOutput(member, next);
         }
 
         return new Output(
-            next, Journal(member), member.Log.Last, _send ?? [], _sendAfterPersist ?? (IReadOnlyList<Envelope>)[], member.Commit, _reads ?? [], next.KnownLeader,
-            next.TransferringTo)
+            next, JournalEvents(member), member.Log.Last, _send ?? [], _sendAfterPersist ?? (IReadOnlyList<Envelope>)[], member.Commit,
+            _reads ?? [], next.KnownLeader, next.TransferringTo)
         {
             StoreChunk = _storeChunk,
             Restore = _restore,
@@ -79,9 +83,9 @@ internal sealed class OutputBuilder
         };
     }
 
-    private IReadOnlyList<JournalEvent> Journal(Member member)
+    private IReadOnlyList<JournalEvent> JournalEvents(Member member)
     {
-        if (member.HardState == _before)
+        if (member.HardState == _initialHardState)
         {
             return _appended.Count == 0 ? [] : [.. _appended];
         }
@@ -89,17 +93,18 @@ internal sealed class OutputBuilder
         return [new JournalEvent.HardStateChanged(member.HardState), .. _appended];
     }
 
-    private Output Quiet(Member member, Role next)
+    private Output IdleOutput(Member member, Role next)
     {
-        if (_quiet is { } same && same.Next == next && same.Committed == member.Commit && same.PersistedThrough == member.Log.Last
-            && same.Leader == next.KnownLeader && same.TransferringTo == next.TransferringTo
-            && same.Configuration == member.Configuration && same.RemovedAt == member.RemovedAt
-            && same.Refused == member.Refused)
+        if (_idleOutput is { } cached && cached.Next == next && cached.Committed == member.Commit
+            && cached.PersistedThrough == member.Log.Last
+            && cached.Leader == next.KnownLeader && cached.TransferringTo == next.TransferringTo
+            && cached.Configuration == member.Configuration && cached.RemovedAt == member.RemovedAt
+            && cached.Refused == member.Refused)
         {
-            return same;
+            return cached;
         }
 
-        return _quiet = new Output(next, [], member.Log.Last, [], [], member.Commit, [], next.KnownLeader, next.TransferringTo)
+        return _idleOutput = new Output(next, [], member.Log.Last, [], [], member.Commit, [], next.KnownLeader, next.TransferringTo)
         {
             Configuration = member.Configuration,
             RemovedAt = member.RemovedAt,

@@ -1,59 +1,62 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// Whom a member has met, with what of it is on disk already. No vote and no acknowledgement that a peer gives at a start counts before that start is on disk: otherwise a crash
-/// would let this member forget it, and take a copy of the peer's data for the right ones. What a peer asks is heard at once; what this member promises waits for the
-/// disk anyway.
+/// Tracks the peer starts that this member has seen, and which of them are on disk. A peer's votes and acknowledgements count only once its
+/// current start is on disk. Otherwise this member could forget the start in a crash and then accept an older copy of the peer's data. A
+/// peer's requests are handled at once, because any promise that this member makes in reply waits for the disk anyway.
 /// </summary>
-/// <param name="knownPeers">What the journal says, and what is put out for it.</param>
+/// <param name="knownPeers">The peer starts in the journal, including those that are not yet on disk.</param>
 internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
 {
     private readonly HashSet<ulong> _unwritten = [];
-    private readonly HashSet<NodeId> _strangers = [];
-    private long _putOut;
-    private long _flushed;
-    private long _lastMet;
+    private readonly HashSet<NodeId> _peersInOtherCluster = [];
+    private long _writesIssued;
+    private long _writesFlushed;
+    private long _lastPeerStartWrite;
 
     public KnownPeers All => knownPeers;
 
-    /// <summary>A peer is met at another start than before; the event is for the journal.</summary>
+    /// <summary>Records a new start of a peer, and returns the event to write to the journal.</summary>
     public JournalEvent.PeerStarted Meet(NodeId name, in MemberIdentity identity)
     {
         var started = new JournalEvent.PeerStarted(name, identity.MemberId, identity.DataId, identity.Boot);
         knownPeers.Apply(started);
         _unwritten.Add(identity.MemberId);
-        _lastMet = _putOut + 1;
+        _lastPeerStartWrite = _writesIssued + 1;
         return started;
     }
 
-    /// <summary>Whether that a member has started still waits for the disk.</summary>
+    /// <summary>Whether this peer's latest start is not yet on disk.</summary>
     public bool IsUnwritten(ulong memberId) => _unwritten.Count > 0 && _unwritten.Contains(memberId);
 
-    /// <summary>A step has put something out for the journal.</summary>
-    public void PutOut() => _putOut++;
+    /// <summary>Records that a step has issued a journal write.</summary>
+    public void PutOut() => _writesIssued++;
 
-    /// <summary>The oldest of what was put out is on disk.</summary>
+    /// <summary>Records that the oldest pending journal write is on disk.</summary>
     public void Flushed()
     {
-        if (++_flushed >= _lastMet)
+        if (++_writesFlushed >= _lastPeerStartWrite)
         {
             _unwritten.Clear();
         }
     }
 
-    /// <summary>A member calls this one's cluster another. True where so many do that the others are no quorum: then it is this member that is in the wrong place.</summary>
+    /// <summary>
+    /// Records that a peer reports a different cluster ID. Returns true if the members that have not done so are no longer a quorum, which
+    /// means that this member is the one in the wrong cluster.
+    /// </summary>
     public bool IsStrangerTo(NodeId peer, Configuration configuration)
     {
-        _strangers.Add(peer);
-        return !configuration.IsQuorum(node => !_strangers.Contains(node));
+        _peersInOtherCluster.Add(peer);
+        return !configuration.IsQuorum(node => !_peersInOtherCluster.Contains(node));
     }
 
-    /// <summary>A member of this one's own cluster was heard.</summary>
+    /// <summary>Records a message from a member of the same cluster.</summary>
     public void Heard(NodeId peer)
     {
-        if (_strangers.Count > 0)
+        if (_peersInOtherCluster.Count > 0)
         {
-            _strangers.Remove(peer);
+            _peersInOtherCluster.Remove(peer);
         }
     }
 }

@@ -1,40 +1,47 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// What a member has persisted: the fold over its journal. Recovery applies every event to an empty one. Where the journal's first events were deleted after
-/// a compaction the fold begins in the middle, and is whole again with the <see cref="JournalEvent.Compacted"/> that allowed it.
+/// A member's persistent state: the fold over its journal. Recovery applies every event to an empty instance. If the journal's first events
+/// were deleted after a compaction, the fold starts in the middle. It is complete again once it reaches the
+/// <see cref="JournalEvent.Compacted"/> event that allowed the deletion.
 /// </summary>
 public sealed class PersistedState
 {
-    /// <summary>Whether it holds more than that the member was started: it has founded a cluster, or has been admitted to one.</summary>
+    /// <summary>
+    /// Whether the journal holds more than the member's starts, meaning that the member has bootstrapped or joined a cluster.
+    /// </summary>
     public bool IsBegun { get; private set; }
 
     /// <summary>The member's term and vote.</summary>
     public HardState HardState { get; private set; } = HardState.Initial;
 
-    /// <summary>The member's id in the configuration, where it was added; null for a founder.</summary>
+    /// <summary>The member's ID in the configuration if it joined an existing cluster; null for an initial member.</summary>
     public ulong? MemberId { get; private set; }
 
-    /// <summary>Who the members were when it was added: where to find them until the log says so; nobody, for a founder.</summary>
+    /// <summary>
+    /// The configuration at the time this member joined, used to find the other members until the log names them. Empty for an initial
+    /// member.
+    /// </summary>
     public Configuration Known { get; private set; } = Configuration.None;
 
-    /// <summary>Who the member is, and whom of the others it has met.</summary>
+    /// <summary>This member's identity and the peer starts that it has seen.</summary>
     public KnownPeers KnownPeers { get; } = new();
 
     /// <summary>The member's log.</summary>
     public RaftLog Log { get; } = new();
 
     /// <summary>
-    /// An entry that the member has applied, known from outside the journal. It helps to elect nobody who lacks that, itself included.
-    /// While disks keep what they flush, such a candidate cannot win anyway (§5.4.1); so this only matters if a journal has lost its end.
+    /// An entry that the member has applied, known from outside the journal. The member votes for no candidate whose log lacks this entry,
+    /// not even for itself. As long as disks keep flushed data, such a candidate cannot win anyway (§5.4.1), so this matters only if a
+    /// journal has lost its end.
     /// </summary>
     public EntryId Applied { get; set; }
 
-    /// <summary>The member's id in the configuration.</summary>
+    /// <summary>The member's ID in the configuration.</summary>
     public ulong IdOf(NodeId self) => MemberId ?? MemberInfo.FounderId(self);
 
-    /// <summary>Takes the journal's next event.</summary>
-    /// <exception cref="InvariantViolation">The event cannot follow what was applied: the journal is damaged.</exception>
+    /// <summary>Applies the journal's next event.</summary>
+    /// <exception cref="InvariantViolation">The event cannot follow the events already applied: the journal is damaged.</exception>
     public void Apply(JournalEvent journalEvent)
     {
         IsBegun |= journalEvent is not JournalEvent.Started;
@@ -71,8 +78,8 @@ public sealed class PersistedState
     }
 
     /// <summary>
-    /// The snapshot with which the state machine begins: of those on disk whose files are whole the newest whose last entry the log holds. A later one is of entries
-    /// that a crash took away, or was received and not installed.
+    /// Picks the snapshot that the state machine starts from: the newest intact snapshot on disk whose last entry is in the log. Any later
+    /// snapshot either covers entries that were lost in a crash, or was received but not installed.
     /// </summary>
     public SnapshotInfo? Newest(IEnumerable<SnapshotInfo> whole) =>
         whole.Where(snapshot => Log.Holds(snapshot.Last)).MaxBy(snapshot => snapshot.Last.Index);

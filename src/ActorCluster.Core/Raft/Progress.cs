@@ -1,17 +1,17 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// What a leader knows of one member's log. It either probes, asking where the logs part with empty requests, one at a time;
-/// or it replicates, sending on without waiting for answers, up to a bound; or it sends a snapshot, because the leader's log does not hold any more what comes next
-/// (§7). Match is below Next, always.
+/// A leader's view of one member's log. The leader is in one of three modes. Probing: it sends empty requests, one at a time, to find where
+/// the logs diverge. Replicating: it sends entries without waiting for replies, up to a limit. Sending a snapshot: its log no longer holds
+/// the entries that the member needs next (§7). Match is always less than Next.
 /// </summary>
-/// <param name="peer">Who it is.</param>
-/// <param name="next">Where the leader's own log began when it took office.</param>
-/// <param name="sinceRound">Answers to earlier rounds of the leader are of an earlier member of that name.</param>
-/// <param name="options">The measures.</param>
+/// <param name="peer">The member.</param>
+/// <param name="next">The index of the leader's first entry in its term.</param>
+/// <param name="sinceRound">Replies to rounds before this one come from an earlier member with the same name.</param>
+/// <param name="options">The Raft options.</param>
 internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, RaftOptions options)
 {
-    private readonly LogIndex _first = next;
+    private readonly LogIndex _termStart = next;
     private readonly Queue<(LogIndex Last, long Bytes)> _inflight = new(options.MaxInflightAppends);
     private LogIndex? _lastSnapshot;
     private long _inflightBytes;
@@ -21,56 +21,64 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
 
     public long SinceRound => sinceRound;
 
-    /// <summary>What its answers say of time.</summary>
+    /// <summary>The timestamps from the member's replies.</summary>
     public PeerStamps Stamps { get; } = new();
 
-    /// <summary>The member has persisted everything through it, as it stands in the leader's log.</summary>
+    /// <summary>The highest index through which the member's persisted log is known to match the leader's.</summary>
     public LogIndex Match { get; private set; }
 
-    /// <summary>The same, but nothing of a member that has lost what it acknowledged.</summary>
+    /// <summary>
+    /// The match index that counts towards commit: <see cref="Match"/>, or zero if the member has lost acknowledged entries.
+    /// </summary>
     public LogIndex Counted => HasLost ? LogIndex.Zero : Match;
 
-    /// <summary>What the member had acknowledged at earlier starts of its.</summary>
+    /// <summary>The highest index that the member acknowledged before its latest restart.</summary>
     public LogIndex Promised { get; private set; }
 
-    /// <summary>Whether the member lacks what it had acknowledged.</summary>
+    /// <summary>Whether the member has lost entries that it acknowledged.</summary>
     public bool HasLost { get; set; }
 
-    /// <summary>The next entry to send. While replicating it runs ahead of what is acknowledged.</summary>
+    /// <summary>The index of the next entry to send. While replicating, it runs ahead of the acknowledged entries.</summary>
     public LogIndex Next { get; private set; } = next;
 
     public bool IsProbing { get; private set; }
 
-    /// <summary>The snapshot that the member is sent; null where it needs none.</summary>
+    /// <summary>The snapshot transfer to this member; null if the member needs no snapshot.</summary>
     public SnapshotTransfer? Transfer { get; private set; }
 
     public bool IsReplicating => !IsProbing && Transfer is null;
 
-    /// <summary>Ticks since the member was last heard.</summary>
+    /// <summary>Ticks since the member's last reply.</summary>
     public int SilentTicks { get; private set; }
 
-    /// <summary>Ticks since anything was last sent to it.</summary>
+    /// <summary>Ticks since the last append request to the member.</summary>
     public int UnsentTicks { get; private set; }
 
-    /// <summary>The commit index that it was last told.</summary>
+    /// <summary>The commit index last sent to the member.</summary>
     public LogIndex CommitTold { get; private set; }
 
-    /// <summary>It was not heard for so long that it gets nothing but heartbeats, whatever there is to say: nobody knows how much of that waits in some buffer.</summary>
+    /// <summary>
+    /// Whether the member has not replied for the minimum election timeout. A silent member gets only heartbeats, because the leader cannot
+    /// know how many earlier messages are still waiting in a buffer.
+    /// </summary>
     public bool IsSilent => SilentTicks >= options.MinElectionTimeoutTicks;
 
-    public bool MaySendEntries => IsReplicating && _inflight.Count < options.MaxInflightAppends && _inflightBytes < options.MaxInflightBytes;
+    public bool MaySendEntries =>
+        IsReplicating && _inflight.Count < options.MaxInflightAppends && _inflightBytes < options.MaxInflightBytes;
 
-    /// <summary>Whether nothing with entries is on its way or about to be, so that nothing that is would tell the next commit index.</summary>
+    /// <summary>
+    /// Whether no entries are in flight or about to be sent. If so, no such request will carry the next commit index to the member.
+    /// </summary>
     public bool IsIdle => _inflight.Count == 0 && Transfer is null && !IsHeldBack;
 
-    /// <summary>Of what the others have committed it has been sent as much in this tick as it may be.</summary>
+    /// <summary>Whether the member has used up this tick's catch-up allowance for entries that are already committed.</summary>
     public bool IsHeldBack { get; private set; }
 
-    /// <summary>A tick begins.</summary>
-    /// <param name="bytes">What the member may be sent in it of what the others have committed.</param>
+    /// <summary>Starts a new tick.</summary>
+    /// <param name="bytes">The catch-up allowance: how many bytes of committed data the member may be sent in this tick.</param>
     public void Tick(long bytes)
     {
-        // What was too much in the last tick is taken from this one.
+        // Bytes sent beyond the last tick's allowance are deducted from this tick's.
         _allowance = bytes == long.MaxValue ? bytes : Math.Min(_allowance, 0) + bytes;
         IsHeldBack = false;
         SilentTicks++;
@@ -78,7 +86,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         Transfer?.Tick();
     }
 
-    /// <summary>When it is to be sent a word, probed, or counted as silent, whichever is first.</summary>
+    /// <summary>Ticks until the leader must send the member a message, probe it, or count it as silent, whichever comes first.</summary>
     public int TicksUntilDue()
     {
         var due = options.HeartbeatTicks - UnsentTicks;
@@ -100,7 +108,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         return SilentTicks <= options.MaxElectionTimeoutTicks ? Math.Min(due, options.MaxElectionTimeoutTicks + 1 - SilentTicks) : due;
     }
 
-    /// <summary>Whether the member was heard at all in the leader's term.</summary>
+    /// <summary>Whether the member has replied at all in the leader's term.</summary>
     public bool HasBeenHeard { get; private set; }
 
     public void Heard()
@@ -109,10 +117,14 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         HasBeenHeard = true;
     }
 
-    /// <summary>The member has started again: whatever it says from now on it says with what it has acknowledged.</summary>
+    /// <summary>
+    /// Records that the member has restarted. Its later replies must be consistent with the entries that it has acknowledged so far.
+    /// </summary>
     public void Restarted() => Promised = Match;
 
-    /// <summary>How much of what the others have committed may go now. Where it is less than <paramref name="most"/>, it is all for this tick.</summary>
+    /// <summary>
+    /// How many bytes of committed data may be sent now. A result below <paramref name="most"/> is the rest of this tick's allowance.
+    /// </summary>
     public int BytesAllowed(int most)
     {
         if (IsHeldBack)
@@ -124,10 +136,10 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         return (int)Math.Clamp(_allowance, 0, most);
     }
 
-    /// <summary>A piece of a snapshot has gone out.</summary>
+    /// <summary>Records that a snapshot chunk was sent.</summary>
     public void Sent(SnapshotChunk chunk) => _allowance -= chunk.Length;
 
-    /// <summary>A request has gone out.</summary>
+    /// <summary>Records that an append request was sent.</summary>
     public void Sent(AppendRequest request)
     {
         UnsentTicks = 0;
@@ -156,22 +168,25 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         _inflightBytes += bytes;
     }
 
-    /// <summary>From now on the member is sent this snapshot.</summary>
+    /// <summary>Starts sending this snapshot to the member.</summary>
     public SnapshotTransfer Begin(SnapshotInfo snapshot)
     {
-        ForgetInflight();
+        ClearInflight();
         IsProbing = false;
         _lastSnapshot = snapshot.Last.Index;
         return Transfer = new SnapshotTransfer(snapshot);
     }
 
     /// <summary>
-    /// A member that was sent a snapshot needs the entries after this one, or it would need the next snapshot too. Null if it has
-    /// caught up, or is silent.
+    /// The index after which the leader should keep its entries for a member that was sent a snapshot. Without those entries the member
+    /// would need the next snapshot too. Null if the member has caught up or is silent.
     /// </summary>
     public LogIndex? NeedsAfter => IsSilent || _lastSnapshot is not { } sent ? null : Match > sent ? Match : sent;
 
-    /// <summary>The member is said to have stored that snapshot: the probe goes on after it. True where that is the one that it is sent.</summary>
+    /// <summary>
+    /// Handles a reply that reports the snapshot as stored. If it is the snapshot being sent, probing resumes after its last entry and the
+    /// result is true.
+    /// </summary>
     public bool SaysItStored(SnapshotId snapshot)
     {
         if (Transfer is not { } transfer || transfer.Snapshot.Id != snapshot)
@@ -185,13 +200,15 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         return true;
     }
 
-    /// <summary>Whether a piece of the snapshot should go now. Nothing goes to a member that is silent: the next answer to a heartbeat tells that it is back.</summary>
+    /// <summary>
+    /// Whether a snapshot chunk should be sent now. A silent member gets no chunks until its reply to a heartbeat shows that it is back.
+    /// </summary>
     public bool IsChunkDue => !IsSilent && Transfer is { } transfer && transfer.IsDue(options);
 
-    /// <summary>The member holds everything through <paramref name="match"/>.</summary>
+    /// <summary>Records that the member holds all entries through <paramref name="match"/>.</summary>
     /// <param name="match">An index of the leader's log.</param>
-    /// <param name="logBase">The leader's log holds what comes after it: a member that has that needs no snapshot any more.</param>
-    /// <param name="commit">A member that has this has caught up.</param>
+    /// <param name="logBase">The base of the leader's log. A member that has reached it no longer needs a snapshot.</param>
+    /// <param name="commit">The leader's commit index. A member that has reached it has caught up.</param>
     public void Accepted(LogIndex match, LogIndex logBase, LogIndex commit)
     {
         if (match > Match)
@@ -230,9 +247,10 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     }
 
     /// <summary>
-    /// The member does not hold the entry before what was sent. True where that is news and the probe should go on from a lower place.
-    /// For example (§5.3): the leader's terms are 1 1 4 4, the member's 1 1 2 2 2. The probe 4@4 is refused with term 2 from index 3;
-    /// the leader's last entry of term 2 or lower is 2, so it asks about that next and skips all of term 2 in one step.
+    /// Handles a rejection: the member lacks the entry that precedes the sent ones. Returns true if the rejection is new information and
+    /// probing should continue from a lower index. For example (§5.3): the leader's terms are 1 1 4 4, the member's 1 1 2 2 2. The member
+    /// rejects the probe 4@4 with conflict term 2, starting at index 3. The leader's last entry of term 2 or lower is at index 2, so it
+    /// probes that entry next and skips all of term 2 in one step.
     /// </summary>
     public bool Rejected(AppendReply reply, RaftLog log)
     {
@@ -244,10 +262,10 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         var hint = reply.ConflictIndex;
         if (reply.ConflictTerm != Term.Zero)
         {
-            // Past the leader's last entry of that term or a lower one nothing of the member's can match; and where the leader
-            // has no entry of that term at all, none of the member's of that term can.
-            var border = log.LastAtOrBelow(reply.ConflictTerm).Next;
-            hint = log.TermAt(border.Previous) == reply.ConflictTerm ? border : Min(border, hint);
+            // No entry of the member can match beyond the leader's last entry of the conflict term or a lower term. If the leader has no
+            // entry of the conflict term at all, none of the member's entries of that term can match either.
+            var boundary = log.LastAtOrBelow(reply.ConflictTerm).Next;
+            hint = log.TermAt(boundary.Previous) == reply.ConflictTerm ? boundary : Min(boundary, hint);
         }
 
         Probe();
@@ -260,15 +278,15 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         return true;
     }
 
-    /// <summary>What is on its way may be lost: ask again where the logs part.</summary>
+    /// <summary>Returns to probing for the point where the logs diverge, because the requests in flight may be lost.</summary>
     public void Probe()
     {
         IsProbing = true;
-        ForgetInflight();
-        Next = Match == LogIndex.Zero ? Min(Next, _first) : Match.Next;
+        ClearInflight();
+        Next = Match == LogIndex.Zero ? Min(Next, _termStart) : Match.Next;
     }
 
-    private void ForgetInflight()
+    private void ClearInflight()
     {
         _inflight.Clear();
         _inflightBytes = 0;

@@ -1,24 +1,29 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>The way into the rules.</summary>
+/// <summary>The entry point to the Raft rules.</summary>
 public static class Raft
 {
-    /// <summary>The role with which a member begins, or begins again: a follower that knows no leader.</summary>
+    /// <summary>Creates a member's first role after a start or restart: a follower that knows no leader.</summary>
     /// <param name="self">The member.</param>
-    /// <param name="recovered">The fold over its journal; the rules take it over, nobody else may change it afterwards.</param>
-    /// <param name="newest">
-    /// The newest snapshot on its disk whose file is whole and whose last entry its log holds, if any: its state machine begins with that one, and what it holds is
-    /// committed.
+    /// <param name="recovered">
+    /// The fold over the member's journal. The rules take ownership of it; the caller must not change it afterwards.
     /// </param>
-    /// <param name="options">The measures.</param>
-    /// <param name="seed">Draws the election time-outs; different for every member.</param>
-    /// <param name="isNew">The cluster was founded just now: everybody is there and nobody leads, so that the first election need not wait for long.</param>
+    /// <param name="newest">
+    /// The newest intact snapshot on the member's disk whose last entry is in its log, if any. The state machine starts from this snapshot,
+    /// and the entries that it covers are committed.
+    /// </param>
+    /// <param name="options">The Raft options.</param>
+    /// <param name="seed">The seed for the randomized election timeouts; different for every member.</param>
+    /// <param name="isNew">
+    /// Whether the cluster was just bootstrapped. All members are then present and none leads, so the first election can start early.
+    /// </param>
     /// <exception cref="ArgumentException">The options contradict each other.</exception>
     /// <exception cref="InvariantViolation">
-    /// The journal begins in the middle and nothing in it says what stood before; or no snapshot holds what its log lacks; or the log does not hold what the snapshot
-    /// says.
+    /// The journal starts in the middle and no event describes the missing part; or no snapshot covers the entries before the log's start;
+    /// or the log does not hold the snapshot's last entry.
     /// </exception>
-    public static Role Start(NodeId self, PersistedState recovered, SnapshotInfo? newest, RaftOptions options, ulong seed, bool isNew = false)
+    public static Role Start(
+        NodeId self, PersistedState recovered, SnapshotInfo? newest, RaftOptions options, ulong seed, bool isNew = false)
     {
         var errors = options.Errors().ToList();
         if (errors.Count > 0)
@@ -34,7 +39,8 @@ public static class Raft
 
         if (newest is null ? log.Base != EntryId.Zero : !log.Holds(newest.Last))
         {
-            throw new InvariantViolation(12, $"the log begins after {log.Base}, and with {newest?.ToString() ?? "no snapshot"}", recovered.ToString());
+            throw new InvariantViolation(
+                12, $"the log begins after {log.Base}, and with {newest?.ToString() ?? "no snapshot"}", recovered.ToString());
         }
 
         return new Follower(new Member(self, recovered, newest, options, seed), leader: null, isNew);

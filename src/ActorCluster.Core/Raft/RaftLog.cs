@@ -3,46 +3,52 @@ using static ActorCluster.Core.Raft.JournalEvent;
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// The replicated log in memory: the fold over <see cref="EntriesAppended"/>, <see cref="Compacted"/> and <see cref="SnapshotInstalled"/>. Positions are counted
-/// from 1; position 0 is <see cref="EntryId.Zero"/>. It begins after its <see cref="Base"/>: of what is at and below it only the base's name is known.
-/// Not safe for use by several threads at once; the entries in it are immutable and may be shared.
+/// The replicated log in memory: the fold over <see cref="EntriesAppended"/>, <see cref="Compacted"/> and <see cref="SnapshotInstalled"/>.
+/// Indexes start at 1; index 0 is <see cref="EntryId.Zero"/>. The log starts after its <see cref="Base"/>. Of the entries at and below the
+/// base, only the base's term and index are known. The log is not thread-safe; its entries are immutable and may be shared.
 /// </summary>
 public sealed class RaftLog
 {
     private readonly List<Entry> _entries = [];
     private readonly List<(LogIndex Index, Configuration Configuration)> _configurations = [];
-    private Configuration _atBase = Configuration.None;
+    private Configuration _baseConfiguration = Configuration.None;
     private bool _isEndUnknown;
 
-    /// <summary>The last entry that was compacted away (§7); <see cref="EntryId.Zero"/> where nothing was. Everything through it is committed.</summary>
+    /// <summary>
+    /// The last entry removed by compaction (§7); <see cref="EntryId.Zero"/> if there is none. All entries through it are committed.
+    /// </summary>
     public EntryId Base { get; private set; } = EntryId.Zero;
 
-    /// <summary>The index after the base: the first entry's, where there is one.</summary>
+    /// <summary>The index after the base. This is the first entry's index, if the log has entries.</summary>
     public LogIndex First => Base.Index.Next;
 
-    /// <summary>The last entry; the base where there is none.</summary>
+    /// <summary>The last entry, or the base if the log has no entries.</summary>
     public EntryId Last => _entries.Count == 0 ? Base : _entries[^1].Id;
 
-    /// <summary>What the last configuration entry says, committed or not (§6).</summary>
-    public Configuration Configuration => _configurations.Count == 0 ? _atBase : _configurations[^1].Configuration;
+    /// <summary>The latest configuration in the log, committed or not (§6).</summary>
+    public Configuration Configuration => _configurations.Count == 0 ? _baseConfiguration : _configurations[^1].Configuration;
 
     /// <summary>
-    /// Whether the fold knows what the log begins with. False where it began in the middle of a journal and has not yet come to the event that says what stood before.
+    /// Whether the start of the log is known. False if the fold started in the middle of a journal and has not yet reached the event that
+    /// describes the missing part.
     /// </summary>
     public bool IsFounded { get; private set; } = true;
 
-    /// <summary>Where <see cref="Configuration"/> stands; the base, where it is not known more exactly.</summary>
+    /// <summary>The index of <see cref="Configuration"/>, or the base's index if its entry is no longer in the log.</summary>
     public LogIndex ConfigurationIndex => _configurations.Count == 0 ? Base.Index : _configurations[^1].Index;
 
-    /// <summary>What the configuration before the last one says.</summary>
+    /// <summary>The configuration before the latest one.</summary>
     public Configuration ConfigurationBefore => _configurations.Count switch
     {
         0 => Configuration.None,
-        1 => _atBase,
+        1 => _baseConfiguration,
         _ => _configurations[^2].Configuration,
     };
 
-    /// <summary>The configuration that holds after the entry at a position at or above the base, and where it stands; the base, where that is not known more exactly.</summary>
+    /// <summary>
+    /// The configuration in effect at an index at or above the base, and the index of its entry. If that entry is no longer in the log, the
+    /// base's index is returned.
+    /// </summary>
     public (LogIndex Index, Configuration Configuration) ConfigurationEntryAt(LogIndex index)
     {
         for (var i = _configurations.Count - 1; i >= 0; i--)
@@ -53,10 +59,10 @@ public sealed class RaftLog
             }
         }
 
-        return (Base.Index, _atBase);
+        return (Base.Index, _baseConfiguration);
     }
 
-    /// <summary>Where the last configuration stands that has the member; null where none here has.</summary>
+    /// <summary>The index of the last configuration that contains the member; null if no known configuration does.</summary>
     public LogIndex? LastConfigurationWith(NodeId name, ulong id)
     {
         for (var i = _configurations.Count - 1; i >= 0; i--)
@@ -67,26 +73,29 @@ public sealed class RaftLog
             }
         }
 
-        return _atBase.Find(name)?.Id == id ? Base.Index : null;
+        return _baseConfiguration.Find(name)?.Id == id ? Base.Index : null;
     }
 
-    /// <exception cref="ArgumentOutOfRangeException">No entry stands there, or none any more.</exception>
-    public Entry this[LogIndex index] => _entries[Slot(index)];
+    /// <exception cref="ArgumentOutOfRangeException">The index is past the log's end, or its entry was compacted.</exception>
+    public Entry this[LogIndex index] => _entries[ListIndexOf(index)];
 
-    /// <summary>The term at a position that is the base or holds an entry.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The position is past the end or below the base.</exception>
+    /// <summary>The term at an index, which must be the base's or an entry's.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The index is past the log's end or below the base.</exception>
     public Term TermAt(LogIndex index) => index == Base.Index ? Base.Term : this[index].Term;
 
-    /// <summary>The name of the entry at a position that is the base or holds one.</summary>
+    /// <summary>The entry ID at an index, which must be the base's or an entry's.</summary>
     public EntryId IdAt(LogIndex index) => new(TermAt(index), index);
 
-    /// <summary>Whether that very entry is here, or is the base. Of what is below the base nobody can say: false.</summary>
+    /// <summary>
+    /// Whether the log holds an entry with this index and term, or has it as its base. False below the base, because those terms are
+    /// unknown.
+    /// </summary>
     public bool Holds(EntryId id) => id.Index <= Last.Index && id.Index >= Base.Index && TermAt(id.Index) == id.Term;
 
-    /// <summary>The configuration that holds after the entry at a position at or above the base.</summary>
+    /// <summary>The configuration in effect at an index at or above the base.</summary>
     public Configuration ConfigurationAt(LogIndex index) => ConfigurationEntryAt(index).Configuration;
 
-    /// <summary>The entries from <paramref name="from"/> through <paramref name="through"/>, both included and both present.</summary>
+    /// <summary>The entries from <paramref name="from"/> through <paramref name="through"/>, inclusive. Both must be in the log.</summary>
     public IReadOnlyList<Entry> Slice(LogIndex from, LogIndex through)
     {
         if (through < from)
@@ -95,16 +104,17 @@ public sealed class RaftLog
         }
 
         var slice = new Entry[through - from + 1];
-        _entries.CopyTo(Slot(from), slice, 0, slice.Length);
+        _entries.CopyTo(ListIndexOf(from), slice, 0, slice.Length);
         return slice;
     }
 
     /// <summary>
-    /// The entries that follow <paramref name="previous"/>, as many as <paramref name="maxBytes"/> of payload allow but at least one where one is there.
+    /// The entries after <paramref name="previous"/> that fit into <paramref name="maxBytes"/>. If any entry follows, at least one is
+    /// returned.
     /// </summary>
-    /// <param name="previous">What comes before them.</param>
-    /// <param name="maxBytes">So many bytes…</param>
-    /// <param name="bytesOfEntry">…of which each entry takes so many beside its payload.</param>
+    /// <param name="previous">The index before the first entry to return.</param>
+    /// <param name="maxBytes">The size limit in bytes.</param>
+    /// <param name="bytesOfEntry">The overhead in bytes that each entry counts in addition to its payload.</param>
     public IReadOnlyList<Entry> EntriesAfter(LogIndex previous, int maxBytes, int bytesOfEntry = 0)
     {
         var through = previous;
@@ -123,17 +133,20 @@ public sealed class RaftLog
         return Slice(previous.Next, through);
     }
 
-    /// <summary>The first index above the base whose term is the term at <paramref name="index"/>; the one after the base where that is the base's own term.</summary>
+    /// <summary>
+    /// The first index above the base that has the same term as <paramref name="index"/>. If that is the base's term, the result is the
+    /// index after the base.
+    /// </summary>
     public LogIndex FirstOfTermAt(LogIndex index)
     {
         var term = TermAt(index);
         return LastAtOrBelow(new Term(term.Value - 1)).Next;
     }
 
-    /// <summary>The last index whose term is <paramref name="term"/> or lower; the base's where all terms above it are higher.</summary>
+    /// <summary>The last index whose term is <paramref name="term"/> or lower; the base's index if all entries have higher terms.</summary>
     public LogIndex LastAtOrBelow(Term term)
     {
-        // Terms never go back, so that the border can be found by halving.
+        // Terms never decrease, so binary search finds the boundary.
         var (low, high) = (Base.Index.Value, Last.Index.Value);
         while (low < high)
         {
@@ -151,7 +164,7 @@ public sealed class RaftLog
         return new LogIndex(low);
     }
 
-    /// <summary>Where the log's tail begins: the index before as many of the last entries as the measures let stay.</summary>
+    /// <summary>The index just before the log's tail. The tail is as many of the last entries as the compaction options keep.</summary>
     public LogIndex TailBegin(CompactionOptions measures)
     {
         var begin = Last.Index;
@@ -170,7 +183,7 @@ public sealed class RaftLog
         return begin;
     }
 
-    /// <summary>Whether the payloads of what follows an index are no more than so many bytes.</summary>
+    /// <summary>Whether the payloads of the entries after an index total at most <paramref name="maxBytes"/>.</summary>
     public bool IsWithin(LogIndex after, long maxBytes)
     {
         long bytes = 0;
@@ -182,8 +195,8 @@ public sealed class RaftLog
         return bytes <= maxBytes;
     }
 
-    /// <summary>Takes the entries after the event's previous one, in the place of whatever stood there.</summary>
-    /// <exception cref="InvariantViolation">The event does not fit this log, has a gap, or its terms go back.</exception>
+    /// <summary>Appends the event's entries after its previous entry, replacing any entries that followed it.</summary>
+    /// <exception cref="InvariantViolation">The event does not fit this log, has a gap, or has decreasing terms.</exception>
     public void Apply(EntriesAppended appended)
     {
         if (!Holds(appended.Previous))
@@ -211,9 +224,9 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Takes entries as <see cref="Apply"/> does, in a fold that may have begun in the middle of a journal. What stood before is not known there: the
-    /// fold goes on from what the event says, and a later event may say that it goes on from further back. What is needed in the end stands above the base of a
-    /// <see cref="Compacted"/> that is still to come.
+    /// Appends entries like <see cref="Apply"/>, in a fold that may have started in the middle of a journal. Such a fold does not know the
+    /// earlier entries, so it takes the event's previous entry as its base; a later event may move the base further back. All entries that
+    /// are needed in the end lie above the base of a <see cref="Compacted"/> event that comes later.
     /// </summary>
     public void Recover(EntriesAppended appended)
     {
@@ -230,15 +243,15 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Forgets what is at and below the event's base. In a fold that has seen no entries yet nobody can say how far the log reached then: a later event may go on
-    /// from above.
+    /// Discards the entries at and below the event's base. A fold that has seen no entries yet cannot know where the log ended at that
+    /// time, so a later event may continue from a higher index.
     /// </summary>
-    /// <exception cref="InvariantViolation">That entry is not here.</exception>
+    /// <exception cref="InvariantViolation">The event's base is not in the log.</exception>
     public void Compact(Compacted compacted)
     {
         if (!Holds(compacted.Base))
         {
-            // A fold in the middle stands above it already: a later one says what it needs.
+            // A fold that started in the middle is already past this base. A later event will supply the log's start.
             if (!IsFounded && compacted.Base.Index < Base.Index)
             {
                 return;
@@ -254,10 +267,13 @@ public sealed class RaftLog
         }
 
         _entries.RemoveRange(0, (int)(compacted.Base.Index - Base.Index));
-        Found(compacted.Base, compacted.At);
+        SetBase(compacted.Base, compacted.At);
     }
 
-    /// <summary>Lets a snapshot stand in the place of everything through its last entry, and of what follows unless that very entry is here.</summary>
+    /// <summary>
+    /// Replaces all entries through the snapshot's last entry with the snapshot. Later entries are kept only if the log holds that last
+    /// entry.
+    /// </summary>
     public void Install(SnapshotInstalled installed)
     {
         var last = installed.Snapshot.Last;
@@ -274,20 +290,20 @@ public sealed class RaftLog
             _entries.Clear();
         }
 
-        Found(last, installed.At);
+        SetBase(last, installed.At);
         _isEndUnknown = false;
-        _configurations.RemoveAll(one => one.Index > Last.Index);
+        _configurations.RemoveAll(item => item.Index > Last.Index);
     }
 
     public override string ToString() =>
         Base == EntryId.Zero ? $"log through {Last}, voters {Configuration}" : $"log after {Base} through {Last}, voters {Configuration}";
 
-    private void Found(EntryId newBase, Configuration at)
+    private void SetBase(EntryId newBase, Configuration configuration)
     {
         Base = newBase;
-        _atBase = at;
+        _baseConfiguration = configuration;
         IsFounded = true;
-        _configurations.RemoveAll(one => one.Index <= newBase.Index);
+        _configurations.RemoveAll(item => item.Index <= newBase.Index);
     }
 
     private void RemoveAfter(LogIndex previous)
@@ -299,10 +315,10 @@ public sealed class RaftLog
         }
 
         _entries.RemoveRange(keep, _entries.Count - keep);
-        _configurations.RemoveAll(one => one.Index > previous);
+        _configurations.RemoveAll(item => item.Index > previous);
     }
 
-    private int Slot(LogIndex index) => checked((int)(index - Base.Index - 1));
+    private int ListIndexOf(LogIndex index) => checked((int)(index - Base.Index - 1));
 
-    private InvariantViolation Broken(string what) => new(8, what, ToString());
+    private InvariantViolation Broken(string problem) => new(8, problem, ToString());
 }

@@ -1,22 +1,33 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>The rules' measures. Time is counted in ticks; the shell says how long one lasts.</summary>
+/// <summary>Timeouts and limits of the Raft rules. Time is counted in ticks; the shell sets the length of a tick.</summary>
 /// <param name="MinElectionTimeoutTicks">
-/// A follower stands for election after a silence of at least this many ticks. Also how long a member that heard its leader refuses to elect another.
+/// The minimum election timeout: a follower starts an election after at least this many ticks without a leader's message. A member also
+/// refuses to vote for another candidate for this long after it hears from its leader.
 /// </param>
-/// <param name="MaxElectionTimeoutTicks">…and of at most this many; a leader that hears no quorum for so long steps down.</param>
-/// <param name="HeartbeatTicks">A leader is never silent for longer towards any member.</param>
-/// <param name="MaxAppendBytes">The payload bytes of one append request; a single larger entry still travels, alone.</param>
-/// <param name="MaxInflightAppends">Append requests with entries on their way to one member before the first of them is answered.</param>
-/// <param name="MaxInflightBytes">No further one goes to that member while their payloads are so many bytes.</param>
+/// <param name="MaxElectionTimeoutTicks">
+/// The maximum election timeout. A leader that does not hear from a quorum for this long steps down.
+/// </param>
+/// <param name="HeartbeatTicks">The longest time between two messages from a leader to any member.</param>
+/// <param name="MaxAppendBytes">
+/// The limit on payload bytes in one append request. A larger entry is still sent, in a request of its own.
+/// </param>
+/// <param name="MaxInflightAppends">The limit on unanswered append requests with entries, per member.</param>
+/// <param name="MaxInflightBytes">
+/// The leader sends a member no more entries while the payloads of its unanswered requests total this many bytes.
+/// </param>
 /// <param name="MaxUncommittedBytes">
-/// A leader takes no command with which the payloads that it has appended and not yet committed would be more bytes; one that would stand alone it always takes.
+/// A leader refuses a command that would raise the payloads it has appended but not yet committed above this many bytes. If there are no
+/// such payloads, it takes a command of any size.
 /// </param>
-/// <param name="MaxFlushStallTicks">A leader whose own disk has not ended a write for so long hands its part over: it appends nothing meanwhile.</param>
+/// <param name="MaxFlushStallTicks">
+/// A leader whose own disk has not finished a write for this many ticks transfers leadership. It appends nothing in the meantime.
+/// </param>
 /// <param name="CatchUpBytesPerTick">
-/// While clients write, a member that is behind what the others have committed is sent so many bytes of that in a tick, or twice what is committed in one, if that is more.
+/// While clients write, a lagging member is sent at most this many bytes of committed data per tick, or twice the bytes committed in a tick
+/// if that is more.
 /// </param>
-/// <param name="Compaction">How the log is shortened.</param>
+/// <param name="Compaction">The options for log compaction.</param>
 public sealed record RaftOptions(
     int MinElectionTimeoutTicks,
     int MaxElectionTimeoutTicks,
@@ -29,22 +40,24 @@ public sealed record RaftOptions(
     long CatchUpBytesPerTick,
     CompactionOptions Compaction)
 {
-    /// <summary>What may be concluded from clocks.</summary>
+    /// <summary>The lease length and the bound on clock drift.</summary>
     public TimeOptions Time { get; init; } = TimeOptions.None;
 
     /// <summary>
-    /// Who is to lead rather than others: the higher, the rather; a member that is not named has none, which is zero. A wish, and no rule of safety: members may even
-    /// differ in it.
+    /// Leader priorities. A member with a higher priority is preferred as leader; an unlisted member has priority zero. Safety does not
+    /// depend on priorities, so members may even have different values.
     /// </summary>
     public IReadOnlyDictionary<NodeId, int> Priorities { get; init; } = new Dictionary<NodeId, int>();
 
-    /// <summary>A leader waits so long for a member of higher priority to have kept up all the time before it hands its part to it.</summary>
+    /// <summary>
+    /// How long a member of higher priority must keep up without interruption before the leader transfers leadership to it.
+    /// </summary>
     internal int CalmTicks => 5 * MaxElectionTimeoutTicks;
 
     /// <summary>A member's priority.</summary>
     public int PriorityOf(NodeId member) => Priorities.GetValueOrDefault(member);
 
-    /// <summary>What is wrong with the values together, one sentence each; empty where nothing is.</summary>
+    /// <summary>Validates the options together. Returns one sentence per error, or nothing if they are valid.</summary>
     public IEnumerable<string> Errors()
     {
         if (HeartbeatTicks < 1)
@@ -104,12 +117,18 @@ public sealed record RaftOptions(
     }
 }
 
-/// <summary>The measures of log compaction (§7). Once there is a snapshot, the log keeps no more than its tail and what the snapshot does not hold.</summary>
-/// <param name="TailEntries">Entries at the log's end that stay for members that are a little behind, although a snapshot holds them…</param>
-/// <param name="TailBytes">…as long as their payloads are no more bytes than this.</param>
-/// <param name="HeldBytes">
-/// A leader that is sending a snapshot to a member which answers keeps what follows that snapshot until it is there, as long as the payloads are no more bytes than
-/// this: otherwise a busy leader would forget it meanwhile, and the member would need one snapshot after another and never catch up.
+/// <summary>
+/// The options for log compaction (§7). Once a snapshot exists, the log keeps only its tail and the entries that the snapshot does not
+/// cover.
+/// </summary>
+/// <param name="TailEntries">
+/// How many entries at the log's end are kept for slightly lagging members, even if a snapshot covers them.
 /// </param>
-/// <param name="MaxChunkBytes">One piece of a snapshot on its way to a member.</param>
+/// <param name="TailBytes">The limit on the payload bytes of that tail.</param>
+/// <param name="HeldBytes">
+/// While a leader sends a snapshot to a responsive member, it keeps the entries after that snapshot until the member has them, as long as
+/// their payloads total at most this many bytes. Otherwise a busy leader would compact them during the transfer, and the member would need
+/// one snapshot after another and never catch up.
+/// </param>
+/// <param name="MaxChunkBytes">The size limit of one snapshot chunk sent to a member.</param>
 public sealed record CompactionOptions(int TailEntries, long TailBytes, long HeldBytes, int MaxChunkBytes);

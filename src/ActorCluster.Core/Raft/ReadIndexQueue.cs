@@ -1,9 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// Linearizable reads without a write (thesis §6.4): the leader takes note of its commit index, then confirms that it still leads with one round to a
-/// majority. All reads that wait when a round begins share it; those that come while it is under way share the next one, because an answer
-/// that is already on its way proves nothing about the time after they came.
+/// Serves linearizable reads without a log write (thesis §6.4). The leader records its commit index, then confirms its leadership with one
+/// round of messages to a majority. All reads that are waiting when a round starts share that round. Reads that arrive during a round share
+/// the next one, because a reply that is already in flight proves nothing about the time after they arrived.
 /// </summary>
 internal sealed class ReadIndexQueue(NodeId self)
 {
@@ -11,15 +11,15 @@ internal sealed class ReadIndexQueue(NodeId self)
     private List<Waiting> _queued = [];
     private List<Waiting> _confirming = [];
 
-    /// <summary>A read that waits.</summary>
-    /// <param name="From">The member that asked; the leader itself for its own.</param>
-    /// <param name="ReadId">That member's name for it.</param>
+    /// <summary>A pending read.</summary>
+    /// <param name="From">The member that requested the read; the leader itself for its own reads.</param>
+    /// <param name="ReadId">That member's ID for the read.</param>
     public readonly record struct Waiting(NodeId From, long ReadId);
 
-    /// <summary>The number of the last round that began, or zero.</summary>
+    /// <summary>The number of the last round started, or zero.</summary>
     public long Round { get; private set; }
 
-    /// <summary>What the reads of the round under way may be answered from.</summary>
+    /// <summary>The read index of the current round.</summary>
     public LogIndex Index { get; private set; }
 
     public bool HasQueued => _queued.Count > 0;
@@ -28,7 +28,7 @@ internal sealed class ReadIndexQueue(NodeId self)
 
     public void Queue(NodeId from, long readId) => _queued.Add(new Waiting(from, readId));
 
-    /// <summary>Begins a round for all that are queued, at the leader's commit index.</summary>
+    /// <summary>Starts a round for all queued reads, at the leader's commit index.</summary>
     public void Begin(LogIndex commit)
     {
         (_queued, _confirming) = (_confirming, _queued);
@@ -39,7 +39,7 @@ internal sealed class ReadIndexQueue(NodeId self)
     }
 
     /// <summary>
-    /// The members have changed: the round under way begins again at the index it has, so that no answer of an earlier member counts.
+    /// Restarts the current round with the same read index after a membership change, so that replies from an earlier member do not count.
     /// </summary>
     public void Renew()
     {
@@ -48,7 +48,7 @@ internal sealed class ReadIndexQueue(NodeId self)
         _confirmedBy.Add(self);
     }
 
-    /// <summary>A member has answered something of that round, or of a later one, in the leader's term.</summary>
+    /// <summary>Records a member's reply in the leader's term. Only replies to the current round count.</summary>
     public void Confirm(NodeId by, long round)
     {
         if (round == Round)
@@ -59,7 +59,7 @@ internal sealed class ReadIndexQueue(NodeId self)
 
     public bool IsConfirmed(Configuration configuration) => IsUnderWay && configuration.IsQuorum(_confirmedBy);
 
-    /// <summary>Takes out the reads of the round under way.</summary>
+    /// <summary>Removes and returns the reads of the current round.</summary>
     public IReadOnlyList<Waiting> TakeConfirmed()
     {
         IReadOnlyList<Waiting> taken = [.. _confirming];
@@ -67,7 +67,7 @@ internal sealed class ReadIndexQueue(NodeId self)
         return taken;
     }
 
-    /// <summary>Takes out everything that waits.</summary>
+    /// <summary>Removes and returns all pending reads.</summary>
     public IReadOnlyList<Waiting> TakeAll()
     {
         IReadOnlyList<Waiting> taken = [.. _confirming, .. _queued];

@@ -1,6 +1,9 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>A seeded generator (splitmix64): the same seed gives the same numbers on every machine and in every version of the runtime.</summary>
+/// <summary>
+/// A seeded random number generator (splitmix64). The same seed gives the same numbers on every machine and in every version of the
+/// runtime.
+/// </summary>
 public sealed class Rng(ulong seed)
 {
     private ulong _state = seed;

@@ -1,20 +1,20 @@
 namespace ActorCluster.Core.Raft;
 
-/// <content>Looks at as whom a message was sent before it is heard (<see cref="KnownPeers"/>).</content>
+/// <content>Checks the sender's identity before a message is handled (<see cref="KnownPeers"/>).</content>
 public abstract partial class Role
 {
-    /// <summary>This member's data are not what they should be: it must stop. Null where nothing is known of that.</summary>
+    /// <summary>Why this member's data were refused; the member must then stop. Null if no refusal is known.</summary>
     public Refusal? Refused => Member.Refused;
 
-    /// <summary>As whom this member speaks; the default where its journal holds no start.</summary>
+    /// <summary>The identity that this member sends with its messages; the default if its journal holds no start.</summary>
     public MemberIdentity Identity => Member.Identity;
 
-    /// <summary>A peer is met at another start than before: what it said it had it has said at an earlier one.</summary>
+    /// <summary>Called when a peer is seen with a new start. Its acknowledgements so far belong to an earlier start.</summary>
     private protected virtual void Restarted(NodeId peer)
     {
     }
 
-    /// <summary>Tells a member that it is not heard.</summary>
+    /// <summary>Tells a member that its identity is refused.</summary>
     private protected void Refuse(NodeId from, RefusalReason reason, in MemberIdentity refused)
     {
         var known = Member.Identities.All.Known(refused.MemberId);
@@ -27,17 +27,17 @@ public abstract partial class Role
         Outputs.Send(from, new IdentityRefused(Term, reason, refused, expected));
     }
 
-    /// <summary>Whether the member that is being heard has shown an identity under which its vote would count.</summary>
+    /// <summary>Whether the sender of the current message has an identity under which its vote would count.</summary>
     private protected bool SpeakerCounts(NodeId from) =>
-        Member.Speaker.IsKnown && Has(Member.Configuration, from) && !Member.Identities.IsUnwritten(Member.Speaker.MemberId);
+        Member.Speaker.IsKnown && ContainsSender(Member.Configuration, from) && !Member.Identities.IsUnwritten(Member.Speaker.MemberId);
 
-    private Role Judge(Input.Received received)
+    private Role CheckIdentityAndReceive(Input.Received received)
     {
         var (from, message, identity) = received;
         switch (message)
         {
             case IdentityRefused refused:
-                return HearRefusal(from, refused);
+                return ReceiveRefusal(from, refused);
             case WhoAreYou:
                 SayHello(from);
                 return this;
@@ -80,14 +80,15 @@ public abstract partial class Role
 
         Member.Speaker = identity;
         var next = this;
-        if (MayCount(message) && IsOfAnother(from, identity))
+        if (IsCountableReply(message) && HasDifferentMemberId(from, identity))
         {
-            // It was asked as another member of the same name. While a leader does that, it asks for no votes and would never be told.
+            // The request was meant for a different member with the same name. While a leader keeps sending it such requests, the sender
+            // starts no election, so it would not learn of its removal in any other way.
             TellIfRemoved(from);
         }
-        else if (message is not Hello && !(MayCount(message) && Member.Identities.IsUnwritten(identity.MemberId)))
+        else if (message is not Hello && !(IsCountableReply(message) && Member.Identities.IsUnwritten(identity.MemberId)))
         {
-            // An answer counts only once it is on disk that its sender was met; the next one will say the same.
+            // A reply counts only once its sender's start is on disk. Dropping it is harmless: the next reply will say the same.
             next = Receive(from, message);
         }
 
@@ -98,18 +99,18 @@ public abstract partial class Role
     private void Meet(NodeId from, in MemberIdentity identity)
     {
         Outputs.Append(Member.Identities.Meet(from, identity));
-        if (!IsOfAnother(from, identity))
+        if (!HasDifferentMemberId(from, identity))
         {
             Restarted(from);
         }
 
-        // What was said to it before it was there is lost.
+        // Messages sent before the peer started are lost, so greet it again.
         SayHello(from);
     }
 
-    private Role HearRefusal(NodeId from, IdentityRefused refused)
+    private Role ReceiveRefusal(NodeId from, IdentityRefused refused)
     {
-        // Ignored: it is about an earlier start, or about another one of this name.
+        // Ignored: the refusal is about an earlier start, or about a different member with this name.
         if (refused.Refused != Member.Identity || !Member.Identity.IsKnown)
         {
             return this;
@@ -125,7 +126,9 @@ public abstract partial class Role
         return this;
     }
 
-    /// <summary>Right after a start everybody is told of it, so that a copy of these data would be known for what it is.</summary>
+    /// <summary>
+    /// Announces a start to all other members right away, so that they can later detect an older copy of this member's data.
+    /// </summary>
     private void Greet()
     {
         Member.HasGreeted = true;
@@ -137,12 +140,17 @@ public abstract partial class Role
 
     private void SayHello(NodeId to) => Outputs.Send(to, new Hello(Term, Member.Identities.All.Nonces));
 
-    private bool IsOfAnother(NodeId from, in MemberIdentity identity) => Member.Configuration.Find(from) is { } info && info.Id != identity.MemberId;
+    private bool HasDifferentMemberId(NodeId from, in MemberIdentity identity) =>
+        Member.Configuration.Find(from) is { } info && info.Id != identity.MemberId;
 
-    /// <summary>Whether the member that is being heard stands in a configuration, by its id where that is known.</summary>
-    private bool Has(Configuration configuration, NodeId from) => configuration.Find(from) is { } info && (!Member.Speaker.IsKnown || info.Id == Member.Speaker.MemberId);
+    /// <summary>
+    /// Whether the sender of the current message is in a configuration. The member ID must match too, if the sender gave one.
+    /// </summary>
+    private bool ContainsSender(Configuration configuration, NodeId from) =>
+        configuration.Find(from) is { } info && (!Member.Speaker.IsKnown || info.Id == Member.Speaker.MemberId);
 
-    /// <summary>Whether it is an answer that may count for something here, and does not only tell of a higher term.</summary>
-    private bool MayCount(RaftMessage message) =>
-        message is PreVoteReply { Granted: true } || (message is PreVoteReply or VoteReply or AppendReply or SnapshotReply && message.Term <= Term);
+    /// <summary>Whether the message is a reply that may count here, rather than one that only reports a higher term.</summary>
+    private bool IsCountableReply(RaftMessage message) =>
+        message is PreVoteReply { Granted: true }
+        || (message is PreVoteReply or VoteReply or AppendReply or SnapshotReply && message.Term <= Term);
 }

@@ -1,8 +1,8 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// A member's part in its term: <see cref="Follower"/>, <see cref="Candidate"/> or <see cref="Leader"/>. Deterministic: the same inputs
-/// give the same outputs. A role object is used until a step names another one, and never again after that.
+/// A member's role in its term: <see cref="Follower"/>, <see cref="Candidate"/> or <see cref="Leader"/>. Deterministic: the same inputs
+/// give the same outputs. Once a step returns a different role object, the old one must not be used again.
 /// </summary>
 public abstract partial class Role
 {
@@ -15,39 +15,43 @@ public abstract partial class Role
     /// <summary>The member that plays the role.</summary>
     public NodeId Self => Member.Self;
 
-    /// <summary>The role's term; another term is another role.</summary>
+    /// <summary>The role's term. A new term needs a new role object.</summary>
     public Term Term { get; }
 
     /// <summary>The leader that is known in this term, if any.</summary>
     public abstract NodeId? KnownLeader { get; }
 
-    /// <summary>To whom this member, the leader, is about to hand its part; null where it is not.</summary>
+    /// <summary>The target of this leader's leadership transfer; null if no transfer is in progress.</summary>
     public virtual NodeId? TransferringTo => null;
 
-    /// <summary>Everything through it is committed.</summary>
+    /// <summary>The commit index.</summary>
     public LogIndex Committed => Member.Commit;
 
-    /// <summary>What is known of the age of this member's state; null where nothing is.</summary>
+    /// <summary>The proven bound on the age of this member's state; null if there is none.</summary>
     public virtual Freshness? Freshness => Member.Time.Freshness;
 
-    /// <summary>The member's log; to be read only, and only between two steps.</summary>
+    /// <summary>The member's log. Callers may only read it, and only between steps.</summary>
     public RaftLog Log => Member.Log;
 
     /// <summary><see cref="PersistedState.Applied"/>, as long as the log ends before it.</summary>
     public EntryId? Missing => Member.Missing;
 
-    /// <summary>The next tick that may have an effect if no other input comes before it: 1 where it is the very next one.</summary>
+    /// <summary>Ticks until the next tick that may have an effect, if no other input comes first; 1 means the very next tick.</summary>
     public abstract int TicksUntilDue { get; }
 
     internal Member Member { get; }
 
-    /// <summary>Whether this member refuses to elect anybody now, because it leads or has just heard its leader (thesis §4.2.3).</summary>
+    /// <summary>
+    /// Whether this member refuses all votes now, because it is the leader or has recently heard from its leader (thesis §4.2.3).
+    /// </summary>
     private protected abstract bool StandsByItsLeader { get; }
 
     private protected OutputBuilder Outputs => Member.Outputs;
 
-    /// <summary>Takes one input.</summary>
-    /// <exception cref="InvariantViolation">A rule of safety does not hold: the member must stop with the state that broke it.</exception>
+    /// <summary>Processes one input.</summary>
+    /// <exception cref="InvariantViolation">
+    /// A safety invariant is violated. The member must stop and report the state that violated it.
+    /// </exception>
     public Output Step(Input input)
     {
         if (Term != Member.HardState.Term)
@@ -69,10 +73,10 @@ public abstract partial class Role
         var next = input switch
         {
             Input.Tick => TickWithClock(),
-            Input.Clock clock => Show(clock),
-            Input.Received received => Judge(received),
+            Input.Clock clock => UpdateClock(clock),
+            Input.Received received => CheckIdentityAndReceive(received),
             Input.Proposed proposed => Propose(proposed),
-            Input.Persisted persisted => Flushed(persisted.Last),
+            Input.Persisted persisted => AcknowledgeFlush(persisted.Last),
             Input.ReadRequested read => Read(read),
             Input.TransferRequested transfer => Transfer(transfer.To),
             Input.ConfigurationProposed change => Change(change),
@@ -92,7 +96,7 @@ public abstract partial class Role
 
     private protected abstract Role Tick();
 
-    /// <summary>Takes a message of this term, or one for which terms do not matter.</summary>
+    /// <summary>Handles a message of this term, or a message whose term does not matter.</summary>
     private protected abstract Role Hear(NodeId from, RaftMessage message);
 
     private protected abstract Role Propose(Input.Proposed proposed);
@@ -103,10 +107,12 @@ public abstract partial class Role
 
     private protected abstract Role PeerLost(NodeId peer);
 
-    /// <summary>Ignored but by a leader: nobody else has anything to hand over. The shell sees that nothing began and says so.</summary>
+    /// <summary>
+    /// Only a leader can transfer leadership; other roles ignore the request. The shell sees that no transfer started and reports that.
+    /// </summary>
     private protected virtual Role Transfer(NodeId? to) => this;
 
-    /// <summary>Shortens the log by what the snapshot holds.</summary>
+    /// <summary>Compacts the log entries that the snapshot covers.</summary>
     private protected virtual Role SnapshotTaken(SnapshotInfo snapshot)
     {
         Member.Take(snapshot);
@@ -114,12 +120,12 @@ public abstract partial class Role
     }
 
     /// <summary>
-    /// The last piece of a leader's snapshot is stored. Whoever follows, stands or leads by now: the snapshot holds what is committed, so that it may take the place of a
-    /// log that lacks its last entry at any time. A leader's log never lacks it (leader completeness).
+    /// Handles a leader's snapshot once its last chunk is stored, whatever this member's role is by now. A snapshot covers only committed
+    /// entries, so it may at any time replace a log that lacks its last entry. A leader's log never lacks that entry (leader completeness).
     /// </summary>
     private protected virtual Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
     {
-        // Another one, or the same one anew, is on its way by now.
+        // Ignored: another transfer has started since, of this snapshot or a different one.
         if (Member.Incoming is not { IsAllHere: true } incoming || !incoming.Snapshot.IsSameFile(snapshot))
         {
             return this;
@@ -140,7 +146,7 @@ public abstract partial class Role
             Member.Install(snapshot);
         }
 
-        // What was not known to be committed before this step is still to be applied: it must not be forgotten by the same step.
+        // Entries that this step commits still have to be applied, so the same step must not compact them.
         else
         {
             Member.CommitThrough(snapshot.Last.Index);
@@ -149,53 +155,59 @@ public abstract partial class Role
         return this;
     }
 
-    /// <summary>The leader learns of it from the answer to its next piece.</summary>
+    /// <summary>Skips snapshot bytes that the shell already has. The leader learns of this from the reply to its next chunk.</summary>
     private Role SnapshotSkipped(Input.SnapshotSkipped skipped)
     {
         Member.Incoming?.Skip(skipped);
         return this;
     }
 
-    /// <summary>Only a leader changes the members; the others say that they do not lead.</summary>
+    /// <summary>Only a leader changes the membership; other roles answer that they are not the leader.</summary>
     private protected virtual Role Change(Input.ConfigurationProposed proposed)
     {
         Outputs.Decide(new ChangeDecision(proposed.RequestId, ChangeOutcome.NotLeader, null, ""));
         return this;
     }
 
-    /// <summary>The role ends: whatever waits for it is told so.</summary>
+    /// <summary>Ends the role and notifies any requests that are waiting on it.</summary>
     private protected abstract void Leave();
 
-    /// <summary>Ends this role in favour of a follower of <paramref name="leader"/> in the same term.</summary>
+    /// <summary>Ends this role and becomes a follower of <paramref name="leader"/> in the same term.</summary>
     private protected Follower Follow(NodeId? leader)
     {
         Leave();
         return new Follower(Member, leader);
     }
 
-    /// <summary>Ends this role in favour of a follower of the sender, which takes the message.</summary>
+    /// <summary>Ends this role and becomes a follower of the sender. The new role handles the message.</summary>
     private protected Role FollowAndHear(NodeId from, RaftMessage message) => Follow(from).Hear(from, message);
 
-    /// <summary>Says whether this member would vote for the sender; binds nobody, so that it needs no disk.</summary>
+    /// <summary>
+    /// Replies whether this member would vote for the sender. A pre-vote is not binding, so the reply does not wait for the disk.
+    /// </summary>
     private protected void AnswerPreVote(NodeId from, PreVoteRequest request)
     {
-        var free = request.Term > Term || (request.Term == Term && MayVoteFor(from));
-        var granted = free && !Member.IsNewcomer && !StandsByItsLeader && !Member.Time.Promise.Binds(from) && IsUpToDate(request.Last);
+        var mayVote = request.Term > Term || (request.Term == Term && MayVoteFor(from));
+        var granted = mayVote && !Member.IsNewcomer && !StandsByItsLeader && !Member.Time.Promise.Binds(from) && IsUpToDate(request.Last);
         Outputs.Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
         TellIfRemoved(from);
     }
 
-    /// <summary>Votes, once in a term and only for a log that is not behind (§5.2, §5.4.1). True where the sender has the vote.</summary>
+    /// <summary>
+    /// Votes at most once per term, and only for a candidate whose log is up to date (§5.2, §5.4.1). Returns true if the vote is granted.
+    /// </summary>
     private protected bool AnswerVote(NodeId from, VoteRequest request)
     {
-        // Of a higher term only while standing by the leader or bound by a promise to it: no answer, and the term is not taken over either (thesis §4.2.3).
+        // A request of a higher term gets here only if this member has a current leader or is bound by a lease promise. The member neither
+        // replies nor adopts the term (thesis §4.2.3).
         if (request.Term > Term)
         {
             return false;
         }
 
         var granted = Member.HardState.VotedFor == from
-            || (MayVoteFor(from) && !Member.IsNewcomer && !StandsByItsLeader && !IsBoundAgainst(from, request) && IsUpToDate(request.Last));
+            || (MayVoteFor(from) && !Member.IsNewcomer && !StandsByItsLeader && !PromiseForbidsVote(from, request)
+                && IsUpToDate(request.Last));
         if (granted)
         {
             Member.HardState = new HardState(Term, from);
@@ -205,17 +217,20 @@ public abstract partial class Role
         return granted;
     }
 
-    /// <summary>One that asks for votes and is no member here learns that, beside its answer; whether it is news to it is for it to judge.</summary>
+    /// <summary>
+    /// Sends <see cref="NotAMember"/>, in addition to any reply, if the sender is in neither the committed nor the latest configuration.
+    /// The sender decides whether this means that it was removed.
+    /// </summary>
     private void TellIfRemoved(NodeId from)
     {
         var (index, committed) = Log.ConfigurationEntryAt(Member.Commit);
-        if (index > LogIndex.Zero && !Has(committed, from) && !Has(Member.Configuration, from))
+        if (index > LogIndex.Zero && !ContainsSender(committed, from) && !ContainsSender(Member.Configuration, from))
         {
             Outputs.Send(from, new NotAMember(Term, Log.IdAt(index), Member.Speaker.MemberId));
         }
     }
 
-    private Role Flushed(EntryId last)
+    private Role AcknowledgeFlush(EntryId last)
     {
         Member.Flushed(last);
         return Persisted(last);
@@ -227,14 +242,16 @@ public abstract partial class Role
         return Tick();
     }
 
-    private Role Show(Input.Clock clock)
+    private Role UpdateClock(Input.Clock clock)
     {
         Member.Time.Show(clock);
         return this;
     }
 
-    /// <summary>A lease may rest on this member's promise, so that it elects nobody.</summary>
-    private bool IsBoundAgainst(NodeId candidate, VoteRequest vote) => vote.IsTransfer
+    /// <summary>
+    /// Whether this member's promise forbids a vote for the candidate, because a leader's lease may depend on that promise.
+    /// </summary>
+    private bool PromiseForbidsVote(NodeId candidate, VoteRequest vote) => vote.IsTransfer
         ? Member.Time.Promise.BindsAtTransfer(new Term(vote.Term.Value - 1), vote.Transfer)
         : Member.Time.Promise.Binds(candidate);
 
@@ -246,35 +263,35 @@ public abstract partial class Role
     {
         if (message.Term < Term)
         {
-            return HearLate(from, message);
+            return ReceiveStale(from, message);
         }
 
-        if (message.Term == Term || !MovesTheTerm(from, message))
+        if (message.Term == Term || !AdvancesTerm(from, message))
         {
             return Hear(from, message);
         }
 
-        // §5.1: whoever sees a higher term takes it over and follows.
+        // §5.1: a member that sees a higher term adopts it and becomes a follower.
         Leave();
         Member.HardState = new HardState(message.Term, null);
         return new Follower(Member, leader: null).Hear(from, message);
     }
 
-    private bool MovesTheTerm(NodeId from, RaftMessage message) => message switch
+    private bool AdvancesTerm(NodeId from, RaftMessage message) => message switch
     {
-        // Asks and answers about a term that nobody is in yet.
+        // These messages name a term that has not started yet.
         PreVoteRequest or PreVoteReply { Granted: true } => false,
-        VoteRequest vote => (vote.IsTransfer || !StandsByItsLeader) && !IsBoundAgainst(from, vote),
+        VoteRequest vote => (vote.IsTransfer || !StandsByItsLeader) && !PromiseForbidsVote(from, vote),
         _ => true,
     };
 
-    private Role HearLate(NodeId from, RaftMessage message)
+    private Role ReceiveStale(NodeId from, RaftMessage message)
     {
         switch (message)
         {
             case AppendRequest or SnapshotChunk:
-                // Tells the sender of the higher term, and of nothing else: should it lead that term by the time it hears this,
-                // neither the index nor the round may look like an answer to what it asked in it.
+                // The reply reports the higher term and nothing else. The sender may lead that term by the time the reply arrives, so
+                // neither the index nor the round may look like a reply to a request from that term.
                 Outputs.Send(from, new AppendReply(Term, false, LogIndex.Zero, Term.Zero, LogIndex.Zero, Round: 0));
                 return this;
             case VoteRequest:
@@ -284,10 +301,10 @@ public abstract partial class Role
                 Outputs.Send(from, new PreVoteReply(Term, false));
                 return this;
             case ReadIndexRequest or ReadIndexReply or NotAMember:
-                // Told apart by their ids, or about what is committed: right in whatever term they were sent.
+                // These messages are matched by ID or describe committed state, so they are valid in any term.
                 return Hear(from, message);
             case PreVoteReply or VoteReply or AppendReply or SnapshotReply or TimeoutNow:
-                // Ignored: answers to what an earlier role of this member asked, and what an earlier leader asked of it.
+                // Ignored: replies to an earlier role of this member, and requests from an earlier leader.
                 return this;
             default:
                 throw new ArgumentOutOfRangeException(nameof(message), message, "a message that no role knows");

@@ -1,63 +1,69 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// How far a leader is with sending one snapshot to one member: one piece is on its way at a time, and the member's answer says where the next one begins. That
-/// answer may come from before or from twice the same piece; only one that speaks of another place than the piece on its way makes the next one go.
-/// For example: pieces of 10 bytes, the one at 20 is on its way. An answer "next is 30" sends the piece at 30; "next is 20" is an echo of what was answered
-/// before and sends nothing; "next is 0" says that the member began anew.
+/// A leader's progress in sending one snapshot to one member. One chunk is in flight at a time, and the member's reply gives the offset of
+/// the next chunk. A reply may be stale or a duplicate, so only a reply whose offset differs from that of the chunk in flight triggers the
+/// next chunk. For example, with chunks of 10 bytes and the chunk at 20 in flight: the reply "next is 30" sends the chunk at 30; "next is
+/// 20" repeats an earlier reply and sends nothing; "next is 0" means that the member has started over.
 /// </summary>
-/// <param name="snapshot">Which one.</param>
+/// <param name="snapshot">The snapshot to send.</param>
 internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
 {
-    /// <summary>Pieces that found no answer in a row before a newer snapshot, if there is one, is sent instead.</summary>
-    private const int MaxRepeats = 4;
+    /// <summary>After this many unanswered retries in a row, a newer snapshot is sent instead, if there is one.</summary>
+    private const int MaxRetries = 4;
 
-    private const int LongestPauseOfElections = 16;
-    private const int LongestRestartPauseOfElections = 8;
+    private const int MaxPauseElectionTimeouts = 16;
+    private const int MaxRestartPauseElectionTimeouts = 8;
     private int _restarts;
     private int _waitedTicks;
     private int _pauseTicks;
-    private int _repeats;
-    private bool _isBegun;
-    private bool _isOnItsWay;
+    private int _retries;
+    private bool _isStarted;
+    private bool _isInFlight;
 
     public SnapshotInfo Snapshot => snapshot;
 
-    /// <summary>Where the piece on its way begins; where all is sent, the end.</summary>
+    /// <summary>The offset of the chunk in flight, or the snapshot's size once all chunks are sent.</summary>
     public long Offset { get; private set; }
 
-    /// <summary>Whether a newer snapshot may take its place: nothing of it has gone out yet, or several pieces in a row found no answer and its file may be gone.</summary>
-    public bool MayBeReplaced => !_isBegun || _repeats >= MaxRepeats;
+    /// <summary>
+    /// Whether a newer snapshot may replace this one: either no chunk has been sent yet, or several chunks in a row went unanswered and the
+    /// file may have been deleted.
+    /// </summary>
+    public bool MayBeReplaced => !_isStarted || _retries >= MaxRetries;
 
     public void Tick() => _waitedTicks++;
 
-    /// <summary>Whether a piece should go now: none is on its way, or it is overdue.</summary>
-    public bool IsDue(RaftOptions options) => !_isOnItsWay || TicksUntilDue(options) <= 0;
+    /// <summary>Whether a chunk should be sent now: none is in flight, or the reply is overdue.</summary>
+    public bool IsDue(RaftOptions options) => !_isInFlight || TicksUntilDue(options) <= 0;
 
-    public int TicksUntilDue(RaftOptions options) => _isOnItsWay ? _pauseTicks - _waitedTicks : 0;
+    public int TicksUntilDue(RaftOptions options) => _isInFlight ? _pauseTicks - _waitedTicks : 0;
 
-    /// <summary>The next piece, as the shell is to fill it. A repeated one waits twice as long for its answer: a slow link is not to be clogged.</summary>
-    /// <param name="term">The leader's.</param>
-    /// <param name="bytes">Its length, where so much is left.</param>
-    /// <param name="options">The measures.</param>
+    /// <summary>
+    /// Returns the next chunk, without its data, which the shell fills in. Each retry doubles the wait for the reply, so that retries do
+    /// not congest a slow link.
+    /// </summary>
+    /// <param name="term">The leader's term.</param>
+    /// <param name="bytes">The chunk's length, unless fewer bytes remain.</param>
+    /// <param name="options">The Raft options.</param>
     public SnapshotChunk Take(Term term, int bytes, RaftOptions options)
     {
-        _isBegun = true;
-        if (_isOnItsWay)
+        _isStarted = true;
+        if (_isInFlight)
         {
-            _repeats++;
+            _retries++;
         }
 
-        _pauseTicks = _isOnItsWay
-            ? Math.Min(2 * _pauseTicks, LongestPauseOfElections * options.MaxElectionTimeoutTicks)
+        _pauseTicks = _isInFlight
+            ? Math.Min(2 * _pauseTicks, MaxPauseElectionTimeouts * options.MaxElectionTimeoutTicks)
             : options.MinElectionTimeoutTicks;
-        _isOnItsWay = true;
+        _isInFlight = true;
         _waitedTicks = 0;
         var length = (int)Math.Min(bytes, snapshot.Size - Offset);
         return new SnapshotChunk(term, snapshot, Offset, length, ReadOnlyMemory<byte>.Empty);
     }
 
-    /// <summary>The member says what it lacks.</summary>
+    /// <summary>Handles the member's reply, which gives the offset that it needs next.</summary>
     public void Answered(SnapshotReply reply, RaftOptions options)
     {
         if (reply.Snapshot != snapshot.Id)
@@ -72,20 +78,21 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
         }
 
         Offset = next;
-        _repeats = 0;
+        _retries = 0;
 
-        // The member begins anew, perhaps because this file is damaged.
-        _isBegun = next > 0;
+        // Offset zero means that the member has started over, perhaps because this file is damaged.
+        _isStarted = next > 0;
 
-        // At the end nothing is left to send: the member looks at the checksum, and is asked again only if that takes too long.
-        _isOnItsWay = next == snapshot.Size;
+        // At the end there is nothing left to send. The member verifies the checksum, and the leader asks again only if that takes too
+        // long.
+        _isInFlight = next == snapshot.Size;
         _waitedTicks = 0;
         _pauseTicks = options.MinElectionTimeoutTicks;
         if (next == 0 && ++_restarts > 1)
         {
-            // Its disk may be full: without a pause the whole snapshot would be sent several times a second.
-            _isOnItsWay = true;
-            _pauseTicks *= Math.Min(_restarts, LongestRestartPauseOfElections);
+            // The member's disk may be full. Without a pause the whole snapshot would be sent several times a second.
+            _isInFlight = true;
+            _pauseTicks *= Math.Min(_restarts, MaxRestartPauseElectionTimeouts);
         }
     }
 }

@@ -1,9 +1,12 @@
 namespace ActorCluster.Core.Raft;
 
-/// <summary>A moment on one member's own clock: ticks since its rules began. Moments of two members, or of two starts of one, cannot be compared.</summary>
+/// <summary>
+/// A time on one member's own clock, in ticks since its rules started. Instants from different members, or from different starts of one
+/// member, cannot be compared.
+/// </summary>
 public readonly record struct Instant(long Ticks) : IComparable<Instant>
 {
-    /// <summary>Before everything: what stands for a moment that has not come yet.</summary>
+    /// <summary>Earlier than every other instant; marks an event that has not happened yet.</summary>
     public static readonly Instant Never = new(long.MinValue / 4);
 
     public int CompareTo(Instant other) => Ticks.CompareTo(other.Ticks);
@@ -20,8 +23,8 @@ public readonly record struct Instant(long Ticks) : IComparable<Instant>
 }
 
 /// <summary>
-/// A moment of the sender's on its way: others only give it back. Its upper bits are drawn anew at every start of the rules, so that nobody takes
-/// a moment of an earlier life for one of this. Zero: none.
+/// The sender's time in a message; other members only echo it. The upper bits are chosen at random at every start of the rules, so that a
+/// stamp from an earlier start is not mistaken for a current one. Zero means no stamp.
 /// </summary>
 public readonly record struct Stamp(long Value)
 {
@@ -29,58 +32,69 @@ public readonly record struct Stamp(long Value)
 
     public static readonly Stamp None = default;
 
-    /// <summary>The ticks in it, for people.</summary>
+    /// <summary>The stamp's ticks, for display.</summary>
     public override string ToString() => (Value & ((1L << TickBits) - 1)).ToString();
 }
 
-/// <summary>What a leader says of time in each of its requests.</summary>
-/// <param name="SentAt">When it sent the request, on its own clock.</param>
+/// <summary>The timing fields of each request from a leader.</summary>
+/// <param name="SentAt">When the leader sent the request, on the leader's clock.</param>
 /// <param name="LeaseTicks">
-/// It asks the receiver to elect nobody else until so many ticks of the receiver's have passed (<see cref="LeasePromise"/>); zero: it does not.
+/// The leader asks the receiver not to vote for another member for this many ticks of the receiver's clock (<see cref="LeasePromise"/>).
+/// Zero asks for no promise.
 /// </param>
-/// <param name="Echo">The latest stamp of the receiver's that has reached it; none where it cannot say how old its own confirmation is.</param>
-/// <param name="AgeTicks">How long before the sending a quorum last confirmed it, on its own clock.</param>
+/// <param name="Echo">
+/// The receiver's latest stamp that has reached the leader; none if the leader cannot tell when a quorum last confirmed it.
+/// </param>
+/// <param name="AgeTicks">
+/// The time from a quorum's last confirmation of the leader until this request was sent, on the leader's clock.
+/// </param>
 public readonly record struct RequestStamps(Stamp SentAt, int LeaseTicks, Stamp Echo, long AgeTicks);
 
-/// <summary>What a member says of time in its answers.</summary>
-/// <param name="Request">The request's own stamp.</param>
-/// <param name="SentAt">When the answer was sent, on the responder's clock.</param>
-/// <param name="Promises">It promises what the request asks for.</param>
+/// <summary>The timing fields of a member's replies.</summary>
+/// <param name="Request">The request's stamp, echoed.</param>
+/// <param name="SentAt">When the reply was sent, on the responder's clock.</param>
+/// <param name="Promises">Whether the responder gives the promise that the request asked for.</param>
 public readonly record struct ReplyStamps(Stamp Request, Stamp SentAt, bool Promises);
 
 /// <summary>
-/// What a member can prove about the age of its own state: everything that was acknowledged before the moment <paramref name="At"/> stands at or below
-/// <paramref name="Index"/>. A fact about the past, so that it stays true in every role and term; it only grows older.
+/// A proven bound on the age of a member's state: every write acknowledged before <paramref name="At"/> is at or below
+/// <paramref name="Index"/>. This is a fact about the past, so it stays true in every role and term; only its age grows.
 /// </summary>
-/// <param name="Index">A state in which this is applied is that fresh.</param>
-/// <param name="At">On the member's own clock.</param>
-/// <param name="Since">Names the time in which that clock is to be believed: once another one is known this age cannot be told any more.</param>
+/// <param name="Index">A state that has applied this index is at least this fresh.</param>
+/// <param name="At">The time of the bound, on the member's own clock.</param>
+/// <param name="Since">
+/// Identifies the period in which that clock is trusted. Once a new period starts, the age of this bound can no longer be computed.
+/// </param>
 public readonly record struct Freshness(LogIndex Index, Instant At, Stamp Since)
 {
-    /// <summary>The age that can be proved now, in ticks as they should be: rounded up, for the slowest clock that the drift bound allows.</summary>
+    /// <summary>
+    /// The age that can be proved now, in nominal ticks. It is rounded up and assumes the slowest clock that the drift bound allows.
+    /// </summary>
     public long AgeTicks(Instant now, TimeOptions options) => options.LongestTrueTicks(now - At);
 
     /// <summary>
-    /// The age of a state, by the latest word or by the one that was known when the wait for this state began. Null where none of them can be told, or is of
-    /// more than the state holds.
+    /// The age of a state, from the latest bound or else from the bound that was known when the wait for this state began. Null if neither
+    /// bound is usable: its age cannot be computed, or the state has not applied its index.
     /// </summary>
-    /// <param name="applied">What the state holds.</param>
-    /// <param name="latest">The member's latest word.</param>
-    /// <param name="earlier">An earlier one.</param>
-    /// <param name="now">On the member's own clock.</param>
-    /// <param name="options">What the clock is.</param>
+    /// <param name="applied">The state's last applied index.</param>
+    /// <param name="latest">The member's latest bound.</param>
+    /// <param name="earlier">An earlier bound.</param>
+    /// <param name="now">The current time on the member's own clock.</param>
+    /// <param name="options">The options that give the drift bound.</param>
     public static long? AgeTicks(LogIndex applied, Freshness? latest, Freshness? earlier, Instant now, TimeOptions options)
     {
-        if (latest is not { } known)
+        if (latest is not { } bound)
         {
             return null;
         }
 
-        if (known.Index <= applied)
+        if (bound.Index <= applied)
         {
-            return known.AgeTicks(now, options);
+            return bound.AgeTicks(now, options);
         }
 
-        return earlier is { } before && before.Since == known.Since && before.Index <= applied ? before.AgeTicks(now, options) : null;
+        return earlier is { } earlierBound && earlierBound.Since == bound.Since && earlierBound.Index <= applied
+            ? earlierBound.AgeTicks(now, options)
+            : null;
     }
 }

@@ -1,22 +1,25 @@
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
-/// What may be concluded from clocks. A tick lasts what it should, give or take the drift bound; <see cref="ClockWatch"/> sees to it that a clock which breaks
-/// that is not believed, and what it lets pass until then is allowed for here.
+/// The assumptions about clocks. A tick lasts its nominal length, give or take the drift bound. <see cref="ClockWatch"/> stops trusting a
+/// clock that exceeds the bound, and the calculations here allow for the error that it can miss until then.
 /// </summary>
 /// <param name="LeaseTicks">
-/// The longest promise not to elect anybody else that a leader may ask for, the same at every member; a member also waits so long after a start before it votes.
-/// Zero: no leases.
+/// The longest time for which a leader may ask members not to vote for another member; must be the same on every member. A member also
+/// waits this long after a start before it votes. Zero disables leases.
 /// </param>
-/// <param name="DriftPerMille">A tick of any member lasts at most this many thousandths more, or less, than it should.</param>
+/// <param name="DriftPerMille">The drift bound: any member's tick differs from its nominal length by at most this many thousandths.</param>
 public sealed record TimeOptions(int LeaseTicks, int DriftPerMille)
 {
-    /// <summary>No leases, clocks that are right.</summary>
+    /// <summary>No leases and no clock drift.</summary>
     public static readonly TimeOptions None = new(0, 0);
 
-    /// <summary>A lease as long as may be of what is asked for; none where the drift bound leaves nothing of it to the leader.</summary>
-    /// <param name="leaseTicks">What is asked for.</param>
-    /// <param name="most">The shortest election time-out, and a window of <see cref="ClockWatch"/>.</param>
+    /// <summary>
+    /// Creates options with the requested lease, capped at <paramref name="most"/>. Leases are disabled if the drift bound leaves the
+    /// leader no usable lease time.
+    /// </summary>
+    /// <param name="leaseTicks">The requested lease length.</param>
+    /// <param name="most">The cap: the smaller of the minimum election timeout and a <see cref="ClockWatch"/> window.</param>
     /// <param name="driftPerMille">The drift bound.</param>
     public static TimeOptions AtMost(int leaseTicks, int most, int driftPerMille)
     {
@@ -25,8 +28,8 @@ public sealed record TimeOptions(int LeaseTicks, int DriftPerMille)
     }
 
     /// <summary>
-    /// Added to every length of which less than all would break a promise: one tick because a count of whole ticks may hide nearly another one, and two for what
-    /// <see cref="ClockWatch"/> may have let pass at both ends.
+    /// A margin for every duration that would break a promise if it were cut short. One tick covers rounding, because a count of whole
+    /// ticks can hide almost one more. Two cover the error that <see cref="ClockWatch"/> may have missed at both ends.
     /// </summary>
     internal const int MarginTicks = 3;
 
@@ -34,17 +37,18 @@ public sealed record TimeOptions(int LeaseTicks, int DriftPerMille)
     internal int PromiseTicks(int leaseTicks) => leaseTicks + MarginTicks;
 
     /// <summary>
-    /// How long a leader may rely on promises of so many ticks, from the sending of its request and on its own clock: n ticks of the slowest clock must not last longer
-    /// than the promise on the fastest one, n × (1 + drift) ≤ lease × (1 − drift).
+    /// How long a leader may rely on promises of <see cref="LeaseTicks"/>, on its own clock and from the time it sent the request. On the
+    /// slowest clock, n ticks must not outlast the promise on the fastest clock: n × (1 + drift) ≤ lease × (1 − drift).
     /// </summary>
     internal long LeaseTicksOfLeader => (LeaseTicks * (1000L - DriftPerMille) / (1000 + DriftPerMille)) - MarginTicks;
 
-    /// <summary>The longest that another member's clock may have taken for these ticks, in ticks of one's own; rounded up.</summary>
+    /// <summary>The longest that this many ticks of another member's clock may have lasted, in this member's ticks; rounded up.</summary>
     internal long LongestOwnTicks(long othersTicks) =>
-        Up((othersTicks + ClockWatch.Leeway(othersTicks) + MarginTicks) * (1000L + DriftPerMille), 1000 - DriftPerMille);
+        DivideRoundingUp((othersTicks + ClockWatch.Leeway(othersTicks) + MarginTicks) * (1000L + DriftPerMille), 1000 - DriftPerMille);
 
-    /// <summary>The longest that these ticks of one's own may have lasted, in ticks as they should be; rounded up.</summary>
-    public long LongestTrueTicks(long ownTicks) => Up((ownTicks + ClockWatch.Leeway(ownTicks) + MarginTicks) * (1000L + DriftPerMille), 1000);
+    /// <summary>The longest that this many ticks of this member's clock may have lasted, in nominal ticks; rounded up.</summary>
+    public long LongestTrueTicks(long ownTicks) =>
+        DivideRoundingUp((ownTicks + ClockWatch.Leeway(ownTicks) + MarginTicks) * (1000L + DriftPerMille), 1000);
 
     internal IEnumerable<string> Errors(int minElectionTimeoutTicks)
     {
@@ -62,5 +66,5 @@ public sealed record TimeOptions(int LeaseTicks, int DriftPerMille)
         }
     }
 
-    private static long Up(long value, long by) => (value + by - 1) / by;
+    private static long DivideRoundingUp(long value, long divisor) => (value + divisor - 1) / divisor;
 }
