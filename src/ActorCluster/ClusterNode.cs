@@ -136,7 +136,7 @@ public sealed partial class ClusterNode : IReplica
     }
 
     /// <summary>How many commands of this node's clients were sent again to a new leader because the previous leader was lost.</summary>
-    internal int CommandsTakenBack => _requests.TakenBack;
+    internal int ResentCommands => _requests.ResentCommands;
 
     /// <summary>The latest log format that this node can apply.</summary>
     internal static int KnownLogFormat => LogFormat.Known;

@@ -42,7 +42,7 @@ internal sealed class NodeMetrics : IDisposable
     /// The saga steps that keep failing. Empty if this node is not the leader, because it would not learn of a step's next success.
     /// </summary>
     public IEnumerable<FailingStep> FailingSteps =>
-        _view.Member.Leads is null ? [] : _node.Sagas.Registry.Failing.At(_node.System.Scheduler.Now.ToUnixTimeMilliseconds());
+        _view.Member.LeaderRules is null ? [] : _node.Sagas.Registry.Failing.At(_node.System.Scheduler.Now.ToUnixTimeMilliseconds());
 
     /// <summary>The names of the read models that an operator has paused.</summary>
     public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);
@@ -79,7 +79,7 @@ internal sealed class NodeMetrics : IDisposable
         Some("disk.free", "By", "Free room on the disk of the data directory.", FreeDisk),
         Some("tls.expiry_timestamp", "s", "When this node's certificate or one of its issuers expires, since 1970.", Expiries),
         One("raft.has_leader", Gauge, null, "1 while this node knows a leader, else 0.", () => ToNumber(_view.Member.Leader is not null)),
-        One("raft.is_leader", Gauge, null, "1 while this node leads, else 0.", () => ToNumber(_view.Member.Leads is not null)),
+        One("raft.is_leader", Gauge, null, "1 while this node leads, else 0.", () => ToNumber(_view.Member.LeaderRules is not null)),
         One("raft.term", Gauge, null, "The term of this node.", () => _view.Member.Term.Value),
         One("raft.leader_changes", Counter, "{change}", "New leaders that this node has seen since its start.", () => _view.LeaderChanges),
         One("raft.last_index", Gauge, null, "The last entry in this node's log.", () => _view.Member.Last.Value),
@@ -146,7 +146,7 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> FollowerLags()
     {
         var member = _view.Member;
-        return member.Leads?.Followers
+        return member.LeaderRules?.Followers
             .Select(peer => new Sample(Lag(member.Last.Value, peer.Match.Value), new Tag("follower", peer.Name.Name))) ?? [];
     }
 

@@ -132,7 +132,7 @@ internal sealed class NodeView(NodeId name)
     public int LeaderChanges => Volatile.Read(ref _leaderChanges);
 
     /// <summary>Records that a term has a leader. Called by the role's actor.</summary>
-    public void Led(Term term)
+    public void RecordLeader(Term term)
     {
         if (term > _lastTermWithLeader)
         {
@@ -147,7 +147,7 @@ internal sealed class NodeView(NodeId name)
     public void Warn(string text, TimeSpan now) => _warning = new Warning(text, now + WarningDuration);
 
     /// <summary>Updates <see cref="Eras"/> and <see cref="CommittedMembers"/> once the log's latest configuration is committed.</summary>
-    public void Show(RaftLog log, LogIndex committed)
+    public void UpdateCommittedMembers(RaftLog log, LogIndex committed)
     {
         if (ReferenceEquals(log.Configuration, _committedMembers) || log.ConfigurationIndex > committed)
         {
@@ -243,7 +243,7 @@ internal sealed class NodeView(NodeId name)
         LogIndex Snapshot)
     {
         /// <summary>The leader's rules while this member is the leader; otherwise null.</summary>
-        public Leader? Leads { get; init; }
+        public Leader? LeaderRules { get; init; }
 
         /// <inheritdoc cref="Core.Raft.Role.Missing"/>
         public EntryId? Missing { get; init; }

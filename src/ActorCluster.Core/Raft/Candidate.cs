@@ -33,7 +33,7 @@ public sealed class Candidate : Role
     {
         if (!isPreVote && member.HardState.VotedFor != member.Self)
         {
-            throw member.Broken(9, "a candidate did not vote for itself");
+            throw member.Violation(9, "a candidate did not vote for itself");
         }
 
         IsPreVote = isPreVote;
@@ -62,13 +62,13 @@ public sealed class Candidate : Role
         }
     }
 
-    private protected override bool StandsByItsLeader => false;
+    private protected override bool HasActiveLeader => false;
 
     /// <summary>
     /// Starts an election with the pre-vote. A cluster's only member wins both phases at once, and the result is a leader. A sole voter
     /// with learners becomes leader once its vote is on disk.
     /// </summary>
-    internal static Role Stand(Member member) => new Candidate(member, isPreVote: true).RequestVotes().CountVotes();
+    internal static Role StartPreVote(Member member) => new Candidate(member, isPreVote: true).RequestVotes().CountVotes();
 
     /// <summary>
     /// Starts an election without a pre-vote, at the request of the current leader. A pre-vote would fail, because the other members still
@@ -76,7 +76,7 @@ public sealed class Candidate : Role
     /// </summary>
     /// <param name="member">The member that becomes a candidate.</param>
     /// <param name="asked">When the leader sent its request, on the leader's clock.</param>
-    internal static Role StandAtOnce(Member member, Stamp asked)
+    internal static Role StartElection(Member member, Stamp asked)
     {
         member.HardState = new HardState(member.HardState.Term.Next, member.Self);
         return new Candidate(member, isPreVote: false, asked).RequestVotes().CountVotes();
@@ -87,7 +87,7 @@ public sealed class Candidate : Role
         _ticks++;
         if (_ticks >= _electionTimeoutTicks)
         {
-            return Stand(Member);
+            return StartPreVote(Member);
         }
 
         if (_ticks % Member.Options.HeartbeatTicks == 0)
@@ -98,7 +98,7 @@ public sealed class Candidate : Role
         return this;
     }
 
-    private protected override Role Hear(NodeId from, RaftMessage message)
+    private protected override Role Handle(NodeId from, RaftMessage message)
     {
         switch (message)
         {
@@ -116,7 +116,7 @@ public sealed class Candidate : Role
                 AnswerPreVote(from, preVote);
                 return this;
             case TimeoutNow asked:
-                return IsPreVote && !Member.Time.Promise.BindsAtTransfer(Term, asked.SentAt) ? StandAtOnce(Member, asked.SentAt) : this;
+                return IsPreVote && !Member.Time.Promise.BindsAtTransfer(Term, asked.SentAt) ? StartElection(Member, asked.SentAt) : this;
             case ReadIndexRequest read:
                 Outputs.Send(from, new ReadIndexReply(Term, read.ReadId, null));
                 return this;

@@ -39,7 +39,7 @@ public sealed class Follower : Role
         }
     }
 
-    private protected override bool StandsByItsLeader =>
+    private protected override bool HasActiveLeader =>
         _leader is not null && _ticks - _leaderHeardAt < Member.Options.MinElectionTimeoutTicks;
 
     private protected override Role Tick()
@@ -51,7 +51,7 @@ public sealed class Follower : Role
             return this;
         }
 
-        if (!Member.MayStand)
+        if (!Member.CanCampaign)
         {
             // A member that may not be a candidate waits for a leader indefinitely. It sends pre-vote requests only to learn whether it is
             // still a member.
@@ -69,15 +69,15 @@ public sealed class Follower : Role
         if (Member.Time.Promise.TicksLeft is > 0 and var promiseTicks)
         {
             // Stagger the elections, because other members' lease promises may expire at the same moment.
-            _electionAt = _ticks + (int)promiseTicks + Member.HurriedTimeout(_leader);
+            _electionAt = _ticks + (int)promiseTicks + Member.StaggeredTimeout(_leader);
             return this;
         }
 
         Leave();
-        return Candidate.Stand(Member);
+        return Candidate.StartPreVote(Member);
     }
 
-    private protected override Role Hear(NodeId from, RaftMessage message)
+    private protected override Role Handle(NodeId from, RaftMessage message)
     {
         switch (message)
         {
@@ -104,9 +104,9 @@ public sealed class Follower : Role
             case ReadIndexReply reply:
                 HandleReadIndexReply(from, reply);
                 return this;
-            case TimeoutNow asked when Member.MayStand && !Member.Time.Promise.BindsAtTransfer(Term, asked.SentAt):
+            case TimeoutNow asked when Member.CanCampaign && !Member.Time.Promise.BindsAtTransfer(Term, asked.SentAt):
                 Leave();
-                return Candidate.StandAtOnce(Member, asked.SentAt);
+                return Candidate.StartElection(Member, asked.SentAt);
             case TimeoutNow:
                 // Ignored: either this member may not be a candidate, or a lease promise binds it. A leader that has abandoned the transfer
                 // may rely on promises made since.
@@ -155,7 +155,7 @@ public sealed class Follower : Role
         // begins with a pre-vote.
         Leave();
         _leader = null;
-        _electionAt = _ticks + Member.HurriedTimeout(peer);
+        _electionAt = _ticks + Member.StaggeredTimeout(peer);
         return this;
     }
 
@@ -230,7 +230,7 @@ public sealed class Follower : Role
     {
         if (_leader is { } known && known != from)
         {
-            throw Member.Broken(2, $"{known} and {from} both lead term {Term}");
+            throw Member.Violation(2, $"{known} and {from} both lead term {Term}");
         }
 
         _leader = from;
@@ -276,7 +276,7 @@ public sealed class Follower : Role
 
         if (below == 0)
         {
-            throw Member.Broken(4, $"{append.Previous} should stand where {Log.Base} is committed");
+            throw Member.Violation(4, $"{append.Previous} should stand where {Log.Base} is committed");
         }
 
         if (below > append.Entries.Count)
@@ -286,7 +286,7 @@ public sealed class Follower : Role
 
         if (append.Entries[(int)below - 1].Id != Log.Base)
         {
-            throw Member.Broken(4, $"{append.Entries[(int)below - 1].Id} would replace what is committed");
+            throw Member.Violation(4, $"{append.Entries[(int)below - 1].Id} would replace what is committed");
         }
 
         return append with { Previous = Log.Base, Entries = [.. append.Entries.Skip((int)below)] };
@@ -340,7 +340,7 @@ public sealed class Follower : Role
         }
         else
         {
-            var next = Member.Incoming is { } incoming && incoming.Snapshot.IsSameFile(snapshot) ? incoming.Next : 0;
+            var next = Member.Incoming is { } incoming && incoming.Snapshot.IsSameFile(snapshot) ? incoming.NextOffset : 0;
             Outputs.Send(to, new SnapshotReply(Term, snapshot.Id, next, IsComplete: false));
         }
     }

@@ -13,10 +13,10 @@ internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
     public Term OfferedIn { get; set; }
 
     /// <summary>The offset of the next chunk. The caller has all bytes before this offset.</summary>
-    public long Next { get; private set; }
+    public long NextOffset { get; private set; }
 
     /// <summary>Whether the caller has the whole file and is verifying its checksum.</summary>
-    public bool IsAllHere => Next == snapshot.Size;
+    public bool IsComplete => NextOffset == snapshot.Size;
 
     /// <summary>
     /// Skips bytes that the caller already has. The first and the last chunk are never skipped, because they make the caller create and
@@ -24,21 +24,21 @@ internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
     /// </summary>
     public void Skip(Input.SnapshotSkipped skipped)
     {
-        if (Next > 0 && snapshot.IsSameFile(skipped.Snapshot))
+        if (NextOffset > 0 && snapshot.IsSameFile(skipped.Snapshot))
         {
-            Next = Math.Max(Next, Math.Min(skipped.Next, snapshot.Size - 1));
+            NextOffset = Math.Max(NextOffset, Math.Min(skipped.Next, snapshot.Size - 1));
         }
     }
 
     /// <summary>Accepts a chunk and returns the request to store it; null if it is not the next chunk.</summary>
     public StoreChunk? Take(SnapshotChunk chunk)
     {
-        if (chunk.Offset != Next || chunk.Data.Length == 0 || chunk.Data.Length > snapshot.Size - Next)
+        if (chunk.Offset != NextOffset || chunk.Data.Length == 0 || chunk.Data.Length > snapshot.Size - NextOffset)
         {
             return null;
         }
 
-        Next += chunk.Data.Length;
+        NextOffset += chunk.Data.Length;
         return new StoreChunk(snapshot, chunk.Offset, chunk.Data);
     }
 }

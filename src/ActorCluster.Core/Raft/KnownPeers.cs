@@ -4,15 +4,15 @@ namespace ActorCluster.Core.Raft;
 internal enum IdentityVerdict
 {
     /// <summary>Process the message.</summary>
-    Hear,
+    Accept,
 
     /// <summary>This start of the sender is new to this member. Record the start, then process the message.</summary>
-    Meet,
+    RecordStart,
 
     /// <summary>
     /// The sender has started several times since it was last seen. It must list those starts before its messages are processed.
     /// </summary>
-    Ask,
+    RequestStarts,
 
     /// <summary>Reject the message and tell the sender why.</summary>
     Refuse,
@@ -40,7 +40,7 @@ public sealed class KnownPeers
     /// How many of its latest starts a member can list. A peer that last saw an earlier start accepts the member without checking the
     /// chain.
     /// </summary>
-    internal const int NamedStarts = 100;
+    internal const int MaxRecordedStarts = 100;
 
     private readonly Dictionary<ulong, JournalEvent.PeerStarted> _peers = [];
     private readonly List<Boot> _starts = [];
@@ -55,7 +55,7 @@ public sealed class KnownPeers
     public Boot Boot => _starts.Count == 0 ? default : _starts[^1];
 
     /// <summary>The nonce of the start before the latest; 0 if there is none.</summary>
-    internal ulong Before => _starts.Count < 2 ? 0 : _starts[^2].Nonce;
+    internal ulong PreviousNonce => _starts.Count < 2 ? 0 : _starts[^2].Nonce;
 
     /// <summary>The nonces of the latest starts, oldest first.</summary>
     internal IReadOnlyList<ulong> Nonces => [.. _starts.Select(start => start.Nonce)];
@@ -76,7 +76,7 @@ public sealed class KnownPeers
 
     /// <summary>The identity of the given member when it runs with this data; the default if no start is recorded.</summary>
     public MemberIdentity IdentityOf(ulong memberId) =>
-        DataId == Guid.Empty ? default : new MemberIdentity(ClusterId, memberId, DataId, Boot, Before);
+        DataId == Guid.Empty ? default : new MemberIdentity(ClusterId, memberId, DataId, Boot, PreviousNonce);
 
     /// <summary>The data ID with which a peer was last seen; all zeros if it has not been seen.</summary>
     public Guid DataOf(ulong memberId) => _peers.TryGetValue(memberId, out var known) ? known.DataId : Guid.Empty;
@@ -109,7 +109,7 @@ public sealed class KnownPeers
     /// Restores the state from a saved copy of <see cref="Events"/>. An empty list changes nothing: it comes from a version that did not
     /// track identities.
     /// </summary>
-    internal void Become(IReadOnlyList<JournalEvent> events)
+    internal void Restore(IReadOnlyList<JournalEvent> events)
     {
         if (events.Count == 0)
         {
@@ -137,7 +137,7 @@ public sealed class KnownPeers
         }
 
         _starts.Add(started.Boot);
-        if (_starts.Count > NamedStarts)
+        if (_starts.Count > MaxRecordedStarts)
         {
             _starts.RemoveAt(0);
         }
@@ -148,7 +148,7 @@ public sealed class KnownPeers
         _peers.TryGetValue(memberId, out var known) ? new MemberIdentity(ClusterId, memberId, known.DataId, known.Boot) : default;
 
     /// <summary>Checks a sender's identity and decides how to handle its message.</summary>
-    internal (IdentityVerdict Verdict, RefusalReason Reason) Judge(NodeId from, in MemberIdentity identity, Configuration configuration)
+    internal (IdentityVerdict Verdict, RefusalReason Reason) Verify(NodeId from, in MemberIdentity identity, Configuration configuration)
     {
         if (ClusterId != 0 && identity.ClusterId != 0 && identity.ClusterId != ClusterId)
         {
@@ -164,13 +164,13 @@ public sealed class KnownPeers
 
             if (DataOf(identity.MemberId) != identity.DataId)
             {
-                return (IdentityVerdict.Meet, default);
+                return (IdentityVerdict.RecordStart, default);
             }
         }
 
         if (!_peers.TryGetValue(identity.MemberId, out var known))
         {
-            return (IdentityVerdict.Meet, default);
+            return (IdentityVerdict.RecordStart, default);
         }
 
         if (known.DataId != identity.DataId || known.Name != from)
@@ -180,15 +180,15 @@ public sealed class KnownPeers
 
         if (known.Boot == identity.Boot)
         {
-            return (IdentityVerdict.Hear, default);
+            return (IdentityVerdict.Accept, default);
         }
 
         return (identity.Boot.Count - known.Boot.Count) switch
         {
             <= 0 => (IdentityVerdict.Refuse, RefusalReason.OlderCopy),
-            1 when identity.Before == known.Boot.Nonce => (IdentityVerdict.Meet, default),
+            1 when identity.Before == known.Boot.Nonce => (IdentityVerdict.RecordStart, default),
             1 => (IdentityVerdict.Refuse, RefusalReason.OlderCopy),
-            _ => (IdentityVerdict.Ask, default),
+            _ => (IdentityVerdict.RequestStarts, default),
         };
     }
 

@@ -13,17 +13,17 @@ public sealed partial class Leader
     private bool HasLost(Progress peer, AppendReply reply)
     {
         // A reply to a request of an earlier term has a match index of zero, which says nothing about the log.
-        if (!reply.Accepted && reply.Match > LogIndex.Zero && reply.Match <= peer.Promised)
+        if (!reply.Accepted && reply.Match > LogIndex.Zero && reply.Match <= peer.MatchBeforeRestart)
         {
-            peer.HasLost = true;
+            peer.HasLostEntries = true;
         }
 
-        if (peer.HasLost)
+        if (peer.HasLostEntries)
         {
-            Refuse(peer.Peer, RefusalReason.LostEntries, Member.Speaker);
+            Refuse(peer.Peer, RefusalReason.LostEntries, Member.SenderIdentity);
         }
 
-        return peer.HasLost;
+        return peer.HasLostEntries;
     }
 
     /// <summary>

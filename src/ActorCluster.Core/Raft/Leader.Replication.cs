@@ -15,7 +15,7 @@ public sealed partial class Leader
         {
             // A snapshot reply carries no round, so it may come from an earlier member with the same name. The leader therefore sends an
             // empty append request and takes the match index from the reply to that.
-            if (peer.SaysItStored(reply.Snapshot))
+            if (peer.TryFinishSnapshot(reply.Snapshot))
             {
                 SendEmpty(peer);
             }
@@ -27,7 +27,7 @@ public sealed partial class Leader
             var last = reply.Snapshot.Last;
             if (last.Index > Member.Commit && !Log.Holds(last))
             {
-                throw Member.Broken(7, $"{from} speaks of a {reply.Snapshot}");
+                throw Member.Violation(7, $"{from} speaks of a {reply.Snapshot}");
             }
 
             peer.Accepted(reply.Snapshot.Last.Index, Log.Base.Index, Member.Commit);
@@ -136,12 +136,12 @@ public sealed partial class Leader
             return;
         }
 
-        var chunk = transfer.Take(Term, bytes, Member.Options);
+        var chunk = transfer.NextChunk(Term, bytes, Member.Options);
         Outputs.Send(peer.Peer, chunk);
         peer.Sent(chunk);
     }
 
-    private SnapshotInfo NewestSnapshot() => Member.Newest ?? throw Member.Broken(12, "a log that was compacted has no snapshot");
+    private SnapshotInfo NewestSnapshot() => Member.Newest ?? throw Member.Violation(12, "a log that was compacted has no snapshot");
 
     private void SendTo(Progress peer, AppendRequest request)
     {

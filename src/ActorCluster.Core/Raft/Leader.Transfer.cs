@@ -21,7 +21,7 @@ public sealed partial class Leader
         {
             if (_successor is null)
             {
-                var calm = _preferredLeader is null ? int.MaxValue : Member.Options.CalmTicks - _calmTicks;
+                var calm = _preferredLeader is null ? int.MaxValue : Member.Options.PriorityTransferDelayTicks - _calmTicks;
                 return IsFlushing ? Math.Min(Member.Options.MaxFlushStallTicks - _flushTicks, calm) : calm;
             }
 
@@ -57,7 +57,7 @@ public sealed partial class Leader
     {
         _flushTicks = IsFlushing ? _flushTicks + 1 : 0;
         _calmTicks++;
-        var isCalm = _calmTicks >= Member.Options.CalmTicks;
+        var isCalm = _calmTicks >= Member.Options.PriorityTransferDelayTicks;
         if (Member.Options.Priorities.Count > 0 && (_calmTicks % Member.Options.HeartbeatTicks == 0 || isCalm))
         {
             FindPreferredLeader();
@@ -90,13 +90,13 @@ public sealed partial class Leader
 
     /// <summary>
     /// Looks for a voter with a higher priority than this member. That voter becomes the successor only after it has kept up for
-    /// <see cref="RaftOptions.CalmTicks"/> without a break: it kept replying, and always had the entries that were committed a heartbeat
+    /// <see cref="RaftOptions.PriorityTransferDelayTicks"/> without a break: it kept replying, and always had the entries that were committed a heartbeat
     /// earlier. The wait keeps an unstable member from moving leadership back and forth.
     /// </summary>
     private void FindPreferredLeader()
     {
         var best = _peers
-            .Where(peer => Member.IsRather(peer.Peer) && Member.Configuration.IsVoter(peer.Peer)
+            .Where(peer => Member.HasHigherPriority(peer.Peer) && Member.Configuration.IsVoter(peer.Peer)
                 && !peer.IsSilent && peer.Match >= _commitAtLastCheck)
             .MaxBy(peer => Member.Options.PriorityOf(peer.Peer));
         if (best is null || best != _preferredLeader)

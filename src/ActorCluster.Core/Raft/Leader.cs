@@ -22,7 +22,7 @@ public sealed partial class Leader : Role
     {
         if (member.HardState.VotedFor != member.Self)
         {
-            throw member.Broken(9, "a leader did not vote for itself");
+            throw member.Violation(9, "a leader did not vote for itself");
         }
 
         _termStart = member.Log.Last.Index.Next;
@@ -34,7 +34,7 @@ public sealed partial class Leader : Role
                 .Select(NewProgress),
         ];
         _lease = new LeaderLease(member, node => Find(node)?.Stamps);
-        _matchOf = node => node == Self ? _persisted : Find(node)?.Counted ?? LogIndex.Zero;
+        _matchOf = node => node == Self ? _persisted : Find(node)?.EffectiveMatch ?? LogIndex.Zero;
         _isHeard = node => node == Self || Find(node)?.SilentTicks <= Member.Options.MaxElectionTimeoutTicks;
     }
 
@@ -73,7 +73,7 @@ public sealed partial class Leader : Role
     private bool HasCommittedInTerm => Member.Commit >= _termStart;
 
     /// <summary>Always true, because a leader steps down when it loses its quorum.</summary>
-    private protected override bool StandsByItsLeader => true;
+    private protected override bool HasActiveLeader => true;
 
     /// <summary>
     /// Starts the term with a no-op entry. Entries of earlier terms can only be committed together with an entry of the current term
@@ -91,7 +91,7 @@ public sealed partial class Leader : Role
         var bytes = _pace.Tick();
         foreach (var peer in _peers)
         {
-            var wasHeldBack = peer.IsHeldBack;
+            var wasHeldBack = peer.IsThrottled;
             peer.Tick(peer == _successor ? long.MaxValue : bytes);
             if (peer.IsSilent && peer.IsReplicating)
             {
@@ -119,7 +119,7 @@ public sealed partial class Leader : Role
         return Member.Configuration.IsQuorum(_isHeard) ? this : Follow(null);
     }
 
-    private protected override Role Hear(NodeId from, RaftMessage message)
+    private protected override Role Handle(NodeId from, RaftMessage message)
     {
         switch (message)
         {
@@ -130,10 +130,10 @@ public sealed partial class Leader : Role
                 HandleReply(from, reply);
                 return StepDownIfRemoved();
             case ReadIndexRequest read:
-                Read(new ReadIndexQueue.Waiting(from, read.ReadId), read.MayUseLease);
+                Read(new ReadIndexQueue.PendingRead(from, read.ReadId), read.MayUseLease);
                 return this;
             case AppendRequest or SnapshotChunk:
-                throw Member.Broken(2, $"{Self} and {from} both lead term {Term}");
+                throw Member.Violation(2, $"{Self} and {from} both lead term {Term}");
             case VoteRequest vote:
                 // The leader has voted for itself in this term. A request of a higher term gets no reply while this member leads.
                 AnswerVote(from, vote);
@@ -142,7 +142,7 @@ public sealed partial class Leader : Role
                 AnswerPreVote(from, preVote);
                 return this;
             case TimeoutNow:
-                throw Member.Broken(2, $"{Self} and {from} both lead term {Term}");
+                throw Member.Violation(2, $"{Self} and {from} both lead term {Term}");
             case PreVoteReply or VoteReply or NotAMember:
                 // Ignored: the election is won.
                 return this;
@@ -164,7 +164,7 @@ public sealed partial class Leader : Role
 
         if (last.Index >= Log.Base.Index && !Log.Holds(last))
         {
-            throw Member.Broken(11, $"{last} is said to be persisted and is not here");
+            throw Member.Violation(11, $"{last} is said to be persisted and is not here");
         }
 
         if (last.Index > _persisted)
@@ -178,7 +178,7 @@ public sealed partial class Leader : Role
 
     private protected override Role Read(Input.ReadRequested read)
     {
-        Read(new ReadIndexQueue.Waiting(Self, read.ReadId), read.MayUseLease);
+        Read(new ReadIndexQueue.PendingRead(Self, read.ReadId), read.MayUseLease);
         return this;
     }
 
@@ -203,7 +203,7 @@ public sealed partial class Leader : Role
             }
         }
 
-        Member.Take(snapshot, needed);
+        Member.Compact(snapshot, needed);
         return this;
     }
 
@@ -211,7 +211,7 @@ public sealed partial class Leader : Role
     {
         if (isWhole && snapshot.Last.Index > Member.Commit && !Log.Holds(snapshot.Last))
         {
-            throw Member.Broken(3, $"a leader lacks {snapshot}, which is committed");
+            throw Member.Violation(3, $"a leader lacks {snapshot}, which is committed");
         }
 
         return base.SnapshotReceived(snapshot, isWhole);
@@ -241,7 +241,7 @@ public sealed partial class Leader : Role
     /// Answers a read from the lease if the read allows that and the lease is valid. Otherwise a quorum must confirm the read, normally in
     /// a round of heartbeats. If the read allows the lease, those heartbeats also request the lease.
     /// </summary>
-    private void Read(ReadIndexQueue.Waiting read, bool mayUseLease)
+    private void Read(ReadIndexQueue.PendingRead read, bool mayUseLease)
     {
         if (mayUseLease)
         {
@@ -261,8 +261,8 @@ public sealed partial class Leader : Role
 
         // The follower knew of no later term after its read began, and this member knows of none now. If the two form a quorum, as they do
         // among three voters, no later leader was elected before the read began. A round of heartbeats would prove nothing more.
-        if (read.From != Self && !mayUseLease && HasCommittedInTerm && SpeakerCounts(read.From)
-            && Find(read.From) is { HasLost: false, IsReplicating: true }
+        if (read.From != Self && !mayUseLease && HasCommittedInTerm && SenderCounts(read.From)
+            && Find(read.From) is { HasLostEntries: false, IsReplicating: true }
             && Member.Configuration.IsQuorum(node => node == Self || node == read.From))
         {
             Answer(read, Member.Commit);
@@ -278,7 +278,7 @@ public sealed partial class Leader : Role
         var previous = Log.Last;
         if (batch[0].Index != previous.Index.Next)
         {
-            throw Member.Broken(3, $"a leader would put {batch[0].Id} after {previous}");
+            throw Member.Violation(3, $"a leader would put {batch[0].Id} after {previous}");
         }
 
         Member.Append(new JournalEvent.EntriesAppended(previous, batch));
@@ -305,7 +305,7 @@ public sealed partial class Leader : Role
 
         if (reply.Match > Log.Last.Index)
         {
-            throw Member.Broken(7, $"{from} speaks of index {reply.Match}");
+            throw Member.Violation(7, $"{from} speaks of index {reply.Match}");
         }
 
         peer.Heard();
@@ -346,7 +346,7 @@ public sealed partial class Leader : Role
 
         if (Log.TermAt(majority) != Term)
         {
-            throw Member.Broken(6, $"{Log.IdAt(majority)} would be committed by counting");
+            throw Member.Violation(6, $"{Log.IdAt(majority)} would be committed by counting");
         }
 
         ReleaseCommitted(majority);
@@ -362,7 +362,7 @@ public sealed partial class Leader : Role
     /// <summary>Sends the new commit index to a peer that is idle. A busy peer learns the index from a later request.</summary>
     private void SendCommitIndex(Progress peer)
     {
-        if (peer.IsIdle && !peer.IsSilent && peer.CommitTold < Member.Commit)
+        if (peer.IsIdle && !peer.IsSilent && peer.SentCommit < Member.Commit)
         {
             SendEmpty(peer);
         }
@@ -395,7 +395,7 @@ public sealed partial class Leader : Role
         }
     }
 
-    private void Answer(ReadIndexQueue.Waiting read, LogIndex? index, bool fromLease = false)
+    private void Answer(ReadIndexQueue.PendingRead read, LogIndex? index, bool fromLease = false)
     {
         if (read.From == Self)
         {

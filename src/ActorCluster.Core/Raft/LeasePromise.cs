@@ -82,7 +82,7 @@ internal sealed class LeasePromise(TimeOptions options, MemberClock clock)
     /// Whether the promise forbids a vote for this candidate now. A vote for the leader that received the promise is allowed, because a
     /// member that asks for votes no longer leads.
     /// </summary>
-    public bool Binds(NodeId candidate) => IsInStartupWait || (Until > clock.Now && _promisedTo != candidate);
+    public bool ForbidsVoteFor(NodeId candidate) => IsInStartupWait || (Until > clock.Now && _promisedTo != candidate);
 
     /// <summary>
     /// Whether the promise forbids an election that the leader itself requested (thesis §4.2.3). The leader no longer relies on promises

@@ -59,7 +59,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     public bool HasGreeted { get; set; } = recovered.KnownPeers.DataId == Guid.Empty;
 
     /// <summary>The identity of the sender of the message being handled; the default value if the message carries none.</summary>
-    public MemberIdentity Speaker { get; set; }
+    public MemberIdentity SenderIdentity { get; set; }
 
     /// <summary>The index of a configuration that omits this member, once its removal is known to be committed.</summary>
     public LogIndex? RemovedAt { get; private set; }
@@ -76,7 +76,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// removal is known to be committed, because it may be the only member that can commit the removal (thesis §4.2.2). Its own vote does
     /// not count in that case.
     /// </summary>
-    public bool MayStand => RemovedAt is null && Missing is null
+    public bool CanCampaign => RemovedAt is null && Missing is null
         && (IsVoterIn(Configuration) || (Configuration.Find(self) is null && IsVoterIn(Log.ConfigurationBefore)));
 
     /// <summary>
@@ -103,24 +103,24 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     public int DrawElectionTimeout()
     {
         var timeout = Rng.Between(options.MinElectionTimeoutTicks, options.MaxElectionTimeoutTicks);
-        return Configuration.Voters.Any(IsRather)
+        return Configuration.Voters.Any(HasHigherPriority)
             ? timeout + (options.MaxElectionTimeoutTicks - options.MinElectionTimeoutTicks)
             : timeout;
     }
 
     /// <summary>Whether another member has a higher leadership priority than this one.</summary>
-    public bool IsRather(NodeId other) => options.PriorityOf(other) > options.PriorityOf(self);
+    public bool HasHigherPriority(NodeId other) => options.PriorityOf(other) > options.PriorityOf(self);
 
     /// <summary>
     /// A short election timeout for when the leader is known to be gone. Each voter gets a different one: voters go in order of priority,
     /// and those of equal priority in order of name, starting after the lost leader. Random timeouts would sometimes be equal, and a split
     /// vote costs another full election timeout.
     /// </summary>
-    public int HurriedTimeout(NodeId? lost)
+    public int StaggeredTimeout(NodeId? lost)
     {
         var voters = Configuration.Voters;
         var turn = voters.Count(voter => voter != lost
-            && (IsRather(voter) || (options.PriorityOf(voter) == options.PriorityOf(self) && Place(voter) < Place(self))));
+            && (HasHigherPriority(voter) || (options.PriorityOf(voter) == options.PriorityOf(self) && Place(voter) < Place(self))));
         return Math.Min(1 + (turn * Math.Max(1, options.MinElectionTimeoutTicks / 5)), options.MinElectionTimeoutTicks);
 
         int Place(NodeId voter)
@@ -133,16 +133,16 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
 
     /// <summary>
     /// The first election timeout after bootstrap. It leaves time for all voters to meet, which takes one journal write on each. After that
-    /// the voters take turns as in <see cref="HurriedTimeout"/>.
+    /// the voters take turns as in <see cref="StaggeredTimeout"/>.
     /// </summary>
-    public int FirstTimeout() => (options.MinElectionTimeoutTicks / 5) + HurriedTimeout(null);
+    public int FirstTimeout() => (options.MinElectionTimeoutTicks / 5) + StaggeredTimeout(null);
 
     /// <summary>Appends entries to the log, replacing any entries after the event's previous entry.</summary>
     public void Append(JournalEvent.EntriesAppended appended)
     {
         if (appended.Previous.Index < Commit)
         {
-            throw Broken(4, $"entries after {appended.Previous} would replace what is committed");
+            throw Violation(4, $"entries after {appended.Previous} would replace what is committed");
         }
 
         Log.Apply(appended);
@@ -158,7 +158,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// A follower still needs the entries after this index. The log keeps them unless they exceed
     /// <see cref="CompactionOptions.HeldBytes"/>.
     /// </param>
-    public void Take(SnapshotInfo snapshot, LogIndex? needed = null)
+    public void Compact(SnapshotInfo snapshot, LogIndex? needed = null)
     {
         // Ignored: a newer snapshot from the leader was installed while this one was being written.
         if (snapshot.Last.Index < Log.Base.Index)
@@ -168,7 +168,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
 
         if (snapshot.Last.Index > Commit || !Log.Holds(snapshot.Last))
         {
-            throw Broken(12, $"{snapshot} is of something else than what is committed here");
+            throw Violation(12, $"{snapshot} is of something else than what is committed here");
         }
 
         if (Newest is { } known && known.Last.Index >= snapshot.Last.Index)
@@ -206,7 +206,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         var last = snapshot.Last;
         if (last.Index <= Commit)
         {
-            throw Broken(4, $"{snapshot} would replace what is committed");
+            throw Violation(4, $"{snapshot} would replace what is committed");
         }
 
         var installed = new JournalEvent.SnapshotInstalled(snapshot.Id, snapshot.At);
@@ -222,7 +222,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     {
         if (index < Commit || index > Log.Last.Index)
         {
-            throw Broken(5, $"the commit index would go from {Commit} to {index}");
+            throw Violation(5, $"the commit index would go from {Commit} to {index}");
         }
 
         Commit = index;
@@ -264,10 +264,10 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     }
 
     /// <summary>Records that a step has sent a write to the journal.</summary>
-    public void PutOut()
+    public void RecordWrite()
     {
         _unflushed.Enqueue(Log.Last);
-        Identities.PutOut();
+        Identities.RecordWrite();
     }
 
     /// <summary>
@@ -306,7 +306,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         return new Refusal(RefusalReason.OtherData, self, new MemberIdentity(knownPeers.ClusterId, id, info.DataId, default));
     }
 
-    public InvariantViolation Broken(int rule, string what) => new(rule, what, ToString());
+    public InvariantViolation Violation(int rule, string what) => new(rule, what, ToString());
 
     public override string ToString() =>
         $"{self}, term {HardState.Term}, vote {HardState.VotedFor?.Name ?? "none"}, {Log}, commit {Commit}";

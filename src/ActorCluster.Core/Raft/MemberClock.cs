@@ -22,7 +22,7 @@ internal sealed class MemberClock(ulong seed)
     public void Tick() => Now += 1;
 
     /// <summary>Takes a new clock reading. Returns true if the clock was steady until now and no longer is.</summary>
-    public bool Show(Instant now, bool isSteady)
+    public bool Update(Instant now, bool isSteady)
     {
         if (now > Now)
         {

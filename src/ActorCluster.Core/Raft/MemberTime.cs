@@ -35,9 +35,9 @@ internal sealed class MemberTime
     /// <summary>
     /// Takes a new clock reading. If the clock has just become unsteady, extends the lease promise and discards the freshness proof.
     /// </summary>
-    public void Show(Input.Clock clock)
+    public void Update(Input.Clock clock)
     {
-        if (!Clock.Show(clock.Now, clock.IsSteady))
+        if (!Clock.Update(clock.Now, clock.IsSteady))
         {
             return;
         }

@@ -17,7 +17,7 @@ internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
     public KnownPeers All => knownPeers;
 
     /// <summary>Records a new start of a peer, and returns the event to write to the journal.</summary>
-    public JournalEvent.PeerStarted Meet(NodeId name, in MemberIdentity identity)
+    public JournalEvent.PeerStarted RecordStart(NodeId name, in MemberIdentity identity)
     {
         var started = new JournalEvent.PeerStarted(name, identity.MemberId, identity.DataId, identity.Boot);
         knownPeers.Apply(started);
@@ -30,7 +30,7 @@ internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
     public bool IsUnwritten(ulong memberId) => _unwritten.Count > 0 && _unwritten.Contains(memberId);
 
     /// <summary>Records that a step has issued a journal write.</summary>
-    public void PutOut() => _writesIssued++;
+    public void RecordWrite() => _writesIssued++;
 
     /// <summary>Records that the oldest pending journal write is on disk.</summary>
     public void Flushed()
@@ -45,7 +45,7 @@ internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
     /// Records that a peer reports a different cluster ID. Returns true if the members that have not done so are no longer a quorum, which
     /// means that this member is the one in the wrong cluster.
     /// </summary>
-    public bool IsStrangerTo(NodeId peer, Configuration configuration)
+    public bool RecordClusterMismatch(NodeId peer, Configuration configuration)
     {
         _peersInOtherCluster.Add(peer);
         return !configuration.IsQuorum(node => !_peersInOtherCluster.Contains(node));

@@ -62,7 +62,7 @@ public sealed class PersistedState
                 HardState = compacted.State;
                 MemberId = compacted.MemberId;
                 Log.Compact(compacted);
-                KnownPeers.Become(compacted.Met);
+                KnownPeers.Restore(compacted.Met);
                 break;
             case JournalEvent.Started or JournalEvent.BelongsTo or JournalEvent.PeerStarted:
                 KnownPeers.Apply(journalEvent);

@@ -30,13 +30,13 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// <summary>
     /// The match index that counts towards commit: <see cref="Match"/>, or zero if the member has lost acknowledged entries.
     /// </summary>
-    public LogIndex Counted => HasLost ? LogIndex.Zero : Match;
+    public LogIndex EffectiveMatch => HasLostEntries ? LogIndex.Zero : Match;
 
     /// <summary>The highest index that the member acknowledged before its latest restart.</summary>
-    public LogIndex Promised { get; private set; }
+    public LogIndex MatchBeforeRestart { get; private set; }
 
     /// <summary>Whether the member has lost entries that it acknowledged.</summary>
-    public bool HasLost { get; set; }
+    public bool HasLostEntries { get; set; }
 
     /// <summary>The index of the next entry to send. While replicating, it runs ahead of the acknowledged entries.</summary>
     public LogIndex Next { get; private set; } = next;
@@ -55,7 +55,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     public int UnsentTicks { get; private set; }
 
     /// <summary>The commit index last sent to the member.</summary>
-    public LogIndex CommitTold { get; private set; }
+    public LogIndex SentCommit { get; private set; }
 
     /// <summary>
     /// Whether the member has not replied for the minimum election timeout. A silent member gets only heartbeats, because the leader cannot
@@ -69,10 +69,10 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// <summary>
     /// Whether no entries are in flight or about to be sent. If so, no such request will carry the next commit index to the member.
     /// </summary>
-    public bool IsIdle => _inflight.Count == 0 && Transfer is null && !IsHeldBack;
+    public bool IsIdle => _inflight.Count == 0 && Transfer is null && !IsThrottled;
 
     /// <summary>Whether the member has used up this tick's catch-up allowance for entries that are already committed.</summary>
-    public bool IsHeldBack { get; private set; }
+    public bool IsThrottled { get; private set; }
 
     /// <summary>Starts a new tick.</summary>
     /// <param name="bytes">The catch-up allowance: how many bytes of committed data the member may be sent in this tick.</param>
@@ -80,7 +80,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     {
         // Bytes sent beyond the last tick's allowance are deducted from this tick's.
         _allowance = bytes == long.MaxValue ? bytes : Math.Min(_allowance, 0) + bytes;
-        IsHeldBack = false;
+        IsThrottled = false;
         SilentTicks++;
         UnsentTicks++;
         Transfer?.Tick();
@@ -90,7 +90,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     public int TicksUntilDue()
     {
         var due = options.HeartbeatTicks - UnsentTicks;
-        if (IsHeldBack && !IsSilent)
+        if (IsThrottled && !IsSilent)
         {
             due = Math.Min(due, 1);
         }
@@ -120,19 +120,19 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// <summary>
     /// Records that the member has restarted. Its later replies must be consistent with the entries that it has acknowledged so far.
     /// </summary>
-    public void Restarted() => Promised = Match;
+    public void Restarted() => MatchBeforeRestart = Match;
 
     /// <summary>
     /// How many bytes of committed data may be sent now. A result below <paramref name="most"/> is the rest of this tick's allowance.
     /// </summary>
     public int BytesAllowed(int most)
     {
-        if (IsHeldBack)
+        if (IsThrottled)
         {
             return 0;
         }
 
-        IsHeldBack = _allowance < most;
+        IsThrottled = _allowance < most;
         return (int)Math.Clamp(_allowance, 0, most);
     }
 
@@ -143,7 +143,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     public void Sent(AppendRequest request)
     {
         UnsentTicks = 0;
-        CommitTold = request.Commit;
+        SentCommit = request.Commit;
         if (request.Entries.Count == 0)
         {
             return;
@@ -187,7 +187,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// Handles a reply that reports the snapshot as stored. If it is the snapshot being sent, probing resumes after its last entry and the
     /// result is true.
     /// </summary>
-    public bool SaysItStored(SnapshotId snapshot)
+    public bool TryFinishSnapshot(SnapshotId snapshot)
     {
         if (Transfer is not { } transfer || transfer.Snapshot.Id != snapshot)
         {

@@ -52,7 +52,7 @@ public sealed record RaftOptions(
     /// <summary>
     /// How long a member of higher priority must keep up without interruption before the leader transfers leadership to it.
     /// </summary>
-    internal int CalmTicks => 5 * MaxElectionTimeoutTicks;
+    internal int PriorityTransferDelayTicks => 5 * MaxElectionTimeoutTicks;
 
     /// <summary>A member's priority.</summary>
     public int PriorityOf(NodeId member) => Priorities.GetValueOrDefault(member);

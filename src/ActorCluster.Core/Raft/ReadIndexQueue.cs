@@ -8,13 +8,13 @@ namespace ActorCluster.Core.Raft;
 internal sealed class ReadIndexQueue(NodeId self)
 {
     private readonly HashSet<NodeId> _confirmedBy = [];
-    private List<Waiting> _queued = [];
-    private List<Waiting> _confirming = [];
+    private List<PendingRead> _queued = [];
+    private List<PendingRead> _confirming = [];
 
     /// <summary>A pending read.</summary>
     /// <param name="From">The member that requested the read; the leader itself for its own reads.</param>
     /// <param name="ReadId">That member's ID for the read.</param>
-    public readonly record struct Waiting(NodeId From, long ReadId);
+    public readonly record struct PendingRead(NodeId From, long ReadId);
 
     /// <summary>The number of the last round started, or zero.</summary>
     public long Round { get; private set; }
@@ -26,7 +26,7 @@ internal sealed class ReadIndexQueue(NodeId self)
 
     public bool IsUnderWay => _confirming.Count > 0;
 
-    public void Queue(NodeId from, long readId) => _queued.Add(new Waiting(from, readId));
+    public void Queue(NodeId from, long readId) => _queued.Add(new PendingRead(from, readId));
 
     /// <summary>Starts a round for all queued reads, at the leader's commit index.</summary>
     public void Begin(LogIndex commit)
@@ -60,17 +60,17 @@ internal sealed class ReadIndexQueue(NodeId self)
     public bool IsConfirmed(Configuration configuration) => IsUnderWay && configuration.IsQuorum(_confirmedBy);
 
     /// <summary>Removes and returns the reads of the current round.</summary>
-    public IReadOnlyList<Waiting> TakeConfirmed()
+    public IReadOnlyList<PendingRead> TakeConfirmed()
     {
-        IReadOnlyList<Waiting> taken = [.. _confirming];
+        IReadOnlyList<PendingRead> taken = [.. _confirming];
         _confirming.Clear();
         return taken;
     }
 
     /// <summary>Removes and returns all pending reads.</summary>
-    public IReadOnlyList<Waiting> TakeAll()
+    public IReadOnlyList<PendingRead> TakeAll()
     {
-        IReadOnlyList<Waiting> taken = [.. _confirming, .. _queued];
+        IReadOnlyList<PendingRead> taken = [.. _confirming, .. _queued];
         _confirming.Clear();
         _queued.Clear();
         return taken;

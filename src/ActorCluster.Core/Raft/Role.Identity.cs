@@ -28,8 +28,8 @@ public abstract partial class Role
     }
 
     /// <summary>Whether the sender of the current message has an identity under which its vote would count.</summary>
-    private protected bool SpeakerCounts(NodeId from) =>
-        Member.Speaker.IsKnown && ContainsSender(Member.Configuration, from) && !Member.Identities.IsUnwritten(Member.Speaker.MemberId);
+    private protected bool SenderCounts(NodeId from) =>
+        Member.SenderIdentity.IsKnown && ContainsSender(Member.Configuration, from) && !Member.Identities.IsUnwritten(Member.SenderIdentity.MemberId);
 
     private Role CheckIdentityAndReceive(Input.Received received)
     {
@@ -48,37 +48,37 @@ public abstract partial class Role
             return message is Hello ? this : Receive(from, message);
         }
 
-        var (verdict, reason) = Member.Identities.All.Judge(from, identity, Member.Configuration);
+        var (verdict, reason) = Member.Identities.All.Verify(from, identity, Member.Configuration);
         switch (verdict)
         {
             case IdentityVerdict.Refuse:
                 Refuse(from, reason, identity);
                 return this;
-            case IdentityVerdict.Ask when message is Hello hello && Member.Identities.All.Follows(identity, hello.Nonces):
+            case IdentityVerdict.RequestStarts when message is Hello hello && Member.Identities.All.Follows(identity, hello.Nonces):
                 Meet(from, identity);
                 return this;
-            case IdentityVerdict.Ask when message is Hello:
+            case IdentityVerdict.RequestStarts when message is Hello:
                 Refuse(from, RefusalReason.OlderCopy, identity);
                 return this;
-            case IdentityVerdict.Ask:
+            case IdentityVerdict.RequestStarts:
                 Outputs.Send(from, new WhoAreYou(Term));
                 return this;
-            case IdentityVerdict.Meet:
+            case IdentityVerdict.RecordStart:
                 Meet(from, identity);
-                return Hear(received);
-            case IdentityVerdict.Hear:
-                return Hear(received);
+                return Handle(received);
+            case IdentityVerdict.Accept:
+                return Handle(received);
             default:
                 throw new ArgumentOutOfRangeException(nameof(received), verdict, "a verdict that nobody knows");
         }
     }
 
-    private Role Hear(Input.Received received)
+    private Role Handle(Input.Received received)
     {
         var (from, message, identity) = received;
         Member.Identities.Heard(from);
 
-        Member.Speaker = identity;
+        Member.SenderIdentity = identity;
         var next = this;
         if (IsCountableReply(message) && HasDifferentMemberId(from, identity))
         {
@@ -92,13 +92,13 @@ public abstract partial class Role
             next = Receive(from, message);
         }
 
-        Member.Speaker = default;
+        Member.SenderIdentity = default;
         return next;
     }
 
     private void Meet(NodeId from, in MemberIdentity identity)
     {
-        Outputs.Append(Member.Identities.Meet(from, identity));
+        Outputs.Append(Member.Identities.RecordStart(from, identity));
         if (!HasDifferentMemberId(from, identity))
         {
             Restarted(from);
@@ -116,7 +116,7 @@ public abstract partial class Role
             return this;
         }
 
-        if (refused.Reason == RefusalReason.OtherCluster && !Member.Identities.IsStrangerTo(from, Member.Configuration))
+        if (refused.Reason == RefusalReason.OtherCluster && !Member.Identities.RecordClusterMismatch(from, Member.Configuration))
         {
             return this;
         }
@@ -147,7 +147,7 @@ public abstract partial class Role
     /// Whether the sender of the current message is in a configuration. The member ID must match too, if the sender gave one.
     /// </summary>
     private bool ContainsSender(Configuration configuration, NodeId from) =>
-        configuration.Find(from) is { } info && (!Member.Speaker.IsKnown || info.Id == Member.Speaker.MemberId);
+        configuration.Find(from) is { } info && (!Member.SenderIdentity.IsKnown || info.Id == Member.SenderIdentity.MemberId);
 
     /// <summary>Whether the message is a reply that may count here, rather than one that only reports a higher term.</summary>
     private bool IsCountableReply(RaftMessage message) =>

@@ -44,7 +44,7 @@ public abstract partial class Role
     /// <summary>
     /// Whether this member refuses all votes now, because it is the leader or has recently heard from its leader (thesis §4.2.3).
     /// </summary>
-    private protected abstract bool StandsByItsLeader { get; }
+    private protected abstract bool HasActiveLeader { get; }
 
     private protected OutputBuilder Outputs => Member.Outputs;
 
@@ -56,7 +56,7 @@ public abstract partial class Role
     {
         if (Term != Member.HardState.Term)
         {
-            throw Member.Broken(10, $"a role of term {Term} is asked to act");
+            throw Member.Violation(10, $"a role of term {Term} is asked to act");
         }
 
         Outputs.Begin(Member);
@@ -88,7 +88,7 @@ public abstract partial class Role
         };
         if (next.Term != Member.HardState.Term)
         {
-            throw Member.Broken(10, $"a role of term {next.Term} follows one of term {Term}");
+            throw Member.Violation(10, $"a role of term {next.Term} follows one of term {Term}");
         }
 
         return Outputs.Finish(Member, next);
@@ -97,7 +97,7 @@ public abstract partial class Role
     private protected abstract Role Tick();
 
     /// <summary>Handles a message of this term, or a message whose term does not matter.</summary>
-    private protected abstract Role Hear(NodeId from, RaftMessage message);
+    private protected abstract Role Handle(NodeId from, RaftMessage message);
 
     private protected abstract Role Propose(Input.Proposed proposed);
 
@@ -115,7 +115,7 @@ public abstract partial class Role
     /// <summary>Compacts the log entries that the snapshot covers.</summary>
     private protected virtual Role SnapshotTaken(SnapshotInfo snapshot)
     {
-        Member.Take(snapshot);
+        Member.Compact(snapshot);
         return this;
     }
 
@@ -126,7 +126,7 @@ public abstract partial class Role
     private protected virtual Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
     {
         // Ignored: another transfer has started since, of this snapshot or a different one.
-        if (Member.Incoming is not { IsAllHere: true } incoming || !incoming.Snapshot.IsSameFile(snapshot))
+        if (Member.Incoming is not { IsComplete: true } incoming || !incoming.Snapshot.IsSameFile(snapshot))
         {
             return this;
         }
@@ -139,7 +139,7 @@ public abstract partial class Role
 
         if (snapshot.Last.Index <= Member.Commit)
         {
-            Member.Take(snapshot);
+            Member.Compact(snapshot);
         }
         else if (!Log.Holds(snapshot.Last))
         {
@@ -180,7 +180,7 @@ public abstract partial class Role
     }
 
     /// <summary>Ends this role and becomes a follower of the sender. The new role handles the message.</summary>
-    private protected Role FollowAndHear(NodeId from, RaftMessage message) => Follow(from).Hear(from, message);
+    private protected Role FollowAndHear(NodeId from, RaftMessage message) => Follow(from).Handle(from, message);
 
     /// <summary>
     /// Replies whether this member would vote for the sender. A pre-vote is not binding, so the reply does not wait for the disk.
@@ -188,7 +188,7 @@ public abstract partial class Role
     private protected void AnswerPreVote(NodeId from, PreVoteRequest request)
     {
         var mayVote = request.Term > Term || (request.Term == Term && MayVoteFor(from));
-        var granted = mayVote && !Member.IsNewcomer && !StandsByItsLeader && !Member.Time.Promise.Binds(from) && IsUpToDate(request.Last);
+        var granted = mayVote && !Member.IsNewcomer && !HasActiveLeader && !Member.Time.Promise.ForbidsVoteFor(from) && IsUpToDate(request.Last);
         Outputs.Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
         TellIfRemoved(from);
     }
@@ -206,7 +206,7 @@ public abstract partial class Role
         }
 
         var granted = Member.HardState.VotedFor == from
-            || (MayVoteFor(from) && !Member.IsNewcomer && !StandsByItsLeader && !PromiseForbidsVote(from, request)
+            || (MayVoteFor(from) && !Member.IsNewcomer && !HasActiveLeader && !PromiseForbidsVote(from, request)
                 && IsUpToDate(request.Last));
         if (granted)
         {
@@ -226,7 +226,7 @@ public abstract partial class Role
         var (index, committed) = Log.ConfigurationEntryAt(Member.Commit);
         if (index > LogIndex.Zero && !ContainsSender(committed, from) && !ContainsSender(Member.Configuration, from))
         {
-            Outputs.Send(from, new NotAMember(Term, Log.IdAt(index), Member.Speaker.MemberId));
+            Outputs.Send(from, new NotAMember(Term, Log.IdAt(index), Member.SenderIdentity.MemberId));
         }
     }
 
@@ -244,7 +244,7 @@ public abstract partial class Role
 
     private Role UpdateClock(Input.Clock clock)
     {
-        Member.Time.Show(clock);
+        Member.Time.Update(clock);
         return this;
     }
 
@@ -253,7 +253,7 @@ public abstract partial class Role
     /// </summary>
     private bool PromiseForbidsVote(NodeId candidate, VoteRequest vote) => vote.IsTransfer
         ? Member.Time.Promise.BindsAtTransfer(new Term(vote.Term.Value - 1), vote.Transfer)
-        : Member.Time.Promise.Binds(candidate);
+        : Member.Time.Promise.ForbidsVoteFor(candidate);
 
     private bool MayVoteFor(NodeId candidate) => Member.HardState.VotedFor is not { } vote || vote == candidate;
 
@@ -268,20 +268,20 @@ public abstract partial class Role
 
         if (message.Term == Term || !AdvancesTerm(from, message))
         {
-            return Hear(from, message);
+            return Handle(from, message);
         }
 
         // §5.1: a member that sees a higher term adopts it and becomes a follower.
         Leave();
         Member.HardState = new HardState(message.Term, null);
-        return new Follower(Member, leader: null).Hear(from, message);
+        return new Follower(Member, leader: null).Handle(from, message);
     }
 
     private bool AdvancesTerm(NodeId from, RaftMessage message) => message switch
     {
         // These messages name a term that has not started yet.
         PreVoteRequest or PreVoteReply { Granted: true } => false,
-        VoteRequest vote => (vote.IsTransfer || !StandsByItsLeader) && !PromiseForbidsVote(from, vote),
+        VoteRequest vote => (vote.IsTransfer || !HasActiveLeader) && !PromiseForbidsVote(from, vote),
         _ => true,
     };
 
@@ -302,7 +302,7 @@ public abstract partial class Role
                 return this;
             case ReadIndexRequest or ReadIndexReply or NotAMember:
                 // These messages are matched by ID or describe committed state, so they are valid in any term.
-                return Hear(from, message);
+                return Handle(from, message);
             case PreVoteReply or VoteReply or AppendReply or SnapshotReply or TimeoutNow:
                 // Ignored: replies to an earlier role of this member, and requests from an earlier leader.
                 return this;

@@ -46,7 +46,7 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
     /// <param name="term">The leader's term.</param>
     /// <param name="bytes">The chunk's length, unless fewer bytes remain.</param>
     /// <param name="options">The Raft options.</param>
-    public SnapshotChunk Take(Term term, int bytes, RaftOptions options)
+    public SnapshotChunk NextChunk(Term term, int bytes, RaftOptions options)
     {
         _isStarted = true;
         if (_isInFlight)

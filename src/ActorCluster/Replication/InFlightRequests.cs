@@ -64,7 +64,7 @@ internal sealed class InFlightRequests
     public long MaxAnswerBytes { get; }
 
     /// <summary>How many commands were queued again because their leader did not get them into the log.</summary>
-    public int TakenBack => Volatile.Read(ref _takenBack);
+    public int ResentCommands => Volatile.Read(ref _takenBack);
 
     /// <summary>How many commands are not answered yet.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -201,13 +201,13 @@ internal sealed class InFlightRequests
     /// <summary>
     /// Fails the commands that were handed to leaders: a snapshot has replaced the state, and does not record their outcome.
     /// </summary>
-    public void Overtaken()
+    public void FailAfterSnapshot()
     {
         foreach (var pending in _commands.Values)
         {
             if (!pending.IsWaiting)
             {
-                Complete(pending, Failures.Overtaken());
+                Complete(pending, Failures.SupersededBySnapshot());
             }
         }
     }

@@ -19,7 +19,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     private int _readers;
 
     /// <summary>While another member is about to take over, commands wait: they go there, or into this log after all.</summary>
-    protected override bool MayHandOnCommands =>
+    protected override bool MaySubmitCommands =>
         Rules.IsAllPersisted && Rules.Role is Leader { TransferringTo: null }
         && (Parts.Requests.Commands.HasAny() || (_waiting.Count > 0 && _pace.MayAppend(Rules.Role.Committed)));
 
@@ -69,7 +69,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
         }
     }
 
-    protected override void HandOnCommands()
+    protected override void SubmitCommands()
     {
         TakeOwn();
         if (_pace.MayAppend(Rules.Role!.Committed))

@@ -97,7 +97,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
                 _role.Forward(snapshot);
                 break;
             case MemberMessage.JournalFailed failed:
-                _role.Tell(RoleMessage.StandStill.Instance, Self);
+                _role.Tell(RoleMessage.Suspend.Instance, Self);
                 StandStill();
                 ReadJournalLater(failed);
                 break;

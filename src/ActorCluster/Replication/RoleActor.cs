@@ -42,7 +42,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     protected RuleRunner Rules { get; }
 
     /// <summary>Whether clients' commands are waiting and can be handed on now.</summary>
-    protected abstract bool MayHandOnCommands { get; }
+    protected abstract bool MaySubmitCommands { get; }
 
     /// <summary>Whether a step has named another role.</summary>
     private bool IsOver => !ReferenceEquals(Rules.Role, _played);
@@ -81,8 +81,8 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             case SnapshotMessage snapshot:
                 Rules.Take(snapshot);
                 break;
-            case RoleMessage.StandStill:
-                Rules.StandStill();
+            case RoleMessage.Suspend:
+                Rules.Suspend();
                 break;
             case Core.Raft.Envelope or SnapshotReader.Unusable:
                 // Of a snapshot that this member does not send any more.
@@ -94,7 +94,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Hands on clients' commands. Called only if some can go.</summary>
-    protected abstract void HandOnCommands();
+    protected abstract void SubmitCommands();
 
     /// <summary>Takes the commands of another node's clients. Here no leader is found in their term.</summary>
     protected virtual void Take(NodeId from, ForwardedCommands forwarded) =>
@@ -211,7 +211,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     /// Requests have turns of their own, after the work that the process has queued. So a busy node has more requests in a batch.
     /// </summary>
     private bool MayTakeRequests() =>
-        Parts.Requests.Reads.HasAny() || (_played!.KnownLeader is not null && (Rules.Reads.MayAsk || MayHandOnCommands));
+        Parts.Requests.Reads.HasAny() || (_played!.KnownLeader is not null && (Rules.Reads.MayAsk || MaySubmitCommands));
 
     private void TakeRequests()
     {
@@ -229,9 +229,9 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             Rules.Take(asked);
         }
 
-        if (!IsOver && MayHandOnCommands)
+        if (!IsOver && MaySubmitCommands)
         {
-            HandOnCommands();
+            SubmitCommands();
         }
     }
 

@@ -43,9 +43,9 @@ internal abstract record RoleMessage : INoSerializationVerificationNeeded
     /// <summary>
     /// The journal has failed: pending appends may or may not be on disk, and the member takes no part until the journal is read again.
     /// </summary>
-    public sealed record StandStill : RoleMessage
+    public sealed record Suspend : RoleMessage
     {
-        public static readonly StandStill Instance = new();
+        public static readonly Suspend Instance = new();
     }
 }
 

@@ -45,9 +45,9 @@ internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleA
     }
 
     /// <summary>Commands wait until there is a leader.</summary>
-    protected override bool MayHandOnCommands => false;
+    protected override bool MaySubmitCommands => false;
 
-    protected override void HandOnCommands()
+    protected override void SubmitCommands()
     {
         // There is no leader to hand commands to.
     }
@@ -56,10 +56,10 @@ internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleA
 /// <summary>Follows a leader, and hands it the commands of this node's clients.</summary>
 internal sealed class FollowerActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
 {
-    protected override bool MayHandOnCommands =>
+    protected override bool MaySubmitCommands =>
         Parts.Requests.Commands.HasAny() && Parts.Peers.RoleOf(Rules.Role!.KnownLeader!.Value) is not null;
 
-    protected override void HandOnCommands()
+    protected override void SubmitCommands()
     {
         var (leader, term) = (Rules.Role!.KnownLeader!.Value, Rules.Role.Term);
         while (Parts.Requests.Commands.HasAny())
@@ -86,9 +86,9 @@ internal sealed class FollowerActor(RoleParts parts, RuleRunner rules) : RoleAct
 internal sealed class CandidateActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
 {
     /// <summary>Commands wait until there is a leader.</summary>
-    protected override bool MayHandOnCommands => false;
+    protected override bool MaySubmitCommands => false;
 
-    protected override void HandOnCommands()
+    protected override void SubmitCommands()
     {
         // There is no leader to hand commands to.
     }

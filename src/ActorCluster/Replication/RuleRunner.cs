@@ -44,7 +44,7 @@ internal sealed class RuleRunner(RoleParts parts)
     public void Begin(RoleMessage.Begin begin)
     {
         var (settings, log) = (parts.Settings, begin.State.Log);
-        var newest = begin.Newest ?? begin.State.Newest(_ledger.Whole);
+        var newest = begin.Newest ?? begin.State.Newest(_ledger.Intact);
         if (newest is null && log.Base != EntryId.Zero)
         {
             var what = $"The journal begins after entry {log.Base}, and in {parts.Folder.Path} is no whole snapshot that holds what was before.";
@@ -74,13 +74,13 @@ internal sealed class RuleRunner(RoleParts parts)
     }
 
     /// <summary>The journal has failed: nothing that waited for it is said, and nothing more is done until it is read again.</summary>
-    public void StandStill()
+    public void Suspend()
     {
         (Role, _gate) = (null, new PersistGate(_gate.LastAppend));
         _inputs.Clear();
         Reads.Undecided();
         _reported = null;
-        parts.View.Member = parts.View.Member with { Role = "recovering", Leader = null, Leads = null };
+        parts.View.Member = parts.View.Member with { Role = "recovering", Leader = null, LeaderRules = null };
     }
 
     /// <summary>Gives the rules an input, and those that follow from it.</summary>
@@ -192,7 +192,7 @@ internal sealed class RuleRunner(RoleParts parts)
                 + "salvage', or decide to drop them and follow the majority";
             var refusal = DataDirectory.Refuse(parts.Settings, lost);
             mark.Discard();
-            StandStill();
+            Suspend();
             parts.Fault.Report(refusal, null, NodeFailureKind.Refused);
             return null;
         }
@@ -271,7 +271,7 @@ internal sealed class RuleRunner(RoleParts parts)
     private void Show(Output output)
     {
         var (before, log) = (parts.View.Member, output.Next.Log);
-        parts.View.Show(log, output.Committed);
+        parts.View.UpdateCommittedMembers(log, output.Committed);
         if (output.Committed != before.Commit || log.Last.Index != before.Last || output.Leader != before.Leader
             || output.Next.Term != before.Term
             || output.Configuration != before.Configuration || log.Base.Index != before.Base || NameOf(output.Next) != before.Role)
@@ -286,7 +286,7 @@ internal sealed class RuleRunner(RoleParts parts)
                 log.Base.Index,
                 _ledger.Newest)
             {
-                Leads = output.Next as Leader,
+                LeaderRules = output.Next as Leader,
                 Missing = output.Next.Missing,
             };
             if (output.Committed > before.Commit)
@@ -307,7 +307,7 @@ internal sealed class RuleRunner(RoleParts parts)
         {
             if (output.Leader is not null)
             {
-                parts.View.Led(output.Next.Term);
+                parts.View.RecordLeader(output.Next.Term);
             }
 
             _reported = new RoleReport(

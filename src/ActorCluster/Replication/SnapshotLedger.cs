@@ -21,7 +21,7 @@ internal sealed class SnapshotLedger
     /// <summary>
     /// The snapshots that a role can start from, oldest first. They always include the newest one that the journal reaches.
     /// </summary>
-    public IReadOnlyList<SnapshotInfo> Whole => _whole;
+    public IReadOnlyList<SnapshotInfo> Intact => _whole;
 
     /// <summary>Starts from the log and the snapshot that are on disk.</summary>
     public void Begin(EntryId persisted, SnapshotInfo? newest)

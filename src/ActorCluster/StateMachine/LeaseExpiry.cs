@@ -51,7 +51,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
     {
         _isLookDue = false;
         _proposed.RemoveAll(proposal => proposal.IsCompleted);
-        if (_proposed.Count == 0 && view.Member is { Leads: not null } member && member.Term == applied)
+        if (_proposed.Count == 0 && view.Member is { LeaderRules: not null } member && member.Term == applied)
         {
             _proposed.AddRange(_deadlines.Due(scheduler.HighResMonotonicClock).Take(MaxEndedAtOnce).Select(ProposeEndAsync));
         }

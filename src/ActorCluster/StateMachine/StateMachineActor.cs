@@ -110,7 +110,7 @@ internal sealed class StateMachineActor(
                 break;
             case SnapshotMessage.Loaded { Info: { } info, State: { } state }:
                 Replace(state, info.Size);
-                requests.Overtaken();
+                requests.FailAfterSnapshot();
                 GoOn();
                 break;
             case SnapshotMessage.NotLoaded failed:

@@ -39,7 +39,7 @@ public sealed class PriorityFacts
     public void A_leader_hands_over_to_a_member_of_higher_priority_that_has_kept_up_for_long_enough()
     {
         var leader = Lead(("n3", 5));
-        Assert.DoesNotContain(Calm(leader, Options.CalmTicks - 1, "n2", "n3"), output => output.TransferringTo is not null);
+        Assert.DoesNotContain(Calm(leader, Options.PriorityTransferDelayTicks - 1, "n2", "n3"), output => output.TransferringTo is not null);
         Assert.Contains(Calm(leader, Options.HeartbeatTicks + 1, "n2", "n3"), output => output.TransferringTo == new NodeId("n3"));
     }
 
@@ -47,13 +47,13 @@ public sealed class PriorityFacts
     public void It_does_not_while_that_one_is_silent_or_behind()
     {
         var leader = Lead(("n3", 5));
-        Assert.DoesNotContain(Calm(leader, 2 * Options.CalmTicks, "n2"), output => output.TransferringTo is not null);
+        Assert.DoesNotContain(Calm(leader, 2 * Options.PriorityTransferDelayTicks, "n2"), output => output.TransferringTo is not null);
         leader.Step(new Input.Proposed([new byte[1]]));
         leader.Step(new Input.Persisted(leader.Log.Last));
         leader.Step(Reply("n2", leader, 3));
         leader.Step(Reply("n3", leader, 2));
         Assert.Equal(new LogIndex(3), leader.Committed);
-        for (var ticks = 0; ticks < 2 * Options.CalmTicks; ticks++)
+        for (var ticks = 0; ticks < 2 * Options.PriorityTransferDelayTicks; ticks++)
         {
             leader.Step(Reply("n2", leader, 3));
             leader.Step(Reply("n3", leader, 2));
@@ -65,7 +65,7 @@ public sealed class PriorityFacts
     public void Among_equals_nobody_hands_over()
     {
         var leader = Lead(("n1", 5), ("n2", 5), ("n3", 5));
-        Assert.DoesNotContain(Calm(leader, 3 * Options.CalmTicks, "n2", "n3"), output => output.TransferringTo is not null);
+        Assert.DoesNotContain(Calm(leader, 3 * Options.PriorityTransferDelayTicks, "n2", "n3"), output => output.TransferringTo is not null);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class SnapshotTransferTests
         List<int> pauses = [];
         for (var attempt = 0; attempt < 10; attempt++)
         {
-            transfer.Take(new(1), 10, options);
+            transfer.NextChunk(new(1), 10, options);
             transfer.Answered(new SnapshotReply(new(1), snapshot.Id, 10, IsComplete: false), options);
             transfer.Answered(new SnapshotReply(new(1), snapshot.Id, 0, IsComplete: false), options);
             pauses.Add(transfer.TicksUntilDue(options) / options.MinElectionTimeoutTicks);

@@ -78,7 +78,7 @@ public sealed class InFlightRequestsSpec : TestKit
         var (lost, present) = (Take(new Term(3)), Take(new Term(4)));
 
         _requests.TakeBackBefore(new Term(4));
-        Assert.Equal(1, _requests.TakenBack);
+        Assert.Equal(1, _requests.ResentCommands);
 
         Assert.Same(lost, Take(new Term(5)));
         Assert.False(_requests.Commands.HasAny());

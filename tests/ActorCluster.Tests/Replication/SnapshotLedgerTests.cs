@@ -43,7 +43,7 @@ public sealed class SnapshotLedgerTests
             _ledger.Written(Snapshot(2, i));
         }
 
-        Assert.Equal(5, _ledger.Whole[0].Last.Index.Value);
+        Assert.Equal(5, _ledger.Intact[0].Last.Index.Value);
     }
 
     private static SnapshotInfo Snapshot(long term, long index) => new(new SnapshotId(Id(term, index)), Configuration.None, 1, 1);

@@ -60,7 +60,7 @@ internal sealed class SeededNode
     public SeededProcess? Process { get; private set; }
 
     /// <summary>Commands of its clients that went to another leader, because theirs was lost.</summary>
-    public int TakenBack => _takenBack + (Running?.CommandsTakenBack ?? 0);
+    public int TakenBack => _takenBack + (Running?.ResentCommands ?? 0);
 
     /// <summary>Counts its processes.</summary>
     public int Lives { get; private set; }
