@@ -169,7 +169,7 @@ public sealed partial class ClusterNode
         }
         catch (InvariantViolation violation)
         {
-            _fault.Report("the rules contradict themselves, in a rehearsal that touches no data", violation);
+            _fault.Report("the rules contradict themselves, in a warm-up that touches no data", violation);
         }
     }
 

@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Leads. Commands that arrive while one batch is under way become the next: one append to the journal, and one message to each follower.
+/// The leader. Commands that arrive while a batch is under way form the next batch: one journal append, one message to each follower.
 /// </summary>
 internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
 {
@@ -18,7 +18,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     private long _waitingBytes;
     private int _readers;
 
-    /// <summary>While another member is about to take over, commands wait: they go there, or into this log after all.</summary>
+    /// <summary>Commands wait during a leadership transfer. They go to the new leader, or into this log if the transfer fails.</summary>
     protected override bool MaySubmitCommands =>
         Rules.IsAllPersisted && Rules.Role is Leader { TransferringTo: null }
         && (Parts.Requests.Commands.HasAny() || (_waiting.Count > 0 && _pace.MayAppend(Rules.Role.Committed)));
@@ -49,7 +49,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
         }
     }
 
-    /// <summary>What it has not appended is in no log, whyever it ends.</summary>
+    /// <summary>Commands that were not appended are in no log, so their origins can safely send them again.</summary>
     protected override void PostStop()
     {
         Refuse([.. _waiting], isOverLimit: false);
@@ -61,7 +61,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     {
         if (forwarded.Term == _term && Rules.Role is Leader)
         {
-            Wait([.. forwarded.Commands.Select(command => (from, command))]);
+            Enqueue([.. forwarded.Commands.Select(command => (from, command))]);
         }
         else
         {
@@ -89,11 +89,11 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
             }
         }
 
-        Wait(taken);
+        Enqueue(taken);
     }
 
-    /// <summary>What waits will be appended, and counts as if it were: what is above the limit is refused at once.</summary>
-    private void Wait(IReadOnlyList<(NodeId Origin, ForwardedCommand Command)> commands)
+    /// <summary>Queues commands. Queued ones count towards the limit of uncommitted bytes; commands beyond it are refused.</summary>
+    private void Enqueue(IReadOnlyList<(NodeId Origin, ForwardedCommand Command)> commands)
     {
         var leader = (Leader)Rules.Role!;
         var refused = new List<(NodeId Origin, ForwardedCommand Command)>();
@@ -115,8 +115,8 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
     }
 
     /// <summary>
-    /// Appends one batch. What the rules do not take goes on waiting: room was found for it when it came, but something else may have
-    /// needed that.
+    /// Appends one batch. Commands that the rules do not take stay queued: there was room when they arrived, but other entries may
+    /// have used it.
     /// </summary>
     private void Append()
     {

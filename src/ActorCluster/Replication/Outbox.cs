@@ -7,12 +7,12 @@ using Envelope = ActorCluster.Core.Raft.Envelope;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Gathers what the role says to other members until the role has taken all messages that wait for it, and sends each member one envelope.
-/// A large one is split at <see cref="MaxEnvelopeBytes"/>.
-/// For example: two followers acknowledge a batch, and a read asks for the commit index; each follower hears of all of it at once.
+/// Collects the role's messages to other members until the role has handled the messages in its mailbox, and sends each member one
+/// envelope. A large one is split at <see cref="MaxEnvelopeBytes"/>.
+/// For example: two followers acknowledge a batch, and a read asks for the commit index; each follower gets one envelope.
 /// </summary>
 /// <param name="self">This member.</param>
-/// <param name="peers">Where the others are.</param>
+/// <param name="peers">The addresses of the other members.</param>
 /// <param name="clock">Measures how long a lost member is left alone.</param>
 internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clock)
 {
@@ -30,7 +30,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     /// <summary>The role's actor.</summary>
     public IActorRef Role { get; set; } = ActorRefs.Nobody;
 
-    /// <summary>As whom this member speaks.</summary>
+    /// <summary>This member's identity, which every envelope carries.</summary>
     public MemberIdentity Identity { get; set; }
 
     /// <summary>How long this member's ticks are.</summary>
@@ -74,7 +74,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
             _lastReply = envelope;
         }
 
-        // The rules take what is left out for lost, as they must anyway.
+        // The rules treat an omitted message as lost, which they must handle anyway.
         if (envelope.Message is not (AppendRequest or SnapshotChunk) || MayTry(envelope.To))
         {
             var (parcel, bytes) = (To(envelope.To), BytesOf(envelope.Message));
@@ -113,6 +113,25 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         }
 
         parcel.Refused = refused;
+    }
+
+    /// <summary>Sends at once if the role has nothing else to do. Otherwise the messages in its mailbox may add to the envelopes.</summary>
+    public void EndTurn(bool isMailboxEmpty)
+    {
+        if (_parcels.Count == 0 || _isFlushDue)
+        {
+            return;
+        }
+
+        if (isMailboxEmpty)
+        {
+            Flush();
+        }
+        else
+        {
+            _isFlushDue = true;
+            Role.Tell(RoleMessage.Flush.Instance, ActorRefs.NoSender);
+        }
     }
 
     public void Flush()
@@ -156,12 +175,6 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         if (!_parcels.TryGetValue(peer, out var parcel))
         {
             _parcels[peer] = parcel = new Parcel();
-        }
-
-        if (!_isFlushDue)
-        {
-            _isFlushDue = true;
-            Role.Tell(RoleMessage.Flush.Instance, ActorRefs.NoSender);
         }
 
         return parcel;

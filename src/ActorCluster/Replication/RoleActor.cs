@@ -8,9 +8,9 @@ using Akka.Event;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// /user/raft/role: plays one role of the member. It gives what comes in to the rules, and <see cref="RuleRunner"/> does what they ask for.
-/// Where a step names another role this actor ends with <see cref="RoleEndedException"/>, and its supervisor restarts it as the actor of
-/// that role: address and mailbox stay, so that no message falls between two roles.
+/// /user/raft/role: plays one role of the member. It gives each input to the rules, and <see cref="RuleRunner"/> performs their output.
+/// If a step changes the role, this actor throws <see cref="RoleEndedException"/>, and its supervisor restarts it as the actor of the
+/// next role. Address and mailbox stay, so no message is lost between two roles.
 /// </summary>
 internal abstract class RoleActor : UntypedActor, IWithTimers
 {
@@ -41,10 +41,10 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
 
     protected RuleRunner Rules { get; }
 
-    /// <summary>Whether clients' commands are waiting and can be handed on now.</summary>
+    /// <summary>Whether clients' commands are waiting and can be submitted now.</summary>
     protected abstract bool MaySubmitCommands { get; }
 
-    /// <summary>Whether a step has named another role.</summary>
+    /// <summary>Whether a step has changed the role.</summary>
     private bool IsOver => !ReferenceEquals(Rules.Role, _played);
 
     protected override void PreStart() => EndTurn();
@@ -85,7 +85,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
                 Rules.Suspend();
                 break;
             case Core.Raft.Envelope or SnapshotReader.Unusable:
-                // Of a snapshot that this member does not send any more.
+                // These belong to a snapshot that this member no longer sends.
                 break;
             default:
                 Unhandled(message);
@@ -93,10 +93,10 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Hands on clients' commands. Called only if some can go.</summary>
+    /// <summary>Appends clients' commands, or forwards them to the leader. Called only if some can be submitted.</summary>
     protected abstract void SubmitCommands();
 
-    /// <summary>Takes the commands of another node's clients. Here no leader is found in their term.</summary>
+    /// <summary>Takes commands that another node has forwarded. Only the leader of their term accepts them.</summary>
     protected virtual void Take(NodeId from, ForwardedCommands forwarded) =>
         Rules.Outbox.Refuse(
             from, new RefusedCommands(forwarded.Term, [.. forwarded.Commands.Select(command => command.Number)], IsOverLimit: false));
@@ -105,7 +105,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     {
         if (envelope.To != Parts.Settings.Name)
         {
-            // This address has been another member's.
+            // The envelope is for an earlier member at this address.
             return;
         }
 
@@ -178,13 +178,14 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Sees to clients' requests; then ends, where another role is to play, or sleeps until the next tick that may have an effect.
+    /// Handles clients' requests and sends the outbox. Then it ends if the role has changed, or sleeps until the next tick that matters.
     /// </summary>
     private void EndTurn()
     {
         if (_played is null || IsOver)
         {
             EndIfOver();
+            EndTurnOfOutbox();
             return;
         }
 
@@ -195,6 +196,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             EndIfOver();
         }
 
+        EndTurnOfOutbox();
         if (!_hasAskedForTurn && MayTakeRequests())
         {
             _hasAskedForTurn = true;
@@ -206,6 +208,8 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             Timers.StartSingleTimer(WakeUp.Instance, WakeUp.Instance, nap);
         }
     }
+
+    private void EndTurnOfOutbox() => Rules.Outbox.EndTurn(isMailboxEmpty: !((ActorCell)Context).HasMessages);
 
     /// <summary>
     /// Requests have turns of their own, after the work that the process has queued. So a busy node has more requests in a batch.

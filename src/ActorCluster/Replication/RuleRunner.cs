@@ -9,8 +9,8 @@ using Envelope = ActorCluster.Core.Raft.Envelope;
 namespace ActorCluster.Replication;
 
 /// <summary>
-/// Lets the rules take steps and does what they ask for, in this order: write, send, apply, answer. It goes from one role's actor to the
-/// next one, and belongs to the present one alone.
+/// Runs steps of the rules and performs their output in this order: write, send, apply, answer. Each role's actor passes it to the next
+/// one, and only the current one uses it.
 /// </summary>
 /// <param name="parts">The actors and the state that it works with.</param>
 internal sealed class RuleRunner(RoleParts parts)
@@ -25,10 +25,10 @@ internal sealed class RuleRunner(RoleParts parts)
     private (EntryId Last, AppliedMark Mark)? _replayed;
     private RoleReport? _reported;
 
-    /// <summary>The role that takes the next input; null while the member stands still.</summary>
+    /// <summary>The role that takes the next input; null while the member is suspended.</summary>
     public Role? Role { get; private set; }
 
-    /// <summary>Whether all that was put out for the journal is on disk.</summary>
+    /// <summary>Whether every append to the journal is on disk.</summary>
     public bool IsAllPersisted => _gate.IsAllPersisted;
 
     public Outbox Outbox { get; } = new(parts.Settings.Name, parts.Peers, parts.Scheduler);
@@ -40,14 +40,15 @@ internal sealed class RuleRunner(RoleParts parts)
     public ReadRouter Reads { get; } = new(
         parts.Requests, parts.StateMachine, new RequestIds(parts.Scheduler.Now.ToUnixTimeMilliseconds()));
 
-    /// <summary>The journal is read: the member takes part.</summary>
+    /// <summary>Starts the first role, once the journal has been read.</summary>
     public void Begin(RoleMessage.Begin begin)
     {
         var (settings, log) = (parts.Settings, begin.State.Log);
         var newest = begin.Newest ?? begin.State.Newest(_ledger.Intact);
         if (newest is null && log.Base != EntryId.Zero)
         {
-            var what = $"The journal begins after entry {log.Base}, and in {parts.Folder.Path} is no whole snapshot that holds what was before.";
+            var what = $"The journal begins after entry {log.Base}, "
+                + $"and in {parts.Folder.Path} is no whole snapshot that holds what was before.";
             parts.Fault.Report(DataErrorMessages.Damaged(settings, what), null, NodeFailureKind.Damaged);
             return;
         }
@@ -57,7 +58,7 @@ internal sealed class RuleRunner(RoleParts parts)
             return;
         }
 
-        // After a write has failed the state machine may be ahead of what the journal holds: that is committed, and comes again.
+        // After a failed write, the state machine may be ahead of the journal. Those entries are committed and will arrive again.
         var begins = begin.Replayed?.Last.Index ?? newest?.Last.Index ?? LogIndex.Zero;
         _replayed ??= begin.Replayed;
         _handedOn = _handedOn > begins ? _handedOn : begins;
@@ -73,7 +74,7 @@ internal sealed class RuleRunner(RoleParts parts)
         };
     }
 
-    /// <summary>The journal has failed: nothing that waited for it is said, and nothing more is done until it is read again.</summary>
+    /// <summary>The journal has failed. Drops the messages that waited for it, and takes no step until it has been read again.</summary>
     public void Suspend()
     {
         (Role, _gate) = (null, new PersistGate(_gate.LastAppend));
@@ -91,7 +92,7 @@ internal sealed class RuleRunner(RoleParts parts)
     }
 
     /// <summary>Gives the rules clients' commands: one batch.</summary>
-    /// <returns>How many of them are appended: the first so many.</returns>
+    /// <returns>How many commands were appended, counted from the first.</returns>
     public int Propose(IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         var taken = Step(new Input.Proposed(commands))?.Taken ?? 0;
@@ -109,7 +110,7 @@ internal sealed class RuleRunner(RoleParts parts)
             Prune(_ledger.Persisted(through));
         }
 
-        // The rules count the writes that they have put out.
+        // The rules expect one confirmation for each of their writes.
         for (var i = 0; i < writes; i++)
         {
             _inputs.Enqueue(new Input.Persisted(through));
@@ -118,7 +119,7 @@ internal sealed class RuleRunner(RoleParts parts)
         TakeInputs();
     }
 
-    /// <summary>The files' actor has done something, or has been sent something.</summary>
+    /// <summary>Takes a report of the actor that writes and receives snapshots.</summary>
     public void Take(SnapshotMessage message)
     {
         switch (message)
@@ -151,7 +152,7 @@ internal sealed class RuleRunner(RoleParts parts)
         TakeInputs();
     }
 
-    /// <summary>Sends to another member; what this one says to itself, its own vote, is its next input.</summary>
+    /// <summary>Sends to another member. A message to this member, which is its own vote, becomes the next input.</summary>
     public void Send(Envelope envelope)
     {
         if (envelope.To == parts.Settings.Name)
@@ -160,7 +161,7 @@ internal sealed class RuleRunner(RoleParts parts)
         }
         else if (envelope.Message is SnapshotChunk { Length: > 0, Data.IsEmpty: true })
         {
-            // The leader's actor has the piece read first.
+            // The leader's actor must first have the chunk read from its file.
             Outbox.Role.Tell(envelope, ActorRefs.NoSender);
         }
         else
@@ -206,7 +207,7 @@ internal sealed class RuleRunner(RoleParts parts)
 
         if (output.StoreChunk is { } chunk)
         {
-            // The leader sends the next piece only once this one is written.
+            // The leader sends the next chunk only once this one is written.
             parts.SnapshotFiles.Tell(new SnapshotMessage.Store(chunk, output.Send), Outbox.Role);
         }
         else
@@ -236,7 +237,7 @@ internal sealed class RuleRunner(RoleParts parts)
 
     private void Apply(Output output)
     {
-        // After its disk has failed a member may be sent what its state machine has already.
+        // After its disk has failed a member may be sent a snapshot that its state machine has already passed.
         if (output.Restore is { } snapshot && snapshot.Last.Index > _handedOn)
         {
             _handedOn = snapshot.Last.Index;
@@ -298,7 +299,7 @@ internal sealed class RuleRunner(RoleParts parts)
         Report(output);
     }
 
-    /// <summary>Tells the member's actor what is news for it: seldom, and never on the way of a write.</summary>
+    /// <summary>Reports changes of leader, term and members to the member's actor. An ordinary write causes none.</summary>
     private void Report(Output output)
     {
         if (output.Changes.Count > 0 || _reported is not { } last || last.Leader != output.Leader || last.Term != output.Next.Term
