@@ -90,8 +90,8 @@ public sealed partial class Leader
 
     /// <summary>
     /// Looks for a voter with a higher priority than this member. That voter becomes the successor only after it has kept up for
-    /// <see cref="RaftOptions.PriorityTransferDelayTicks"/> without a break: it kept replying, and always had the entries that were committed a heartbeat
-    /// earlier. The wait keeps an unstable member from moving leadership back and forth.
+    /// <see cref="RaftOptions.PriorityTransferDelayTicks"/> without a break: it kept replying, and always had the entries that were
+    /// committed a heartbeat earlier. The wait keeps an unstable member from moving leadership back and forth.
     /// </summary>
     private void FindPreferredLeader()
     {

@@ -29,7 +29,8 @@ public abstract partial class Role
 
     /// <summary>Whether the sender of the current message has an identity under which its vote would count.</summary>
     private protected bool SenderCounts(NodeId from) =>
-        Member.SenderIdentity.IsKnown && ContainsSender(Member.Configuration, from) && !Member.Identities.IsUnwritten(Member.SenderIdentity.MemberId);
+        Member.SenderIdentity.IsKnown && ContainsSender(Member.Configuration, from)
+        && !Member.Identities.IsUnwritten(Member.SenderIdentity.MemberId);
 
     private Role CheckIdentityAndReceive(Input.Received received)
     {

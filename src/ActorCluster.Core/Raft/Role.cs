@@ -188,7 +188,8 @@ public abstract partial class Role
     private protected void AnswerPreVote(NodeId from, PreVoteRequest request)
     {
         var mayVote = request.Term > Term || (request.Term == Term && MayVoteFor(from));
-        var granted = mayVote && !Member.IsNewcomer && !HasActiveLeader && !Member.Time.Promise.ForbidsVoteFor(from) && IsUpToDate(request.Last);
+        var granted = mayVote && !Member.IsNewcomer && !HasActiveLeader && !Member.Time.Promise.ForbidsVoteFor(from)
+            && IsUpToDate(request.Last);
         Outputs.Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
         TellIfRemoved(from);
     }

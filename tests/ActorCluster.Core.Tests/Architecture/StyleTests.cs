@@ -1,63 +1,84 @@
-using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Architecture;
 
 /// <summary>
-/// The style of .editorconfig in folders that are new or were rebuilt. Older folders join the list when they are.
+/// Holds every C# file to the style of .editorconfig. older-style.txt names the files that were written before it, each with the rules
+/// that it breaks. That list only gets shorter.
 /// </summary>
-public sealed partial class StyleTests
+public sealed class StyleTests
 {
     private const int MaxLineLength = 140;
+    private const string ListFile = "tests/ActorCluster.Core.Tests/Architecture/older-style.txt";
 
-    public static TheoryData<string> Folders =>
+    private static readonly Lazy<List<(string File, string Rule, int Line)>> Breaches = new(() =>
     [
-        "src/ActorCluster.AkkaPlugins",
-        "src/ActorCluster/ActorStores",
-        "src/ActorCluster.Core/ActorStores",
-        "src/ActorCluster.Core/Auth",
-        "src/ActorCluster.Core/Paxos",
-        "src/ActorCluster.Client",
-        "src/ActorCluster/Access",
-        "src/ActorCluster/Auth",
-        "src/ActorCluster/Backups",
-        "src/ActorCluster/Breakers",
-        "tests/ActorCluster.MultiNode.Tests/Etcd",
-        "src/ActorCluster/Hocon",
-        "src/ActorCluster/Hosting",
-        "src/ActorCluster/Journal",
-        "src/ActorCluster/Page",
-        "src/ActorCluster/Remoting",
-        "src/ActorCluster/Registers",
-        "src/ActorCluster/Replication",
-        "src/ActorCluster/Shared",
-        "src/ActorCluster/StateMachine",
-        "src/ActorCluster/Telemetry",
-        "src/ActorCluster/Tls",
+        .. from file in Repository.SourcesOf("src").Concat(Repository.SourcesOf("tests"))
+           from breach in BreachesIn(File.ReadAllText(file))
+           select (Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'), breach.Rule, breach.Line),
+    ]);
+
+    private readonly HashSet<(string File, string Rule)> _excused =
+    [
+        .. from line in File.ReadLines(Path.Combine(Repository.Root, ListFile))
+           let words = line.Split(' ')
+           from rule in words.Skip(1)
+           select (words[0], rule),
     ];
 
-    /// <summary>A text for people may be longer: it is easier to find in one piece.</summary>
-    [Theory]
-    [MemberData(nameof(Folders))]
-    public void Lines_are_short(string folder) => Assert.Empty(Find(folder, line => line.Length > MaxLineLength && !line.Contains('"')));
+    [Fact]
+    public void New_and_rebuilt_files_have_short_lines_braces_and_underscores_before_private_fields() =>
+        AssertNone(Breaches.Value.Where(each => !_excused.Contains((each.File, each.Rule))), "breaks the style");
+
+    [Fact]
+    public void A_file_is_excused_only_from_rules_that_it_still_breaks() =>
+        AssertNone(_excused.Except(Breaches.Value.Select(each => (each.File, each.Rule))), $"can be removed from {ListFile}");
 
     [Theory]
-    [MemberData(nameof(Folders))]
-    public void Private_fields_begin_with_an_underscore(string folder) => Assert.Empty(Find(folder, PrivateField().IsMatch));
+    [InlineData("if (a) { } else if (b) { } else { }", "")]
+    [InlineData("if (a)\n    return;", "braces")]
+    [InlineData("if (a) { } else return;", "braces")]
+    [InlineData("while (a) b();", "braces")]
+    [InlineData("using (a) using (b) { }", "")]
+    [InlineData("class C { private int _a; private static int B; private const int D = 1; public int E; }", "")]
+    [InlineData("class C { int a; }", "fields")]
+    [InlineData("// WIDE", "lines")]
+    public void Each_rule_finds_its_breach(string code, string rules) => Assert.Equal(
+        rules, string.Join(' ', BreachesIn(code.Replace("WIDE", new string('x', MaxLineLength - 2))).Select(each => each.Rule)));
 
-    [Theory]
-    [MemberData(nameof(Folders))]
-    public void Blocks_have_braces(string folder) => Assert.Empty(Find(folder, BlockWithoutBraces().IsMatch));
+    private static void AssertNone<T>(IEnumerable<T> found, string problem) =>
+        Assert.True(!found.Any(), string.Join('\n', found.Select(each => $"{each} {problem}")));
 
-    private static IEnumerable<string> Find(string folder, Func<string, bool> isWrong) =>
-        from file in Repository.SourcesOf(folder)
-        from line in File.ReadLines(file).Select((text, i) => (Text: text, Number: i + 1))
-        where isWrong(line.Text)
-        select $"{Path.GetRelativePath(Repository.Root, file)}:{line.Number}: {line.Text.Trim()}";
+    private static IEnumerable<(string Rule, int Line)> BreachesIn(string code)
+    {
+        var tree = CSharpSyntaxTree.ParseText(code);
+        var lines = tree.GetText().Lines;
+        var nodes = from node in tree.GetRoot().DescendantNodes()
+                    let rule = LacksBraces(node) ? "braces" : LacksUnderscore(node) ? "fields" : null
+                    where rule is not null
+                    select (rule, lines.IndexOf(node.SpanStart) + 1);
 
-    [GeneratedRegex(@"^\s*private (readonly )?[\w<>?,\[\]\(\) ]+ [a-z]\w*( = .*)?;$")]
-    private static partial Regex PrivateField();
+        // A line of a raw string cannot be wrapped without changing the string.
+        return lines.Where(line => line.Span.Length > MaxLineLength && !IsInRawString(tree.GetRoot().FindToken(line.End - 1), line.Start))
+            .Select(line => ("lines", line.LineNumber + 1)).Concat(nodes);
+    }
 
-    [GeneratedRegex(@"^\s*(if|foreach|for|using) \(.*\) [^{]*;$")]
-    private static partial Regex BlockWithoutBraces();
+    private static bool IsInRawString(SyntaxToken token, int lineStart) => token.Parent!.AncestorsAndSelf()
+        .Any(node => node is LiteralExpressionSyntax or InterpolatedStringExpressionSyntax && node.SpanStart < lineStart);
+
+    private static bool LacksBraces(SyntaxNode node) => node is StatementSyntax and not BlockSyntax && node.Parent switch
+    {
+        ElseClauseSyntax => node is not IfStatementSyntax,
+        UsingStatementSyntax => node is not UsingStatementSyntax,
+        IfStatementSyntax or CommonForEachStatementSyntax or ForStatementSyntax => true,
+        WhileStatementSyntax or DoStatementSyntax or LockStatementSyntax => true,
+        _ => false,
+    };
+
+    private static bool LacksUnderscore(SyntaxNode node) => node is FieldDeclarationSyntax field
+        && field.Modifiers.All(word => word.Text is "private" or "readonly" or "volatile")
+        && field.Declaration.Variables.Any(variable => !variable.Identifier.Text.StartsWith('_'));
 }
