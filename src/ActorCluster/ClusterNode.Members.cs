@@ -36,7 +36,8 @@ public sealed partial class ClusterNode
 
     /// <summary>
     /// Changes the cluster's membership. The leader makes the change, whichever node that is. The request waits while no leader is known or
-    /// the leader cannot begin yet, at most for <see cref="RequestSettings.Timeout"/>. A removal first copies registers and shared data.
+    /// the leader cannot begin yet. It ends at the latest after <see cref="RequestSettings.Timeout"/>, even if the change is still in
+    /// progress. A removal first copies registers and shared data, which takes additional time.
     /// </summary>
     /// <param name="change">The change to make. A new member's ID must not have been used before.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>

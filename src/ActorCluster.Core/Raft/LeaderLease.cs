@@ -45,7 +45,7 @@ internal sealed class LeaderLease
         }
     }
 
-    /// <summary>Records a lease read. The leader then requests the lease for the length of one maximum election timeout.</summary>
+    /// <summary>Records a lease read. For the next maximum election timeout, the leader's requests ask for a lease.</summary>
     public void Want() => _wantedUntil = Clock.Now + _member.Options.MaxElectionTimeoutTicks;
 
     /// <summary>Whether the lease is valid now.</summary>

@@ -29,7 +29,7 @@ internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, in
 
     public bool IsCompleted => _answer.Task.IsCompleted;
 
-    /// <summary>Whether the command waits to be handed to a leader.</summary>
+    /// <summary>Whether the command waits to be handed to a leader. Until then it cannot be committed.</summary>
     public bool IsWaiting => Volatile.Read(ref _handedInTerm) == Waiting;
 
     /// <summary>
