@@ -14,15 +14,15 @@ internal static class MembershipRules
     /// <param name="change">The requested change.</param>
     public static (Configuration? Next, ChangeRefusal? Refusal, string Text) Next(
         Configuration now, ConfigurationChange change) => change switch
-    {
-        AddLearner add => Add(now, add.Member),
-        Promote promote => Promoted(now, promote),
-        Remove { Among: { } seen } when !HasSameMembers(now, seen) =>
-            Refuse(ChangeRefusal.MembersChanged, $"nothing was removed: the members have changed meanwhile, to {now}"),
-        Remove remove => Removed(now, remove.Name),
-        ChangeAddress address => Moved(now, address),
-        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "a change that nobody knows"),
-    };
+        {
+            AddLearner add => Add(now, add.Member),
+            Promote promote => Promoted(now, promote),
+            Remove { Among: { } seen } when !HasSameMembers(now, seen) =>
+                Refuse(ChangeRefusal.MembersChanged, $"nothing was removed: the members have changed meanwhile, to {now}"),
+            Remove remove => Removed(now, remove.Name),
+            ChangeAddress address => Moved(now, address),
+            _ => throw new ArgumentOutOfRangeException(nameof(change), change, "a change that nobody knows"),
+        };
 
     /// <summary>The configuration that follows a joint one once that is committed: only the incoming voters still vote.</summary>
     public static Configuration EndOf(Configuration joint) => new(MembersOf(joint, joint.Voters), null, MembersOf(joint, joint.Learners));
