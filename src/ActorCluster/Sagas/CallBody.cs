@@ -12,7 +12,7 @@ internal static partial class CallBody
     private const string CDataBegin = "<![CDATA[";
     private const string CDataEnd = "]]>";
 
-    /// <exception cref="SagaStepFailedException">A value is missing.</exception>
+    /// <exception cref="SagaStepFailedException">A value is missing, or has a character that an XML body cannot carry.</exception>
     public static string? Fill(JsonNode? template, string? contentType, SagaStepContext context)
     {
         var type = contentType?.Split(';')[0].Trim().ToLowerInvariant() ?? MediaTypeNames.Application.Json;
@@ -29,6 +29,11 @@ internal static partial class CallBody
         }
 
         var text = template.GetValue<string>();
+        if (format == "xml")
+        {
+            RequireXmlCharacters(text, context);
+        }
+
         return SagaTemplate.FillEscaped(text, context, (value, at) =>
             type == MediaTypeNames.Application.FormUrlEncoded ? Uri.EscapeDataString(value)
             : format == "xml" ? InXml(value, text[..at])
@@ -43,6 +48,18 @@ internal static partial class CallBody
         _ => [$"{Uri.EscapeDataString(name)}={Uri.EscapeDataString(value.ToString())}"],
     };
 
+    private static void RequireXmlCharacters(string text, SagaStepContext context)
+    {
+        foreach (Match placeholder in SagaTemplate.Placeholder().Matches(text))
+        {
+            if (ForbiddenInXml().Match(SagaTemplate.FillText(placeholder.Value, context)) is { Success: true } found)
+            {
+                throw SagaStepFailedException.Uncallable(
+                    $"{placeholder.Value} has the character U+{(int)found.Value[0]:X4}, which XML cannot carry");
+            }
+        }
+    }
+
     /// <summary>A CDATA section has no escapes, so it is interrupted for a value that could end it.</summary>
     private static string InXml(string value, string before) =>
         !UnparsedSections().Matches(before).Any(section => section.Groups["open"].Success) ? SecurityElement.Escape(value)
@@ -51,4 +68,8 @@ internal static partial class CallBody
 
     [GeneratedRegex(@"<!--.*?(?:-->|\z)|<\?.*?(?:\?>|\z)|<!\[CDATA\[.*?(?:\]\]>|(?<open>\z))", RegexOptions.Singleline)]
     private static partial Regex UnparsedSections();
+
+    /// <summary>XML 1.0 (§2.2) allows these neither as they are nor as character references.</summary>
+    [GeneratedRegex(@"[\x00-\x08\x0B\x0C\x0E-\x1F\uFFFE\uFFFF]")]
+    private static partial Regex ForbiddenInXml();
 }

@@ -85,6 +85,27 @@ public sealed class CarriedDataTests(SagaHost host)
     }
 
     [Theory]
+    [InlineData("<a>{input.name}</a>", 0x00)]
+    [InlineData("<a><![CDATA[{input.name}]]></a>", 0x1B)]
+    [InlineData("<a>{saga.id}{input.name}</a>", 0xFFFF)]
+    [InlineData("{input.name}", 0x0B)]
+    public async Task A_value_that_XML_cannot_carry_fails_its_step_before_the_call(string body, int character)
+    {
+        var saga = await host.RunAsync(XmlStep(body), new { name = $"a{(char)character}b" });
+
+        Assert.Equal(SagaStatus.Compensated, saga.Status);
+        Assert.Contains($"{{input.name}} has the character U+{character:X4}, which XML cannot carry", saga.Error);
+        Assert.Empty(host.Service.Calls);
+    }
+
+    [Fact]
+    public async Task An_XML_body_carries_tabs_line_breaks_and_emoji()
+    {
+        await host.RunAsync(XmlStep("<a>{input.name}</a>"), new { name = "a\t\r\n🍵" });
+        Assert.Equal("POST /a <a>a\t\r\n🍵</a>", host.Service.Calls.Single());
+    }
+
+    [Theory]
     [InlineData("", "ActorCluster")]
     [InlineData("'user-agent':'shop'", "shop")]
     public async Task A_call_names_its_sender(string headers, string sent)
@@ -92,4 +113,7 @@ public sealed class CarriedDataTests(SagaHost host)
         await host.RunAsync("{'name':'a','action':{'url':'@/a','headers':{" + headers + "}}}");
         Assert.Contains($"User-Agent: {sent}", host.Service.Headers.Single().Split('\n'));
     }
+
+    private static string XmlStep(string body) =>
+        "{'name':'a','action':{'url':'@/a','headers':{'Content-Type':'text/xml'},'body':'" + body + "'}}";
 }
