@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
@@ -74,7 +75,7 @@ internal static class ApiCalls
     {
         if (!response.IsSuccessStatusCode)
         {
-            var error = ErrorOf(await response.Content.ReadAsStringAsync(cancellation));
+            var body = await response.Content.ReadAsStringAsync(cancellation);
             var code = response.StatusCode switch
             {
                 HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge => GrpcStatusCode.InvalidArgument,
@@ -83,7 +84,10 @@ internal static class ApiCalls
                 HttpStatusCode.NotFound => GrpcStatusCode.NotFound,
                 _ => GrpcStatusCode.Unknown,
             };
-            throw new GrpcException(code, error ?? $"{PlaceOf(response)} answered HTTP {(int)response.StatusCode}");
+            throw new ApiFailureException(code, ErrorOf(body) ?? $"{PlaceOf(response)} answered HTTP {(int)response.StatusCode}")
+            {
+                MayBeDone = CallFailedException.Of(PlaceOf(response) ?? "", response.StatusCode, Encoding.UTF8.GetBytes(body)).MayBeDone,
+            };
         }
     }
 

@@ -148,7 +148,8 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         catch (Exception e) when (
             parsed.GetValue(Id) is { Length: > 0 } && (IsLost(e) || e is GrpcException { Code: GrpcStatusCode.Unknown }))
         {
-            return await RepeatAsync(new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json)), IsLost(e));
+            var mayBeDone = IsLost(e) || e is ApiFailureException { MayBeDone: true };
+            return await RepeatAsync(new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json)), mayBeDone);
         }
         catch (Exception e) when (IsLost(e))
         {

@@ -40,6 +40,21 @@ public sealed class FailureCausesTests
         Assert.Contains("may or may not be published", run.Error);
     }
 
+    [Theory]
+    [InlineData(504, """{"error": "timed out", "code": "outcome_unknown"}""", true)]
+    [InlineData(502, "a proxy's page", true)]
+    [InlineData(503, """{"error": "no leader", "code": "unavailable"}""", false)]
+    public async Task A_refused_publish_is_in_doubt_only_if_its_first_answer_left_the_outcome_open(int status, string body, bool isInDoubt)
+    {
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Json(status, body), ScriptedNode.Json(507, """{"error": "full", "code": "no_space"}"""));
+
+        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "1", "--id", "a", "-e", node.Address));
+
+        Assert.Contains("full", run.Error);
+        Assert.Equal(isInDoubt, run.Error.Contains("may or may not be published", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Status_says_for_whom_a_founder_waits()
     {

@@ -1,0 +1,10 @@
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary>A call of the HTTP interface was answered with a failure.</summary>
+internal sealed class ApiFailureException(GrpcStatusCode code, string message) : GrpcException(code, message)
+{
+    /// <summary>Whether a write may have taken effect despite this answer, as after a 504.</summary>
+    public bool MayBeDone { get; init; }
+}
