@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
@@ -23,7 +24,8 @@ internal static class Json
     };
 
     /// <summary>An object in JSON. What is <see cref="Bytes"/> is JSON already.</summary>
-    public static Bytes Of(object? value) => value is Bytes json ? json : JsonSerializer.SerializeToUtf8Bytes(value, Options);
+    public static Bytes Of(object? value) =>
+        value is Bytes json ? json : JsonEmoji.Unescape(JsonSerializer.SerializeToUtf8Bytes(value, Options));
 
     /// <summary>Reads an object from JSON.</summary>
     /// <exception cref="JsonException">It is no such object.</exception>

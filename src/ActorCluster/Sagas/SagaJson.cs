@@ -2,14 +2,14 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using System.Text.Unicode;
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Sagas;
 
 /// <summary>Sagas in JSON, as the HTTP interface shows them and as events carry them.</summary>
-public static partial class SagaJson
+public static class SagaJson
 {
     private const int MaxDepth = 56;
 
@@ -77,8 +77,7 @@ public static partial class SagaJson
     public static string StatusWord(SagaStatus status) => status.ToString().ToLowerInvariant();
 
     /// <summary>JSON for the log. .NET's default writes each letter outside ASCII as six bytes, and an emoji as twelve.</summary>
-    internal static string TextOf(JsonNode? json) => EscapedPairs().Replace(
-        json?.ToJsonString(Compact) ?? "null", match => match.Length == 2 ? match.Value : Regex.Unescape(match.Value));
+    internal static string TextOf(JsonNode? json) => JsonEmoji.Unescape(json?.ToJsonString(Compact) ?? "null");
 
     internal static string WaitWord(SagaWait wait) => wait.ToString().ToLowerInvariant();
 
@@ -132,10 +131,6 @@ public static partial class SagaJson
         using var second = JsonDocument.Parse(Readable(other));
         return JsonElement.DeepEquals(first.RootElement, second.RootElement);
     }
-
-    /// <summary>An escaped backslash matches too, so that the text behind it is not taken for an escape.</summary>
-    [GeneratedRegex(@"\\\\|\\uD[89AB]..\\uD[C-F]..")]
-    private static partial Regex EscapedPairs();
 
     private static IReadOnlyList<OpenStep> Next(SagaState saga) =>
         saga.Flow is { Gate: not SagaWait.None } flow ? [new OpenStep(0, 1, saga.DueUnixMs, flow.Gate)] : FlowRules.OpenSteps(saga);
