@@ -24,17 +24,11 @@ internal sealed class ActorCalls(ClusterNode node)
             throw new CommandFailedException(Failures.Invalid(ActorTranslation.NoKind).Failure);
         }
 
-        // Each ID stays in the heap. Under a quota of one byte, deletions and repeats of applied writes still succeed.
-        var heapProblem = node.Checkup.Heap?.Problem;
-        changes.QuotaBytes = heapProblem is null ? node.Settings.Actors.QuotaBytes : 1;
-        changes.MaxBytesPerId = node.Settings.Actors.MaxBytesPerId;
+        var room = ActorRoom.Of(node);
+        room.Limit(changes);
         var answer = await node.ExecuteAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
         var outcomes = answer.EnsureSuccess().Results[0].Actors;
-        foreach (var refused in outcomes.Items.Where(outcome => outcome.Code == Client.ErrorCodes.NoSpace))
-        {
-            refused.Message = heapProblem ?? refused.Message;
-        }
-
+        room.Explain(outcomes);
         return outcomes;
     }
 

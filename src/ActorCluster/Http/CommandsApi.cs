@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorCluster.ActorStores;
 using ActorCluster.Grpc;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
@@ -24,14 +25,18 @@ internal sealed class CommandsApi(ClusterNode node)
         }
 
         CommandCost.Check(command, node.Settings.Memory.AnswerBytes);
+        var actorRoom = ActorRoom.Of(node);
         foreach (var operation in command.Operations)
         {
             // Before the log: applying an entry must not depend on a node's settings.
             var most = node.Settings.Events.MaxFetchEvents;
             operation.Fetch?.MaxEvents = Math.Min(operation.Fetch.MaxEvents, most);
             operation.TopicChange?.Receive?.MaxEvents = Math.Min(operation.TopicChange.Receive.MaxEvents, most);
-            operation.Actors?.QuotaBytes = node.Settings.Actors.QuotaBytes;
-            operation.Actors?.MaxBytesPerId = node.Settings.Actors.MaxBytesPerId;
+            if (operation.Actors is { } changes)
+            {
+                actorRoom.Limit(changes);
+            }
+
             if (operation.TopicChange is { ConfigureGroup.Webhook: not null } change
                 && node.Topics.Calls.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
             {
@@ -44,6 +49,11 @@ internal sealed class CommandsApi(ClusterNode node)
         {
             await HttpReplies.FailAsync(context, failure);
             return;
+        }
+
+        if (answer.Results is [{ Actors: { } outcomes }])
+        {
+            actorRoom.Explain(outcomes);
         }
 
         var bytes = answer.Results.Sum(result =>

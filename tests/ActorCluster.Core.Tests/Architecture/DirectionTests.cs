@@ -48,7 +48,8 @@ public sealed partial class DirectionTests
         ["ActorStores"] = ["Machine", "Kv"],
         ["StateMachine"] = ["ActorStores", "Auth", "Replication", "Settings", "Snapshots", "Machine", "Kv", "Events", "Sagas"],
         ["Grpc"] = ["ActorStores", "Auth", "Backups", "Settings", "Machine", "Kv", "Telemetry"],
-        ["Http"] = ["Machine", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Registers", "Shared", "Telemetry", "Grpc"],
+        ["Http"] =
+            ["ActorStores", "Machine", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Registers", "Shared", "Telemetry", "Grpc"],
         ["Page"] = ["Auth", "Sagas", "Breakers", "Telemetry", "Http"],
         ["Access"] = ["ActorStores", "Page", "Auth", "Machine", "Kv", "Grpc", "Http"],
         ["Hosting"] = ["Page", "Access", "Hocon", "Settings", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Shared", "Grpc", "Http"],

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Tests.Events;
 using Xunit;
@@ -66,6 +67,25 @@ public sealed class SmallMemorySpec : IAsyncLifetime
         var refusal = await _node.CallAsync(400, "POST /v1/commands", $$"""{"operations":[{{string.Join(',', operations)}}]}""");
 
         Assert.Contains(named, refusal.ToString());
+    }
+
+    [Fact]
+    public async Task A_full_heap_refuses_a_command_with_new_events_of_persistent_actors_but_not_a_repeat()
+    {
+        Assert.Equal("{}", await AppendAsync("a"));
+        _node.Node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
+        _node.Node.Checkup.Heap.Check();
+
+        Assert.Matches("no_space.*of its heap", await AppendAsync("b"));
+        Assert.Equal("{}", await AppendAsync("a"));
+
+        async Task<string> AppendAsync(string id)
+        {
+            var append = new { writer = 1, first = 1, last = 1, events = new[] { new { sequenceNr = 1, body = new byte[8] } } };
+            var operations = new[] { new { actors = new { store = "s", items = new[] { new { id, write = 1, append } } } } };
+            var answer = await _node.CallAsync(200, "POST /v1/commands", JsonSerializer.Serialize(new { operations }));
+            return JsonSerializer.Serialize(answer.GetProperty("results")[0].GetProperty("actors").GetProperty("items")[0]);
+        }
     }
 
     [Fact]
