@@ -126,7 +126,7 @@ public sealed class Configuration
     public ReadOnlyMemory<byte> Encode() => ConfigurationCoding.Encode(this);
 
     /// <summary>Reads what <see cref="Encode"/> wrote, in this version or an earlier one.</summary>
-    /// <exception cref="FormatException">The bytes are not a configuration in a known format version.</exception>
+    /// <exception cref="FormatException">The bytes are not a valid configuration in a known format version.</exception>
     public static Configuration Decode(ReadOnlySpan<byte> bytes) => ConfigurationCoding.Decode(bytes);
 
     public override string ToString()

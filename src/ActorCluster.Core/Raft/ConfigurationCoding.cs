@@ -38,7 +38,7 @@ internal static class ConfigurationCoding
         return bytes.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are not a configuration in a known format version.</exception>
+    /// <exception cref="FormatException">The bytes are not a valid configuration in a known format version.</exception>
     public static Configuration Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length == 0)
@@ -46,12 +46,20 @@ internal static class ConfigurationCoding
             throw new FormatException("a configuration without any byte");
         }
 
-        return bytes[0] switch
+        try
         {
-            1 => DecodeNames(bytes[1..]),
-            Version => DecodeMembers(bytes[1..]),
-            var version => throw new FormatException($"a configuration of version {version}; versions 1 and {Version} are known here"),
-        };
+            return bytes[0] switch
+            {
+                1 => DecodeNames(bytes[1..]),
+                Version => DecodeMembers(bytes[1..]),
+                var version => throw new FormatException($"a configuration of version {version}; versions 1 and {Version} are known here"),
+            };
+        }
+        catch (ArgumentException cause)
+        {
+            // The constructor refuses a repeated name or ID. Readers of files and messages recognize damage by FormatException alone.
+            throw new FormatException($"a configuration is invalid: {cause.Message}", cause);
+        }
     }
 
     private static MemberFlags FlagsOf(Configuration configuration, NodeId name) =>

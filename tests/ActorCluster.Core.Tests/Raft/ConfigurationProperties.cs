@@ -93,6 +93,18 @@ public sealed class ConfigurationProperties
     }
 
     [Fact]
+    public void Bytes_that_repeat_a_name_or_an_ID_are_a_format_error()
+    {
+        Assert.Contains("a is named twice", Problem([1, 0, 1, (byte)'a', 0, 1, (byte)'a']));
+        Assert.Contains("a is named twice", Problem([2, .. RecordOf("a", 7), .. RecordOf("a", 8)]));
+        Assert.Contains("two members have one id", Problem([2, .. RecordOf("a", 7), .. RecordOf("b", 7)]));
+
+        static string Problem(byte[] bytes) => Assert.Throws<FormatException>(() => Configuration.Decode(bytes)).Message;
+
+        static byte[] RecordOf(string name, ulong id) => new Configuration([new MemberInfo(new NodeId(name), id)]).Encode()[1..].ToArray();
+    }
+
+    [Fact]
     public void A_member_stands_in_one_place()
     {
         NodeId a = new("a"), b = new("b");
