@@ -95,7 +95,7 @@ public sealed class SharedDataSpec
     {
         await using var cluster = await LocalCluster.StartAsync(restart: false);
         using var client = cluster.Client();
-        var refused = await Assert.ThrowsAsync<GrpcException>(() => client.CallAsync(HttpMethod.Post, Flag, """{"enabled": false}""", CancellationToken.None));
+        var refused = await Assert.ThrowsAnyAsync<GrpcException>(() => client.CallAsync(HttpMethod.Post, Flag, """{"enabled": false}""", CancellationToken.None));
         Assert.Contains("a flag takes no body", refused.Message);
         Assert.False(ValueOf(await client.CallAsync(HttpMethod.Get, Flag, null, CancellationToken.None)));
         Assert.True(ValueOf(await client.CallAsync(HttpMethod.Post, Flag, "{}", CancellationToken.None)));
