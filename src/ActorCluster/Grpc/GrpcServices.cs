@@ -1,33 +1,43 @@
 using System.Collections.Frozen;
 using ActorCluster.Grpc.Wire;
 using Google.Protobuf.Reflection;
+using Grpc.Core;
 using Grpc.Health.V1;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>The services that Grpc.AspNetCore serves. The calls of KV and Cluster pass it by, in <see cref="GrpcEndpoint"/>.</summary>
 internal static class GrpcServices
 {
-    /// <summary>Their methods by path, such as "/etcdserverpb.Watch/Watch".</summary>
-    public static FrozenDictionary<string, MethodDescriptor> Methods { get; } =
-        new[] { Watch.Descriptor, Lease.Descriptor, Wire.Lock.Descriptor, Election.Descriptor, Maintenance.Descriptor, Health.Descriptor }
-            .Append(Auth.Wire.Auth.Descriptor)
-            .Append(ActorStores.Wire.Actors.Descriptor)
-            .SelectMany(service => service.Methods)
-            .ToFrozenDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
+    private static readonly Service[] All =
+    [
+        Service.Of<WatchService>(Watch.BindService, () => Watch.Descriptor),
+        Service.Of<LeaseService>(Lease.BindService, () => Lease.Descriptor),
+        Service.Of<LockService>(Wire.Lock.BindService, () => Wire.Lock.Descriptor),
+        Service.Of<ElectionService>(Election.BindService, () => Election.Descriptor),
+        Service.Of<MaintenanceService>(Maintenance.BindService, () => Maintenance.Descriptor),
+        Service.Of<AuthService>(Auth.Wire.Auth.BindService, () => Auth.Wire.Auth.Descriptor),
+        Service.Of<ActorsService>(ActorStores.Wire.Actors.BindService, () => ActorStores.Wire.Actors.Descriptor),
+        Service.Of<HealthService>(Health.BindService, () => Health.Descriptor),
+    ];
 
-    public static bool Has(PathString path) => Methods.ContainsKey(path.Value ?? "");
+    private static readonly HashSet<string> Paths = [.. All.SelectMany(service => service.Paths)];
+
+    /// <summary>Their methods by path, such as "/etcdserverpb.Watch/Watch". Slow to load, so a start does not use them.</summary>
+    public static FrozenDictionary<string, MethodDescriptor> Methods => field ??= All.SelectMany(service => service.Describe().Methods)
+        .ToFrozenDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
+
+    public static bool Has(PathString path) => Paths.Contains(path.Value ?? "");
 
     public static void Add(IServiceCollection services, ClusterNode node, int maxRequestBytes)
     {
-        services.AddSingleton(node).AddSingleton<LongCalls>().AddSingleton<CallOutcomes>();
-        services.AddSingleton<WatchService>().AddSingleton<LeaseService>().AddSingleton<LockService>().AddSingleton<ElectionService>();
-        services.AddSingleton<MaintenanceService>().AddSingleton<HealthService>().AddSingleton<Contenders>().AddSingleton<AuthService>();
-        services.AddSingleton<ActorsService>();
+        services.AddSingleton(node).AddSingleton<LongCalls>().AddSingleton<CallOutcomes>().AddSingleton<Contenders>();
+        Array.ForEach(All, service => services.AddSingleton(service.Type));
         services.AddGrpc(options =>
         {
             options.MaxReceiveMessageSize = maxRequestBytes;
@@ -36,15 +46,28 @@ internal static class GrpcServices
         });
     }
 
-    public static void Map(IEndpointRouteBuilder routes)
+    public static void Map(IEndpointRouteBuilder routes) => Array.ForEach(All, service => service.Map(routes));
+
+    private sealed record Service(Type Type, List<string> Paths, Action<IEndpointRouteBuilder> Map, Func<ServiceDescriptor> Describe)
     {
-        routes.MapGrpcService<WatchService>();
-        routes.MapGrpcService<LeaseService>();
-        routes.MapGrpcService<LockService>();
-        routes.MapGrpcService<ElectionService>();
-        routes.MapGrpcService<MaintenanceService>();
-        routes.MapGrpcService<AuthService>();
-        routes.MapGrpcService<ActorsService>();
-        routes.MapGrpcService<HealthService>();
+        public static Service Of<T>(Action<ServiceBinderBase, T?> bind, Func<ServiceDescriptor> describe)
+            where T : class
+        {
+            List<string> paths = [];
+            bind(new PathCollector(paths), null);
+            return new Service(typeof(T), paths, routes => routes.MapGrpcService<T>(), describe);
+        }
+    }
+
+    private sealed class PathCollector(List<string> paths) : ServiceBinderBase
+    {
+        public override void AddMethod<TIn, TOut>(Method<TIn, TOut> method, UnaryServerMethod<TIn, TOut>? handler) =>
+            paths.Add(method.FullName);
+
+        public override void AddMethod<TIn, TOut>(Method<TIn, TOut> method, ServerStreamingServerMethod<TIn, TOut>? handler) =>
+            paths.Add(method.FullName);
+
+        public override void AddMethod<TIn, TOut>(Method<TIn, TOut> method, DuplexStreamingServerMethod<TIn, TOut>? handler) =>
+            paths.Add(method.FullName);
     }
 }
