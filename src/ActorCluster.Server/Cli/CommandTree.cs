@@ -8,16 +8,48 @@ namespace ActorCluster.Server.Cli;
 /// <summary>The command line as a whole.</summary>
 internal static class CommandTree
 {
+    /// <summary>The commands by name, in the order of the help.</summary>
+    private static readonly OrderedDictionary<string, Func<Command>> Commands = new()
+    {
+        ["up"] = UpCommand.Create,
+        ["node"] = NodeCommand.Create,
+        ["kv"] = KvCommand.Create,
+        ["lease"] = LeaseCommand.Create,
+        ["lock"] = LockCommand.Create,
+        ["elect"] = ElectCommand.Create,
+        ["register"] = RegisterCommand.Create,
+        ["status"] = StatusCommand.Create,
+        ["leader"] = LeaderCommand.Create,
+        ["member"] = MemberCommand.Create,
+        ["snapshot"] = SnapshotCommand.Create,
+        ["user"] = UserCommand.Create,
+        ["role"] = RoleCommand.Create,
+        ["auth"] = AuthCommand.Create,
+        ["publish"] = PublishCommand.Create,
+        ["subscribe"] = SubscribeCommand.Create,
+        ["topic"] = TopicCommand.Create,
+        ["group"] = GroupCommand.Create,
+        ["saga"] = SagaCommand.Create,
+        ["breaker"] = BreakerCommand.Create,
+        ["readmodel"] = ReadModelCommand.Create,
+        ["query"] = QueryCommand.Create,
+        ["shared"] = SharedCommand.Create,
+        ["check"] = CheckCommand.Create,
+        ["demo"] = DemoCommand.Create,
+        ["demo-service"] = DemoServiceCommand.Create,
+    };
+
     /// <exception cref="FormatException">It is unclear whose option an argument is.</exception>
     public static ParseResult Parse(string[] arguments)
     {
         // By default "@ann" would stand for the content of a file named ann.
-        var parsed = Create().Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = Create(new HelpOption { Recursive = true }, arguments.FirstOrDefault())
+            .Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is HelpAction && !arguments.Intersect(["--help", "-h", "-?"]).Any())
         {
             // "/h" and "-hello" are data if the command can take them as arguments.
             var withoutBundles = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
-            var asData = Create(new HelpOption("--help") { Recursive = true }).Parse(arguments, withoutBundles);
+            var asData = Create(new HelpOption("--help") { Recursive = true }, arguments.FirstOrDefault()).Parse(arguments, withoutBundles);
             return asData.Errors.Count == 0 ? asData : parsed;
         }
 
@@ -27,40 +59,23 @@ internal static class CommandTree
             : parsed;
     }
 
-    public static Command Create() => Create(new HelpOption { Recursive = true });
+    public static Command Create() => Create(new HelpOption { Recursive = true }, null);
 
-    private static Command Create(HelpOption help) =>
-        new(
+    /// <summary>Creates only the command that the first argument names, if it names one: all of them take 50 ms.</summary>
+    private static Command Create(HelpOption help, string? firstArgument)
+    {
+        var program = new Command(
             "actorcluster",
             "ActorCluster: a strongly consistent, event-driven data platform. 'actorcluster up' starts a cluster on this machine.")
         {
             help,
             new VersionOption(),
-            UpCommand.Create(),
-            NodeCommand.Create(),
-            KvCommand.Create(),
-            LeaseCommand.Create(),
-            LockCommand.Create(),
-            ElectCommand.Create(),
-            RegisterCommand.Create(),
-            StatusCommand.Create(),
-            LeaderCommand.Create(),
-            MemberCommand.Create(),
-            SnapshotCommand.Create(),
-            UserCommand.Create(),
-            RoleCommand.Create(),
-            AuthCommand.Create(),
-            PublishCommand.Create(),
-            SubscribeCommand.Create(),
-            TopicCommand.Create(),
-            GroupCommand.Create(),
-            SagaCommand.Create(),
-            BreakerCommand.Create(),
-            ReadModelCommand.Create(),
-            QueryCommand.Create(),
-            SharedCommand.Create(),
-            CheckCommand.Create(),
-            DemoCommand.Create(),
-            DemoServiceCommand.Create(),
         };
+        foreach (var create in Commands.TryGetValue(firstArgument ?? "", out var named) ? [named] : Commands.Values.ToArray())
+        {
+            program.Add(create());
+        }
+
+        return program;
+    }
 }
