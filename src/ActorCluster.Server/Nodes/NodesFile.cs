@@ -13,8 +13,6 @@ public sealed record RunningNode(string Name, int Pid, string Client, string Htt
 /// <summary>The file that says which node processes run: <c>{"nodes":[{"name":…,"pid":…,"client":…,"http":…,"remoting":…},…]}</c>.</summary>
 public static class NodesFile
 {
-    private static readonly JsonSerializerOptions Format = new() { PropertyNamingPolicy = JsonNamingPolicy.CamelCase, WriteIndented = true };
-
     /// <summary>The nodes in the file; none where there is no file.</summary>
     /// <exception cref="StartRefusedException">It does not say which nodes there are.</exception>
     public static IReadOnlyList<RunningNode> Read(string path)
@@ -35,8 +33,28 @@ public static class NodesFile
     /// <summary>Replaces the file as a whole, so that a reader never sees half of it.</summary>
     public static void Write(string path, IEnumerable<RunningNode> nodes)
     {
+        // The serializer would take a tenth of a second to look at the type, while the nodes need the processor to start.
         var temporary = path + ".new";
-        File.WriteAllBytes(temporary, JsonSerializer.SerializeToUtf8Bytes(new { nodes }, Format));
+        using (var file = File.Create(temporary))
+        using (var json = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true }))
+        {
+            json.WriteStartObject();
+            json.WriteStartArray("nodes");
+            foreach (var node in nodes)
+            {
+                json.WriteStartObject();
+                json.WriteString("name", node.Name);
+                json.WriteNumber("pid", node.Pid);
+                json.WriteString("client", node.Client);
+                json.WriteString("http", node.Http);
+                json.WriteString("remoting", node.Remoting);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
         File.Move(temporary, path, overwrite: true);
     }
 

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Client;
@@ -30,10 +32,30 @@ public static class Readiness
     private static async Task WhenServesAsync(ClusterProcesses cluster, RunningNode node)
     {
         using var http = new HttpClient(cluster.CredentialsOf(node).Apply(new SocketsHttpHandler { UseProxy = false }));
-        while (!cluster.HasEnded(node.Name) && !await ServesAsync(http, node))
+        while (!cluster.HasEnded(node.Name) && !(await ListensAsync(node) && await ServesAsync(http, node)))
         {
             await Task.Delay(Pause);
         }
+    }
+
+    /// <summary>A refused HTTP request throws a dozen exceptions, and so takes the processor from the nodes that start.</summary>
+    private static async Task<bool> ListensAsync(RunningNode node)
+    {
+        if (!IPEndPoint.TryParse(node.Http, out var address))
+        {
+            return true; // The HTTP client knows which of a name's addresses to try.
+        }
+
+        using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        using var attempt = new SocketAsyncEventArgs { RemoteEndPoint = address };
+        var ended = new TaskCompletionSource();
+        attempt.Completed += (_, _) => ended.SetResult();
+        if (socket.ConnectAsync(attempt))
+        {
+            await ended.Task;
+        }
+
+        return attempt.SocketError != SocketError.ConnectionRefused;
     }
 
     private static async Task<bool> ServesAsync(HttpClient http, RunningNode node)
@@ -45,7 +67,7 @@ public static class Readiness
         }
         catch (HttpRequestException)
         {
-            return false; // Not listening yet.
+            return false; // It does not listen yet, or has ended.
         }
     }
 
