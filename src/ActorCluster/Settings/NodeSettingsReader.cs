@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.RegularExpressions;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using Akka.Configuration;
@@ -66,13 +65,11 @@ internal static partial class NodeSettingsReader
         return errors.Count == 0 ? settings : throw new SettingsException(errors);
     }
 
-    public static bool IsName(string text) => NamePattern().IsMatch(text);
+    public static bool IsName(string text) =>
+        text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
 
     /// <summary>It is the name of the actor system, for which Akka.NET allows less.</summary>
     private static bool IsClusterName(string text) => IsName(text) && text[0] != '-' && !text.Contains('_');
-
-    [GeneratedRegex(@"^[A-Za-z0-9_-]{1,64}\z")]
-    private static partial Regex NamePattern();
 
     private static List<MemberSettings> ReadMembers(SettingsReader reader, NodeId self)
     {
@@ -137,17 +134,20 @@ internal static partial class NodeSettingsReader
 
     private static void RefuseSharedEndpoints(SettingsReader reader, List<MemberSettings> members)
     {
-        var endpoints = members.SelectMany(member => new[]
+        var keysByAddress = new Dictionary<string, string>();
+        foreach (var member in members)
         {
-            (Key: $"{member.Name}.client", Value: member.Client),
-            (Key: $"{member.Name}.http", Value: member.Http),
-            (Key: $"{member.Name}.remoting", Value: member.Remoting),
-        });
-        foreach (var shared in endpoints.Where(e => e.Value.Port > 0).GroupBy(e => e.Value).Where(group => group.Count() > 1))
+            Claim($"{member.Name}.client", member.Client);
+            Claim($"{member.Name}.http", member.Http);
+            Claim($"{member.Name}.remoting", member.Remoting);
+        }
+
+        void Claim(string key, HostPort endpoint)
         {
-            foreach (var (key, value) in shared.Skip(1))
+            var address = endpoint.ToString();
+            if (endpoint.Port > 0 && !keysByAddress.TryAdd(address, key))
             {
-                reader.Refuse(key, value.ToString(), $"must be its own; {reader.Path}.{shared.First().Key} has it already");
+                reader.Refuse(key, address, $"must be its own; {reader.Path}.{keysByAddress[address]} has it already");
             }
         }
     }
