@@ -109,8 +109,8 @@ public sealed class NodeCapacityTests
     [InlineData(41, 60, "more than 30 % of the 100 MiB")]
     public void Without_a_quota_keys_may_take_two_fifths_of_the_heap(long usedMiB, long quotaMiB, string? said)
     {
-        var room = new ActorCluster.Kv.KeyRoom(quotaMiB << 20, HeapBytes: 100 << 20);
-        var warning = new ActorCluster.Kv.KeySpace(usedMiB << 20, []).Warning(room);
+        var room = new KeyRoom(quotaMiB << 20, HeapBytes: 100 << 20);
+        var warning = new KeySpace(usedMiB << 20, []).Warning(room);
         Assert.True(said is null ? warning is null : warning?.Contains(said, StringComparison.Ordinal), warning);
     }
 

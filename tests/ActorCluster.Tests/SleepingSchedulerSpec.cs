@@ -17,7 +17,7 @@ public sealed class SleepingSchedulerSpec() : TestKit(ConfigurationFactory.Parse
     [Fact]
     public void Leases_of_reads_watch_the_clock_of_the_machine_and_not_the_time_of_the_cluster()
     {
-        var tracker = new ActorCluster.Replication.StalenessTracker(Sys.Scheduler, TimeSpan.FromSeconds(1), new(10, 50));
+        var tracker = new StalenessTracker(Sys.Scheduler, TimeSpan.FromSeconds(1), new(10, 50));
         var (clock, leader) = (ClusterClock.Of(Sys.Scheduler), new Core.NodeId("n2"));
         tracker.Look();
         clock.Hear(leader, clock.MachineUnixMs + 7_200_000);

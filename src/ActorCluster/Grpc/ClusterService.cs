@@ -16,9 +16,6 @@ namespace ActorCluster.Grpc;
 /// </summary>
 internal sealed class ClusterService(ClusterNode node)
 {
-    /// <summary>What the name begins with of a member that has not said its own.</summary>
-    public const string Unnamed = "unnamed-";
-
     private const string BadUrls = "etcdserver: given member URLs are invalid";
 
     private static readonly string[] UrlSchemes = ["http://", "https://"];
@@ -53,7 +50,7 @@ internal sealed class ClusterService(ClusterNode node)
     {
         var request = MemberAddRequest.Parser.ParseFrom(bytes);
         var id = request.NamelessID != 0 ? request.NamelessID : BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1;
-        var name = new NodeId(request.Name.Length > 0 ? request.Name : $"{Unnamed}{id:x16}");
+        var name = new NodeId(request.Name.Length > 0 ? request.Name : $"{ClusterLookup.Unnamed}{id:x16}");
         var change = new AddLearner(new MemberInfo(name, id, Address(request.PeerURLs), request.Client, request.Http, IsToVote: !request.IsLearner));
         var members = await ChangeAsync(change, cancellation);
         var added = members.Find(name) ?? change.Member;
@@ -150,7 +147,7 @@ internal sealed class ClusterService(ClusterNode node)
         if (member.Remoting.Length > 0) wire.PeerURLs.Add($"{node.Settings.Tls.PeerScheme}://{member.Remoting}");
         if (member.Client.Length > 0) wire.ClientURLs.Add($"{node.Settings.Tls.ClientScheme}://{member.Client}");
         // As etcd has it: who has not started yet has no name.
-        if (wire.Name.StartsWith(Unnamed, StringComparison.Ordinal)) wire.Name = "";
+        if (wire.Name.StartsWith(ClusterLookup.Unnamed, StringComparison.Ordinal)) wire.Name = "";
         return wire;
     }
 }

@@ -117,7 +117,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         }
 
         await RequireRootAsync();
-        var warning = await BackupWriter.WarnOfGapsAsync(node, stalled.Token);
+        var warning = await BackupGaps.WarnAsync(node, stalled.Token);
         await BackupWriter.WriteAsync(node, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)

@@ -1,8 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Hosting;
 using ActorCluster.Journal;
-using ActorCluster.Page;
 using ActorCluster.ReadModels;
 using ActorCluster.Replication;
 using ActorCluster.Sagas;

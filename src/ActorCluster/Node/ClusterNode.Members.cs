@@ -1,6 +1,5 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Page;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;

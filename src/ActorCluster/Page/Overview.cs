@@ -54,12 +54,12 @@ internal sealed record Overview(
         from member in members
         where member.Report is null || member.IsLagging
         select member.IsLagging
-            ? new Concern($"{member.Name} is {Count(member.Lag!.Value, "entry", "entries")} behind")
+            ? new Concern($"{member.Name} is {PlainText.Count(member.Lag!.Value, "entry", "entries")} behind")
             : new Concern($"{member.Name} does not answer", IsSevere: true);
 
     private static IEnumerable<Concern> OfSagas(IReadOnlyDictionary<string, int> sagas) =>
         sagas.GetValueOrDefault("stuck") is > 0 and var stuck
-            ? [new($"{Count(stuck, "saga is", "sagas are")} stuck", "sagas?status=stuck", IsSevere: true)]
+            ? [new($"{PlainText.Count(stuck, "saga is", "sagas are")} stuck", "sagas?status=stuck", IsSevere: true)]
             : [];
 
     private static IEnumerable<Concern> OfGroups(IEnumerable<GroupPosition> groups) => FirstFew(
@@ -67,15 +67,16 @@ internal sealed record Overview(
         where each.DeadLetters > 0
         orderby each.DeadLetters descending, each.Topic, each.Group
         select new Concern(
-            $"Group {each.Group} of {each.Topic} has {Count(each.DeadLetters, "dead letter", "dead letters")}", $"topic?name={each.Topic}"),
-        more => new($"{Count(more, "more group has", "more groups have")} dead letters", "topics"));
+            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}",
+            $"topic?name={each.Topic}"),
+        more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "topics"));
 
     private static IEnumerable<Concern> OfBreakers(IEnumerable<MemberReport> reports) => FirstFew(
         from report in reports
         from breaker in report.Breakers
         where breaker.State != "closed"
         select new Concern($"Breaker {breaker.Name} at {report.Name} is {(breaker.State == "isolated" ? "isolated" : "open")}", "breakers"),
-        more => new($"{Count(more, "more breaker is", "more breakers are")} not closed", "breakers"));
+        more => new($"{PlainText.Count(more, "more breaker is", "more breakers are")} not closed", "breakers"));
 
     private static IEnumerable<Concern> OfWarnings(IEnumerable<MemberReport> reports) =>
         from report in reports
@@ -88,13 +89,7 @@ internal sealed record Overview(
         var all = concerns.ToList();
         return all.Count <= MaxOfOneKind ? all : [.. all.Take(MaxOfOneKind), rest(all.Count - MaxOfOneKind)];
     }
-
-    public static string Count(long count, string one, string many) =>
-        FormattableString.Invariant($"{count:N0} {(count == 1 ? one : many)}");
 }
 
 /// <summary>A member; without a report if it does not answer. Its lag is the committed entries that it has not applied.</summary>
 internal sealed record OverviewMember(string Name, string Http, MemberReport? Report, long? Lag, bool IsLagging);
-
-/// <summary>Something that needs a person, and the address of the view in which to act.</summary>
-internal sealed record Concern(string Text, string? View = null, bool IsSevere = false);

@@ -1,3 +1,4 @@
+using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
@@ -89,7 +90,7 @@ internal sealed class StateMachineActor(
 
         if (_hasState)
         {
-            view.Auth.Recovered(begin.Unapplied);
+            view.Auth.Recovered(isNewest: begin.Unapplied is { } unapplied && !unapplied.Any(AuthTranslation.MayChangeAuth));
             GoOn();
         }
     }

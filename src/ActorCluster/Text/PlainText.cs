@@ -33,4 +33,8 @@ public static class PlainText
     }
 
     private static bool IsControl(char character) => char.IsControl(character) || character is '\u2028' or '\u2029';
+
+    /// <summary>A number with its noun, such as "1 event" or "1,200 events".</summary>
+    internal static string Count(long count, string one, string many) =>
+        FormattableString.Invariant($"{count:N0} {(count == 1 ? one : many)}");
 }

@@ -1,12 +1,9 @@
 using System.Diagnostics;
-using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
-using ActorCluster.Kv;
-using ActorCluster.Replication;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster;
@@ -39,7 +36,7 @@ internal sealed class NodeView(NodeId name)
     public NodeId Name => name;
 
     /// <summary>Wakes the live queries of persistent actors.</summary>
-    public ActorStores.QuerySignals QuerySignals { get; } = new();
+    public QuerySignals QuerySignals { get; } = new();
 
     /// <summary>
     /// Proves a bound on the age of this node's state; null until the journal is read. Replaced each time the rules start.

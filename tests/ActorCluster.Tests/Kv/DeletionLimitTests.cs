@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
+using ActorCluster.StateMachine;
 using Google.Protobuf;
 using Xunit;
 using Answer = ActorCluster.Machine.Wire.Answer;

@@ -1,4 +1,4 @@
-namespace ActorCluster.Page;
+namespace ActorCluster;
 
 /// <summary>What a member says of itself. It travels between nodes as JSON.</summary>
 internal sealed record MemberReport(string Name, string Role, long Term, long Last, long Commit, long Applied)
@@ -31,3 +31,6 @@ internal sealed record BreakerReport(string Name, string State, string? Reason, 
 /// <param name="FailedPerSecond">Those of them that the node could not do.</param>
 /// <param name="EarlierCommit">Its commit index at least two seconds ago; 0 if that is not known.</param>
 internal sealed record RecentActivity(IReadOnlyList<double> PerSecond, double FailedPerSecond, long EarlierCommit);
+
+/// <summary>Something that needs a person, and the address of the view in which to act.</summary>
+internal sealed record Concern(string Text, string? View = null, bool IsSevere = false);

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core.Auth;
-using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster;
 
 /// <summary>The users and roles that this node has applied. Written by the state machine's actor, read by any thread.</summary>
 internal sealed class AuthView
@@ -18,9 +17,7 @@ internal sealed class AuthView
     /// </summary>
     public Task<bool> WhenRecovered => _recovered.Task;
 
-    /// <param name="unapplied">The entries after its first state; null if the node lacks a part of the cluster's past.</param>
-    public void Recovered(IReadOnlyList<Entry>? unapplied) =>
-        _recovered.TrySetResult(unapplied is not null && !unapplied.Any(AuthTranslation.MayChangeAuth));
+    public void Recovered(bool isNewest) => _recovered.TrySetResult(isNewest);
 
     public void Show(AuthState state)
     {

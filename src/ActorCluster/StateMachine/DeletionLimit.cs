@@ -5,7 +5,7 @@ using ActorCluster.Machine;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.StateMachine;
 
 /// <summary>
 /// Refuses to delete more keys at once than there is memory for. A deletion is a further version until it is compacted. All members apply

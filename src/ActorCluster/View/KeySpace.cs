@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster;
 
 /// <summary>
 /// How much room the keys take. Each node refuses its own clients' puts before they reach the log, so the quota is no part of the

@@ -1,4 +1,4 @@
-namespace ActorCluster.Kv;
+namespace ActorCluster;
 
 /// <summary>How much the keys may take at a node.</summary>
 /// <param name="QuotaBytes">The setting; 0 if the heap decides.</param>

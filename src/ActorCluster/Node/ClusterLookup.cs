@@ -1,17 +1,19 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Grpc;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Settings;
 using Akka.Event;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster;
 
 /// <summary>Asks a cluster's members who the members are, for a node that is to be one.</summary>
 /// <param name="log">Told of what it waits for.</param>
 internal sealed class ClusterLookup(ILoggingAdapter log)
 {
+    /// <summary>The prefix of the name of a member that was added without one.</summary>
+    public const string Unnamed = "unnamed-";
+
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -103,7 +105,7 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
         members.Where(member => !member.IsLearner).Select(Info), null, members.Where(member => member.IsLearner).Select(Info));
 
     private static MemberInfo Info(Member member) => new(
-        new NodeId(member.Name.Length > 0 ? member.Name : $"{ClusterService.Unnamed}{member.ID:x16}"), member.ID, AddressOf(member.PeerURLs), AddressOf(member.ClientURLs));
+        new NodeId(member.Name.Length > 0 ? member.Name : $"{Unnamed}{member.ID:x16}"), member.ID, AddressOf(member.PeerURLs), AddressOf(member.ClientURLs));
 
     private static string AddressOf(IReadOnlyList<string> urls) => urls.Count == 0 ? "" : Endpoints.HostAndPort(urls[0]);
 }

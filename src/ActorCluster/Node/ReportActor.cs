@@ -4,7 +4,7 @@ using ActorCluster.Core;
 using ActorCluster.Telemetry;
 using Akka.Actor;
 
-namespace ActorCluster.Page;
+namespace ActorCluster;
 
 internal enum BreakerMove
 {
@@ -115,7 +115,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
     private static IEnumerable<Concern> SkippingModels(ClusterNode node) =>
         from model in node.ReadModels.Status()
         where model.Skipped > 0
-        select new Concern($"read model {model.Name} has skipped {Overview.Count(model.Skipped, "event", "events")}", "models");
+        select new Concern($"read model {model.Name} has skipped {PlainText.Count(model.Skipped, "event", "events")}", "models");
 
     private static long[] Requests(ClusterNode node, params RequestOutcome[] outcomes) => outcomes
         .SelectMany(outcome => new[] { node.Metrics.Grpc[outcome].Counts(), node.Metrics.Http[outcome].Counts() })
