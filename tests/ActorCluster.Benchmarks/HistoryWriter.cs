@@ -1,6 +1,6 @@
 using System.Buffers;
 using ActorCluster.Core.Histories;
-using ActorCluster.Server.Histories;
+using ActorCluster.Server.Linearizability;
 
 namespace ActorCluster.Benchmarks;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Histories;
+using ActorCluster.Server.Linearizability;
 
 namespace ActorCluster.Benchmarks;
 

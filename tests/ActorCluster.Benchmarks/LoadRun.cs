@@ -4,7 +4,7 @@ using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server;
 using ActorCluster.Server.Client;
-using ActorCluster.Server.Histories;
+using ActorCluster.Server.Linearizability;
 using Google.Protobuf;
 
 namespace ActorCluster.Benchmarks;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using ActorCluster.Core.Histories;
-using ActorCluster.Server.Histories;
+using ActorCluster.Server.Linearizability;
 
 namespace ActorCluster.Server.Cli;
 

@@ -37,7 +37,7 @@ internal static class RepairCommand
         var others = endpoints is not null
             ? Endpoints.Parse(endpoints)
             : [.. settings.Members.Where(member => member.Name != settings.Name).Select(member => member.Client).Union(settings.Join).Select(client => client.ToString())];
-        using var stopped = StoppedData.Take(settings);
+        using var stopped = OfflineDataDirectory.Take(settings);
         var (runs, staysLearner) = await MemberRepair.AdmitAgainAsync(settings, others, credentials, cancellation);
         if (runs is not null) return Say(runs, ExitCodes.Refused);
         string? aside;

@@ -25,7 +25,7 @@ internal static class SalvagedState
     /// <exception cref="FormatException">The folder is in use, or does not hold a complete state.</exception>
     public static ReplicatedState Read(string nodeFolder, string scratchFolder, Action<string> onLoss)
     {
-        if (StoppedData.IsInUse(nodeFolder) is true)
+        if (OfflineDataDirectory.IsInUse(nodeFolder) is true)
         {
             throw new FormatException($"{nodeFolder} is in use: stop its node first");
         }

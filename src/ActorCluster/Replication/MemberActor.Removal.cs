@@ -131,7 +131,7 @@ internal sealed partial class MemberActor
             $"{_self} was removed from the cluster, or so it seems: {answered.By} does not talk to this process any more; "
             + "started again it will be told",
             answered.Cause,
-            NodeFailureKind.ShutOut);
+            NodeFailureKind.Quarantined);
     }
 
     private string TextOf(Refusal refusal)

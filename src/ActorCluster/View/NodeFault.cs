@@ -23,13 +23,17 @@ public enum NodeFailureKind
     /// The other members have quarantined this process: they treat it as dead, as they do a removed member. After a restart, the node
     /// learns whether it was removed.
     /// </summary>
-    ShutOut,
+    Quarantined,
 
     /// <summary>
     /// The node can neither join nor bootstrap a cluster: no cluster knows it, the initial members' settings differ, or its backup cannot
     /// be restored.
     /// </summary>
     NotAdmitted,
+
+    /// <summary>The earlier name of <see cref="Quarantined"/>.</summary>
+    [Obsolete("Use Quarantined.")]
+    ShutOut = Quarantined,
 }
 
 /// <summary>Describes the failure that made a node shut itself down.</summary>
@@ -57,7 +61,7 @@ internal sealed class NodeFault(ActorSystem system)
         var first = Interlocked.CompareExchange(ref _failure, new NodeFailure(what, cause, kind), null) is null;
         if (first)
         {
-            var promise = kind is NodeFailureKind.Broken or NodeFailureKind.ShutOut ? "; nothing that it acknowledged is lost" : "";
+            var promise = kind is NodeFailureKind.Broken or NodeFailureKind.Quarantined ? "; nothing that it acknowledged is lost" : "";
             system.Log.Error(cause, "FATAL: {0}. The node stops{1}.", what, promise);
             _ = system.Terminate();
         }

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Histories;
 using ActorCluster.Server.Client;
-using ActorCluster.Server.Histories;
+using ActorCluster.Server.Linearizability;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 

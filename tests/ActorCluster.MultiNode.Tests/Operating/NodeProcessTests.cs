@@ -26,7 +26,7 @@ public sealed class NodeProcessTests : IDisposable
         Assert.Equal([ReadWrite], Directory.GetFiles(folder, "journal.db*").Select(File.GetUnixFileMode).Distinct());
 
         await node.StopAsync();
-        using var stopped = StoppedData.Take(node.Node.Settings);
+        using var stopped = OfflineDataDirectory.Take(node.Node.Settings);
         Assert.Equal(ReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(stopped.PutAside(DateTimeOffset.UnixEpoch)!));
     }
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using ActorCluster.Core.Histories;
 using ActorCluster.Core.Kv;
-using ActorCluster.Server.Histories;
+using ActorCluster.Server.Linearizability;
 using ActorCluster.Server.Nodes;
 using Xunit;
 

@@ -54,7 +54,7 @@ public sealed class QuarantinedMemberSpec : TestKit
 
         _answer.SetResult(new KnownCluster(new Configuration([N1, N2, N3]), 0));
 
-        await EndsAsync(NodeFailureKind.ShutOut);
+        await EndsAsync(NodeFailureKind.Quarantined);
     }
 
     /// <summary>At the others' addresses there may be somebody else by now.</summary>
@@ -65,7 +65,7 @@ public sealed class QuarantinedMemberSpec : TestKit
 
         _answer.SetResult(new KnownCluster(new Configuration([N2, N3]), ClusterId: 5));
 
-        await EndsAsync(NodeFailureKind.ShutOut);
+        await EndsAsync(NodeFailureKind.Quarantined);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class QuarantinedMemberSpec : TestKit
 
         ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromSeconds(5));
 
-        await EndsAsync(NodeFailureKind.ShutOut);
+        await EndsAsync(NodeFailureKind.Quarantined);
         Assert.Contains("started again it will be told", _fault.Failure!.What);
     }
 
@@ -87,7 +87,7 @@ public sealed class QuarantinedMemberSpec : TestKit
 
         _answer.SetException(new InvalidOperationException("the members' addresses are none"));
 
-        await EndsAsync(NodeFailureKind.ShutOut);
+        await EndsAsync(NodeFailureKind.Quarantined);
         Assert.IsType<InvalidOperationException>(_fault.Failure!.Cause?.GetBaseException());
     }
 
@@ -96,7 +96,7 @@ public sealed class QuarantinedMemberSpec : TestKit
     {
         Quarantined(canAsk: false);
 
-        await EndsAsync(NodeFailureKind.ShutOut);
+        await EndsAsync(NodeFailureKind.Quarantined);
     }
 
     [Fact]

@@ -6,7 +6,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using Xunit;
 
-namespace ActorCluster.Core.Tests.Machine;
+namespace ActorCluster.Core.Tests.StateMachine;
 
 public class ReplicatedStateTests
 {

@@ -4,7 +4,7 @@ using ActorCluster.Core.Tests.Events;
 using ActorCluster.Core.Tests.Kv;
 using Xunit;
 
-namespace ActorCluster.Core.Tests.Machine;
+namespace ActorCluster.Core.Tests.StateMachine;
 
 /// <summary>One operation costs about the same among ten times as many. The memory that it allocates stands for its work.</summary>
 public sealed class GrowthTests

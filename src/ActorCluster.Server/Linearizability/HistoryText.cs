@@ -1,7 +1,7 @@
 using System.Globalization;
 using ActorCluster.Core.Histories;
 
-namespace ActorCluster.Server.Histories;
+namespace ActorCluster.Server.Linearizability;
 
 /// <summary>A recorded operation for people.</summary>
 public static class HistoryText

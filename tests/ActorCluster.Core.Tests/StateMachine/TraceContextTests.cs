@@ -4,9 +4,9 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 using Xunit;
 using static ActorCluster.Core.Tests.Kv.KvTranscript;
-using static ActorCluster.Core.Tests.Machine.SnapshotProperties;
+using static ActorCluster.Core.Tests.StateMachine.SnapshotProperties;
 
-namespace ActorCluster.Core.Tests.Machine;
+namespace ActorCluster.Core.Tests.StateMachine;
 
 /// <summary>Traces are read as W3C has it, and kept with events and sagas.</summary>
 public sealed class TraceContextTests

@@ -6,9 +6,9 @@ using ActorCluster.Core.Raft;
 using Xunit;
 using Xunit.Abstractions;
 using static ActorCluster.Core.Tests.Kv.KvTranscript;
-using static ActorCluster.Core.Tests.Machine.SnapshotProperties;
+using static ActorCluster.Core.Tests.StateMachine.SnapshotProperties;
 
-namespace ActorCluster.Core.Tests.Machine;
+namespace ActorCluster.Core.Tests.StateMachine;
 
 public class SnapshotTests(ITestOutputHelper output)
 {

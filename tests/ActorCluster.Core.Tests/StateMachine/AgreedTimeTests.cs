@@ -1,7 +1,7 @@
 using ActorCluster.Core.Machine;
 using Xunit;
 
-namespace ActorCluster.Core.Tests.Machine;
+namespace ActorCluster.Core.Tests.StateMachine;
 
 public sealed class AgreedTimeTests
 {

@@ -1,9 +1,9 @@
 using ActorCluster.Core.Histories;
 using ActorCluster.Core.Kv;
 using Xunit;
-using static ActorCluster.Core.Tests.Histories.Records;
+using static ActorCluster.Core.Tests.Linearizability.Records;
 
-namespace ActorCluster.Core.Tests.Histories;
+namespace ActorCluster.Core.Tests.Linearizability;
 
 /// <summary>Records that are known to be good and known to be bad, one idea each.</summary>
 public sealed class HistoryCheckTests

@@ -9,7 +9,7 @@ using FsCheck.Fluent;
 using Xunit;
 using static ActorCluster.Core.Tests.Kv.KvTranscript;
 
-namespace ActorCluster.Core.Tests.Machine;
+namespace ActorCluster.Core.Tests.StateMachine;
 
 /// <summary>A state that was written out and read again is the state of the moment at which that began, whatever was applied meanwhile.</summary>
 public class SnapshotProperties

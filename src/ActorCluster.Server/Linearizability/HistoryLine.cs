@@ -3,7 +3,7 @@ using System.Text.Json;
 using ActorCluster.Core.Histories;
 using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Server.Histories;
+namespace ActorCluster.Server.Linearizability;
 
 /// <summary>
 /// A recorded operation as a line of JSON. Every line has <c>client</c>, <c>op</c> (get, put, delete, cas), <c>key</c>, <c>start</c> and <c>end</c> (nanoseconds of one

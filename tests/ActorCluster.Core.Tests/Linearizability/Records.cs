@@ -2,7 +2,7 @@ using ActorCluster.Core.Histories;
 using ActorCluster.Core.Kv;
 using static ActorCluster.Core.Histories.OperationKind;
 
-namespace ActorCluster.Core.Tests.Histories;
+namespace ActorCluster.Core.Tests.Linearizability;
 
 /// <summary>Short words for records; times are given as small numbers.</summary>
 internal static class Records

@@ -3,7 +3,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using Xunit;
 
-namespace ActorCluster.Core.Tests.Machine;
+namespace ActorCluster.Core.Tests.StateMachine;
 
 public sealed class AnswerRoomTests
 {

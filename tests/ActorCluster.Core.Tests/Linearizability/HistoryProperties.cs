@@ -5,7 +5,7 @@ using ActorCluster.Core.Raft;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorCluster.Core.Tests.Histories;
+namespace ActorCluster.Core.Tests.Linearizability;
 
 /// <summary>Random records that are linearizable by how they were made, and what becomes of them when something wrong is planted.</summary>
 public sealed class HistoryProperties(ITestOutputHelper output)
