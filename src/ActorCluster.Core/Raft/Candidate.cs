@@ -41,7 +41,7 @@ public sealed class Candidate : Role
 
         // A sole voter with learners will tell them its new term, so its vote must be on disk first.
         var isSoleVoter = member.Configuration is { Electorate: [var only] } && only == member.Self;
-        _requestsVotesAtOnce = !isPreVote && !isSoleVoter && member.IsFlushed;
+        _requestsVotesAtOnce = !isPreVote && !isSoleVoter && member.Disk.IsFlushed;
         _waitsForOwnVote = _requestsVotesAtOnce || (!isPreVote && isSoleVoter && member.Configuration.Members.Count > 1);
         _votes = _waitsForOwnVote ? [] : [member.Self];
         _electionTimeoutTicks = member.DrawElectionTimeout();

@@ -369,7 +369,7 @@ public sealed class Follower : Role
 
     private void Accept(NodeId from, AppendRequest append, LogIndex match, ReplyStamps stamps)
     {
-        if (append.Entries.Count == 0 && !Member.IsFlushed)
+        if (append.Entries.Count == 0 && !Member.Disk.IsFlushed)
         {
             // A heartbeat also gets an immediate reply, so that a slow flush does not cost the leader its quorum or delay its reads. That
             // reply acknowledges no entries, because a crash could still lose those that are not on disk.

@@ -13,7 +13,7 @@ public sealed partial class Leader
     /// <inheritdoc/>
     public override NodeId? TransferringTo => _successor?.Peer;
 
-    private bool IsFlushing => _persisted < Log.Last.Index;
+    private bool IsFlushing => OwnMatch < Log.Last.Index;
 
     private int TicksUntilTransferDue
     {

@@ -14,7 +14,6 @@ public sealed partial class Leader : Role
     private readonly LogIndex _termStart;
     private readonly CatchUpPace _pace;
     private Progress[] _peers;
-    private LogIndex _persisted;
     private AppendRequest? _lastRequest;
 
     private Leader(Member member)
@@ -34,7 +33,7 @@ public sealed partial class Leader : Role
                 .Select(NewProgress),
         ];
         _lease = new LeaderLease(member, node => Find(node)?.Stamps);
-        _matchOf = node => node == Self ? _persisted : Find(node)?.EffectiveMatch ?? LogIndex.Zero;
+        _matchOf = node => node == Self ? OwnMatch : Find(node)?.EffectiveMatch ?? LogIndex.Zero;
         _isHeard = node => node == Self || Find(node)?.SilentTicks <= Member.Options.MaxElectionTimeoutTicks;
     }
 
@@ -74,6 +73,9 @@ public sealed partial class Leader : Role
 
     /// <summary>Always true, because a leader steps down when it loses its quorum.</summary>
     private protected override bool HasActiveLeader => true;
+
+    /// <summary>How much of this log is on the leader's own disk. An entry of an earlier term may have been overwritten since.</summary>
+    private LogIndex OwnMatch => Disk.Last.Term == Term ? Disk.Last.Index : LogIndex.Zero;
 
     /// <summary>
     /// Starts the term with a no-op entry. Entries of earlier terms can only be committed together with an entry of the current term
@@ -167,11 +169,7 @@ public sealed partial class Leader : Role
             throw Member.Violation(11, $"{last} is said to be persisted and is not here");
         }
 
-        if (last.Index > _persisted)
-        {
-            (_persisted, _flushTicks) = (last.Index, 0);
-        }
-
+        _flushTicks = 0;
         AdvanceCommit();
         return StepDownIfRemoved();
     }

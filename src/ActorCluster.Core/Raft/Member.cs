@@ -10,7 +10,6 @@ namespace ActorCluster.Core.Raft;
 /// <param name="seed">The seed for its random numbers.</param>
 internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo? newest, RaftOptions options, ulong seed)
 {
-    private readonly Queue<EntryId> _unflushed = [];
     private readonly ulong _id = recovered.IdOf(self);
     private Configuration? _checkedConfiguration;
 
@@ -48,7 +47,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     public MemberIdentity Identity { get; } = recovered.KnownPeers.IdentityOf(recovered.IdOf(self));
 
     /// <summary>The identities of the peers that this member has met.</summary>
-    public PeerIdentityTracker Identities { get; } = new(recovered.KnownPeers);
+    public PeerIdentityTracker Identities => field ??= new(recovered.KnownPeers, Disk);
 
     /// <summary>Why this member must stop because its data is wrong; null if no such problem is known.</summary>
     public Refusal? Refused { get; set; } = CheckOwnDataId(self, recovered.IdOf(self), recovered);
@@ -85,8 +84,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// </summary>
     private bool IsVoterIn(Configuration configuration) => configuration.IsVoter(self) && configuration.Find(self)!.Id == _id;
 
-    /// <summary>Whether every journal write is on disk, as far as this member knows. False is always safe.</summary>
-    public bool IsFlushed => _unflushed.Count == 0;
+    public DiskProgress Disk { get; } = new(recovered.Log.Last);
 
     /// <summary>
     /// Whether this member would wait out its lease promises if it restarted from the state now on its disk. Until then, it gives promises
@@ -263,32 +261,11 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         }
     }
 
-    /// <summary>Records that a step has sent a write to the journal.</summary>
-    public void RecordWrite()
-    {
-        _unflushed.Enqueue(Log.Last);
-        Identities.RecordWrite();
-    }
-
-    /// <summary>
-    /// Records that the journal has persisted everything through an entry. Several writes may end with the same entry, because a vote adds
-    /// no entry and an overwritten entry may be appended again. In that case only the first of those writes is known to be on disk.
-    /// </summary>
+    /// <summary>Records that the journal has persisted everything through an entry.</summary>
     public void Flushed(EntryId last)
     {
-        if (!_unflushed.Contains(last))
-        {
-            return;
-        }
-
-        EntryId flushed;
-        do
-        {
-            flushed = _unflushed.Dequeue();
-            Identities.Flushed();
-        }
-        while (flushed != last);
-        KeepsPromises |= IsFlushed && MemberTime.MayHavePromised(HardState);
+        Disk.Confirm(last);
+        KeepsPromises |= Disk.IsFlushed && MemberTime.MayHavePromised(HardState);
     }
 
     /// <summary>

@@ -62,7 +62,7 @@ internal sealed class OutputBuilder
 
         if (Persists(member))
         {
-            member.RecordWrite();
+            member.Disk.Issue(member.Log.Last);
         }
         else if (_send is null && _sendAfterPersist is null && _reads is null && _storeChunk is null && _changes is null)
         {

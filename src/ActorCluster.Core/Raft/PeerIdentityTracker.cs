@@ -6,13 +6,11 @@ namespace ActorCluster.Core.Raft;
 /// peer's requests are handled at once, because any promise that this member makes in reply waits for the disk anyway.
 /// </summary>
 /// <param name="knownPeers">The peer starts in the journal, including those that are not yet on disk.</param>
-internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
+/// <param name="disk">Which journal writes are on disk.</param>
+internal sealed class PeerIdentityTracker(KnownPeers knownPeers, DiskProgress disk)
 {
-    private readonly HashSet<ulong> _unwritten = [];
+    private readonly Dictionary<ulong, long> _writeOfLatestStart = [];
     private readonly HashSet<NodeId> _peersInOtherCluster = [];
-    private long _writesIssued;
-    private long _writesFlushed;
-    private long _lastPeerStartWrite;
 
     public KnownPeers All => knownPeers;
 
@@ -21,25 +19,12 @@ internal sealed class PeerIdentityTracker(KnownPeers knownPeers)
     {
         var started = new JournalEvent.PeerStarted(name, identity.MemberId, identity.DataId, identity.Boot);
         knownPeers.Apply(started);
-        _unwritten.Add(identity.MemberId);
-        _lastPeerStartWrite = _writesIssued + 1;
+        _writeOfLatestStart[identity.MemberId] = disk.IssuedWrites + 1;
         return started;
     }
 
     /// <summary>Whether this peer's latest start is not yet on disk.</summary>
-    public bool IsUnwritten(ulong memberId) => _unwritten.Count > 0 && _unwritten.Contains(memberId);
-
-    /// <summary>Records that a step has issued a journal write.</summary>
-    public void RecordWrite() => _writesIssued++;
-
-    /// <summary>Records that the oldest pending journal write is on disk.</summary>
-    public void Flushed()
-    {
-        if (++_writesFlushed >= _lastPeerStartWrite)
-        {
-            _unwritten.Clear();
-        }
-    }
+    public bool IsUnwritten(ulong memberId) => _writeOfLatestStart.GetValueOrDefault(memberId) > disk.ConfirmedWrites;
 
     /// <summary>
     /// Records that a peer reports a different cluster ID. Returns true if the members that have not done so are no longer a quorum, which

@@ -33,6 +33,9 @@ public abstract partial class Role
     /// <summary>The member's log. Callers may only read it, and only between steps.</summary>
     public RaftLog Log => Member.Log;
 
+    /// <summary>Which journal writes are on disk. All roles since <see cref="Raft.Start"/> share it.</summary>
+    public DiskProgress Disk => Member.Disk;
+
     /// <summary><see cref="PersistedState.Applied"/>, as long as the log ends before it.</summary>
     public EntryId? Missing => Member.Missing;
 

@@ -7,7 +7,10 @@ namespace ActorCluster.Replication;
 /// <param name="Nonce">Distinguishes this start from every other.</param>
 internal sealed record ProcessStart(Guid DataId, ulong Nonce)
 {
-    /// <summary>The last event whose write the journal has confirmed to this process.</summary>
+    /// <summary>
+    /// The last row that the database has confirmed to this process. It outlives a failed journal actor, whose successor stops the node if
+    /// the database has lost that row. No message waits for it.
+    /// </summary>
     public long ConfirmedSequenceNr { get; set; }
 
     public static ProcessStart Draw(Random random)

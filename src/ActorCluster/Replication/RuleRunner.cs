@@ -19,17 +19,17 @@ internal sealed class RuleRunner(RoleParts parts)
 
     private readonly Queue<Input> _inputs = new();
     private readonly SnapshotLedger _ledger = new();
-    private PersistGate _gate = new();
+    private PersistGate _gate = new(new DiskProgress(EntryId.Zero));
     private IActorRef _journal = ActorRefs.Nobody;
     private LogIndex _handedOn;
     private (EntryId Last, AppliedMark Mark)? _replayed;
     private RoleReport? _reported;
 
+    /// <summary>The writes before the journal was last read. Append IDs count on from them, so a late reply confirms nothing.</summary>
+    private long _earlierWrites;
+
     /// <summary>The role that takes the next input; null while the member is suspended.</summary>
     public Role? Role { get; private set; }
-
-    /// <summary>Whether every append to the journal is on disk.</summary>
-    public bool IsAllPersisted => _gate.IsAllPersisted;
 
     public Outbox Outbox { get; } = new(parts.Settings.Name, parts.Peers, parts.Scheduler);
 
@@ -62,11 +62,13 @@ internal sealed class RuleRunner(RoleParts parts)
         var begins = begin.Replayed?.Last.Index ?? newest?.Last.Index ?? LogIndex.Zero;
         _replayed ??= begin.Replayed;
         _handedOn = _handedOn > begins ? _handedOn : begins;
-        _ledger.Begin(log.Last, newest);
+        _ledger.Begin(newest);
         _journal = begin.Journal;
         parts.View.Staleness = new StalenessTracker(parts.Scheduler, settings.Raft.Tick, settings.Raft.Time);
         var options = settings.Raft.Options with { Priorities = settings.Priorities };
         Role = Core.Raft.Raft.Start(settings.Name, begin.State, newest, options, begin.Seed, begin.IsNew);
+        _earlierWrites += _gate.Disk.IssuedWrites;
+        _gate = new PersistGate(Role.Disk);
         parts.View.Member = new NodeView.MemberPart(
             NameOf(Role), Role.Term, null, log.Last.Index, Role.Committed, log.Configuration, log.Base.Index, _ledger.Newest)
         {
@@ -77,7 +79,7 @@ internal sealed class RuleRunner(RoleParts parts)
     /// <summary>The journal has failed. Drops the messages that waited for it, and takes no step until it has been read again.</summary>
     public void Suspend()
     {
-        (Role, _gate) = (null, new PersistGate(_gate.LastAppend));
+        (Role, _gate) = (null, new PersistGate(_gate.Disk));
         _inputs.Clear();
         Reads.Undecided();
         _reported = null;
@@ -103,20 +105,13 @@ internal sealed class RuleRunner(RoleParts parts)
     /// <summary>Everything up to and with this append is on disk.</summary>
     public void Persisted(long appendId)
     {
-        var (through, writes, released) = _gate.Persisted(appendId);
-        Send(released);
-        if (writes > 0)
+        foreach (var last in _gate.Disk.PendingThrough(appendId - _earlierWrites))
         {
-            Prune(_ledger.Persisted(through));
-        }
-
-        // The rules expect one confirmation for each of their writes.
-        for (var i = 0; i < writes; i++)
-        {
-            _inputs.Enqueue(new Input.Persisted(through));
+            _inputs.Enqueue(new Input.Persisted(last));
         }
 
         TakeInputs();
+        Prune();
     }
 
     /// <summary>Takes a report of the actor that writes and receives snapshots.</summary>
@@ -134,7 +129,7 @@ internal sealed class RuleRunner(RoleParts parts)
                 break;
             case SnapshotMessage.Written(var info):
                 _ledger.Written(info);
-                Prune(_ledger.Persisted());
+                Prune();
                 TellOfSnapshots();
                 break;
             case SnapshotMessage.Received(var info, var isWhole):
@@ -202,7 +197,7 @@ internal sealed class RuleRunner(RoleParts parts)
         parts.View.Staleness!.Show(Role.Freshness);
         if (output.Persist.Count > 0)
         {
-            _journal.Tell(new JournalAppend(_gate.Append(output.PersistedThrough), output.Persist), Outbox.Role);
+            _journal.Tell(new JournalAppend(_earlierWrites + Role.Disk.IssuedWrites, output.Persist), Outbox.Role);
         }
 
         if (output.StoreChunk is { } chunk)
@@ -215,9 +210,10 @@ internal sealed class RuleRunner(RoleParts parts)
             Send(output.Send);
         }
 
-        if (_gate.MaySend(output.SendAfterPersist))
+        _gate.Hold(output.SendAfterPersist);
+        while (_gate.Release() is { } released)
         {
-            Send(output.SendAfterPersist);
+            Send(released);
         }
 
         Apply(output);
@@ -252,9 +248,9 @@ internal sealed class RuleRunner(RoleParts parts)
         }
     }
 
-    private void Prune(SnapshotId? held)
+    private void Prune()
     {
-        if (held is { } id)
+        if (_ledger.Persisted(_gate.Disk.Last) is { } id)
         {
             parts.View.Member = parts.View.Member with { Snapshot = _ledger.Newest };
             parts.SnapshotFiles.Tell(new SnapshotMessage.Prune(id), Outbox.Role);

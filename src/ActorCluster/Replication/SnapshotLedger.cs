@@ -13,7 +13,6 @@ internal sealed class SnapshotLedger
     private readonly List<SnapshotInfo> _whole = [];
     private readonly List<SnapshotInfo> _beforeJournal = [];
     private readonly Queue<SnapshotInfo> _untold = [];
-    private EntryId _persisted = EntryId.Zero;
 
     /// <summary>The last entry of the newest snapshot that the journal reaches.</summary>
     public LogIndex Newest { get; private set; }
@@ -23,10 +22,9 @@ internal sealed class SnapshotLedger
     /// </summary>
     public IReadOnlyList<SnapshotInfo> Intact => _whole;
 
-    /// <summary>Starts from the log and the snapshot that are on disk.</summary>
-    public void Begin(EntryId persisted, SnapshotInfo? newest)
+    /// <summary>Starts from the snapshot that is on disk.</summary>
+    public void Begin(SnapshotInfo? newest)
     {
-        _persisted = persisted;
         if (newest is not null && !_whole.Contains(newest))
         {
             _whole.Add(newest);
@@ -54,13 +52,12 @@ internal sealed class SnapshotLedger
     }
 
     /// <summary>
-    /// Records that the journal holds everything through an entry. Entries compare by term first: a log that ends in a later term than a
+    /// Finds the snapshots that the log on disk has reached. Entries compare by term first: a log that ends in a later term than a
     /// committed entry holds that entry (§5.4).
     /// </summary>
     /// <returns>The snapshot whose predecessors may be deleted; null if nothing has changed.</returns>
     public SnapshotId? Persisted(EntryId through)
     {
-        _persisted = through;
         if (_beforeJournal.Where(info => info.Last.CompareTo(through) <= 0).MaxBy(info => info.Last.Index) is not { } newest)
         {
             return null;
@@ -75,9 +72,6 @@ internal sealed class SnapshotLedger
         Newest = newest.Last.Index;
         return newest.Id;
     }
-
-    /// <summary>Calls <see cref="Persisted(EntryId)"/> with the entry that the journal already holds.</summary>
-    public SnapshotId? Persisted() => Persisted(_persisted);
 
     /// <summary>
     /// Takes the next snapshot that the rules do not know yet, if their commit index has reached its last entry. After a restart or a

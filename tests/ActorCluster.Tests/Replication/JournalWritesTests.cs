@@ -12,22 +12,31 @@ public sealed class JournalWritesTests
     [Fact]
     public void What_promises_waits_for_the_disk_and_everything_before_it()
     {
-        var gate = new PersistGate();
-        Envelope[] vote = [new Envelope(new NodeId("n2"), new VoteReply(new Term(3), true))];
-        Assert.True(gate.MaySend(vote));
+        NodeId[] members = [Given.N1, Given.N2, Given.N3];
+        var role = Core.Raft.Raft.Start(Given.N1, Given.Bootstrapped(members), null, Given.Settings(members).Raft.Options, seed: 1);
+        var gate = new PersistGate(role.Disk);
 
-        var first = gate.Append(Id(3, 1));
-        var second = gate.Append(Id(3, 2));
-        Assert.False(gate.MaySend(vote));
+        // Both writes end with the same entry. The repeated request needs no write of its own.
+        var (first, second, repeated) = (Vote(term: 3), Vote(term: 4), Vote(term: 4));
+        Assert.Null(gate.Release());
 
-        var (through, writes, released) = gate.Persisted(first);
-        Assert.Equal((Id(3, 1), 1), (through, writes));
-        Assert.Empty(released);
-        gate.Append(Id(3, 2));
-        (through, writes, released) = gate.Persisted(second + 1);
-        Assert.Equal((Id(3, 2), 2), (through, writes));
-        Assert.Equal(vote, released);
-        Assert.True(gate.MaySend(vote));
+        role.Step(new Input.Persisted(Assert.Single(role.Disk.PendingThrough(1))));
+        Assert.Same(first, gate.Release());
+        Assert.Null(gate.Release());
+        Assert.Empty(role.Disk.PendingThrough(1));
+
+        role.Step(new Input.Persisted(Assert.Single(role.Disk.PendingThrough(2))));
+        Assert.Same(second, gate.Release());
+        Assert.Same(repeated, gate.Release());
+        Assert.Same(Vote(term: 4), gate.Release());
+
+        IReadOnlyList<Envelope> Vote(long term)
+        {
+            var output = role.Step(new Input.Received(Given.N2, new VoteRequest(new Term(term), Id(1, 1))));
+            role = output.Next;
+            gate.Hold(output.SendAfterPersist);
+            return output.SendAfterPersist;
+        }
     }
 
     [Fact]

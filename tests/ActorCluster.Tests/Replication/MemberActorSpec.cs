@@ -151,6 +151,25 @@ public sealed class MemberActorSpec : TestKit
     }
 
     [Fact]
+    public void Append_IDs_are_not_used_again_after_a_write_that_failed()
+    {
+        _member.Start(N1, N2, N3);
+        _member.Hear(N2, new VoteRequest(new Term(4), Id(1, 1)));
+        var failed = FishForHardState(new HardState(new Term(4), N2));
+        _member.Member.Tell(new MemberMessage.JournalFailed("the journal could not write", new IOException("the disk is full")));
+        AwaitAssert(() => Assert.Equal("recovering", _member.View.Member.Role));
+        _member.Member.Tell(new MemberMessage.Recovered(Bootstrapped(N1, N2, N3)));
+        AwaitAssert(() => Assert.NotEqual("recovering", _member.View.Member.Role));
+
+        _member.Hear(N2, new VoteRequest(new Term(5), Id(1, 1)));
+        var next = FishForHardState(new HardState(new Term(5), N2));
+
+        Assert.True(next.AppendId > failed.AppendId);
+        _member.Role.Tell(new RoleMessage.Persisted(next.AppendId));
+        _member.N2.FishForMessage<PeerEnvelope>(envelope => envelope.Messages.Contains(new VoteReply(new Term(5), true)));
+    }
+
+    [Fact]
     public void After_a_write_that_failed_nothing_that_waited_for_it_is_sent_and_it_follows_with_what_is_on_disk()
     {
         _member.Start(N1, N2, N3);

@@ -12,9 +12,8 @@ public sealed class SnapshotLedgerTests
     [Fact]
     public void An_older_snapshot_may_go_once_the_journal_holds_the_last_entry_of_a_newer_one()
     {
-        _ledger.Begin(Id(1, 10), Snapshot(1, 5));
+        _ledger.Begin(Snapshot(1, 5));
         _ledger.Written(Snapshot(1, 12));
-        Assert.Null(_ledger.Persisted());
 
         Assert.Null(_ledger.Persisted(Id(1, 11)));
         Assert.Equal(Id(1, 12), _ledger.Persisted(Id(1, 13))!.Value.Last);
@@ -37,7 +36,7 @@ public sealed class SnapshotLedgerTests
     [Fact]
     public void The_newest_snapshot_that_the_journal_reaches_is_among_those_to_begin_with_however_many_are_newer()
     {
-        _ledger.Begin(Id(1, 5), Snapshot(1, 5));
+        _ledger.Begin(Snapshot(1, 5));
         for (var i = 10; i < 20; i++)
         {
             _ledger.Written(Snapshot(2, i));
