@@ -135,7 +135,15 @@ public abstract record SagaResult : OperationResult
 public sealed record SagaStarted(string Id) : SagaResult;
 
 /// <summary>The saga moved on.</summary>
-public sealed record SagaAdvanced(string Id, SagaStatus Status) : SagaResult;
+public sealed record SagaAdvanced(string Id, SagaStatus Status) : SagaResult
+{
+    /// <summary>The saga after the operation, if the state machine made this result. Equality ignores it.</summary>
+    public SagaState? Saga { get; init; }
+
+    public bool Equals(SagaAdvanced? other) => other is not null && (Id, Status) == (other.Id, other.Status);
+
+    public override int GetHashCode() => (Id, Status).GetHashCode();
+}
 
 /// <summary>Asks for one saga; <see cref="RejectionReason.NotFound"/> where there is none.</summary>
 public sealed record SagaQuery(string Id) : Query

@@ -88,10 +88,11 @@ public sealed class SagaStore
         else if (!ReferenceEquals(before, after))
         {
             var isQueuedNow = after is { Flow.Gate: SagaWait.Limit } && before is not { Flow.Gate: SagaWait.Limit };
-            Move(before, isQueuedNow ? after with { Flow = after.Flow! with { Ticket = index.Value } } : after);
+            after = isQueuedNow ? after with { Flow = after.Flow! with { Ticket = index.Value } } : after;
+            Move(before, after);
         }
 
-        return operation is StartSaga ? new SagaStarted(after.Id) : new SagaAdvanced(after.Id, after.Status);
+        return operation is StartSaga ? new SagaStarted(after.Id) : new SagaAdvanced(after.Id, after.Status) { Saga = after };
     }
 
     /// <summary>Notes events that the command has published.</summary>

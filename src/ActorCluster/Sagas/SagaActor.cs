@@ -159,9 +159,8 @@ internal sealed class SagaActor(
                     break;
                 case SagaTask.Commit commit:
                     _isBusy = true;
-                    var (command, after) = _run.Prepare(commit);
-                    replica.ExecuteAsync(command, _stopping.Token)
-                        .PipeTo(Self, useConfigureAwait: true, success: answer => new Committed(commit, after, answer));
+                    replica.ExecuteAsync(_run.Prepare(commit), _stopping.Token)
+                        .PipeTo(Self, useConfigureAwait: true, success: answer => new Committed(commit, answer));
                     break;
                 case SagaTask.Confirm:
                     Read(Consistency.Linearizable);
@@ -197,13 +196,14 @@ internal sealed class SagaActor(
     private void Answered(Committed committed)
     {
         var (commit, failure) = (committed.Commit, committed.Answer.Failure);
-        if (failure is null)
+        var after = failure is null ? committed.Answer.Results[0].SagaAdvanced.Saga : null;
+        if (after is not null)
         {
-            SagaLog.Write(log, committed.After, commit.Move);
-            leader.Registry.Failing.Record(committed.After, commit.Move, leader.NowUnixMs);
+            SagaLog.Write(log, after, commit.Move);
+            leader.Registry.Failing.Record(after, commit.Move, leader.NowUnixMs);
         }
 
-        if (_run.Answered(commit, committed.After, failure))
+        if (_run.Answered(commit, after, failure))
         {
             _isBusy = false;
         }
@@ -251,5 +251,5 @@ internal sealed class SagaActor(
 
     private sealed record CallFailed(SagaTask.Call Call, Exception Cause, int BreakerClosings, IDisposable? Room);
 
-    private sealed record Committed(SagaTask.Commit Commit, SagaState After, Answer Answer);
+    private sealed record Committed(SagaTask.Commit Commit, Answer Answer);
 }

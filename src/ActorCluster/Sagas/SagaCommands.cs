@@ -39,18 +39,16 @@ internal static class SagaCommands
     /// <summary>Moves a saga, and tells of its end where that is it.</summary>
     /// <param name="at">The time.</param>
     /// <param name="advance">The move.</param>
-    /// <param name="after">The saga after it.</param>
-    /// <param name="topic">Where to tell; null for nowhere.</param>
+    /// <param name="end">The event of the saga's end; null for none.</param>
     /// <param name="detail">How much the event says.</param>
     /// <param name="effects">What else happens with the move.</param>
     public static ReadOnlyMemory<byte> Advance(
-        DateTimeOffset at, AdvanceSaga advance, SagaState after, string? topic, EventDetail detail = EventDetail.All,
-        IReadOnlyList<Operation>? effects = null)
+        DateTimeOffset at, AdvanceSaga advance, EndEvent? end, EventDetail detail, IReadOnlyList<Operation>? effects = null)
     {
         Operation[] operations = [new Operation { AdvanceSaga = SagasTranslation.ToWire(advance) }, .. effects ?? []];
-        return topic is null || !after.IsEnded || advance.Outcome is StepOutcome.Mended
+        return end is null
             ? CommandBytes.Of(at, operations)
-            : CommandBytes.Of(at, [.. operations, Event(topic, $"saga.{SagaJson.StatusWord(after.Status)}", after, detail)]);
+            : CommandBytes.Of(at, [.. operations, Event(end.Topic, $"saga.{SagaJson.StatusWord(end.Saga.Status)}", end.Saga, detail)]);
     }
 
     private static Operation Event(string topic, string type, SagaState saga, EventDetail detail = EventDetail.All) => new()
@@ -71,6 +69,14 @@ internal static class SagaCommands
             },
         },
     };
+}
+
+/// <summary>The topic and the content of the event of a saga's end.</summary>
+internal sealed record EndEvent(string Topic, SagaState Saga)
+{
+    /// <summary>Null if there is no topic, or if the move does not end the saga.</summary>
+    public static EndEvent? Of(SagaState saga, AdvanceSaga move, string? topic) =>
+        topic is not null && SagaEnd.After(saga, move) is { } ended ? new(topic, ended) : null;
 }
 
 /// <summary>How much the event of a saga's end says. Each is tried if the one before does not fit an entry of the log.</summary>

@@ -259,13 +259,12 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     private async Task<Answer> ExecuteAsync(SagaState saga, AdvanceSaga move, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        var after = SagaRules.Advance(saga, move, now.ToUnixTimeMilliseconds());
-        var topic = after.IsEnded ? registry.For(saga).Definition?.Topic : null;
+        var end = EndEvent.Of(saga, move, registry.For(saga).Definition?.Topic);
         for (var detail = EventDetail.All; ; detail++)
         {
-            var answer = await replica.ExecuteAsync(SagaCommands.Advance(now, move, after, topic, detail), cancellationToken);
+            var answer = await replica.ExecuteAsync(SagaCommands.Advance(now, move, end, detail), cancellationToken);
             var mayBeSize = answer.Failure?.Code is Failure.Types.Code.Invalid or Failure.Types.Code.TooLarge;
-            if (!mayBeSize || topic is null || detail == EventDetail.WithoutInput)
+            if (!mayBeSize || end is null || detail == EventDetail.WithoutInput)
             {
                 return answer;
             }

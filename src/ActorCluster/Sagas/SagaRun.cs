@@ -40,6 +40,8 @@ internal abstract record SagaTask
     {
         /// <summary>What happens in the same entry: a transaction, events, the start of a child.</summary>
         public IReadOnlyList<Operation> Effects { get; init; } = [];
+
+        public EndEvent? End() => EndEvent.Of(Saga, Move, Topic);
     }
 
     /// <summary>Make sure by a linearizable read that this node still leads, and report it to <see cref="SagaRun.LedAt"/>.</summary>
@@ -71,6 +73,9 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private SagaDefinition _definition = null!;
     private EventDetail _detail;
     private long _ledAtUnixMs;
+
+    /// <summary>When the last commit began, by this leader's clock. The log's time may be ahead of that clock.</summary>
+    private DateTimeOffset _preparedAt;
 
     /// <summary>Another leader may have undone the saga meanwhile, and does not expect a call that begins so late.</summary>
     private bool _hasWaitedForRoom;
@@ -204,25 +209,24 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 
     public void BreakerClosed(string breaker) => _refusals.RemoveAll(refusal => refusal.Breaker == breaker);
 
-    /// <summary>The command of a commit, and the saga after it.</summary>
-    public (ReadOnlyMemory<byte> Command, SagaState After) Prepare(SagaTask.Commit commit)
+    /// <summary>The command of a commit.</summary>
+    public ReadOnlyMemory<byte> Prepare(SagaTask.Commit commit)
     {
-        var now = leader.Time.GetUtcNow();
+        _preparedAt = leader.Time.GetUtcNow();
         var move = commit.Move with { Seen = commit.Saga.History.Count, Term = leader.Term };
-        var after = SagaRules.Advance(commit.Saga, move, now.ToUnixTimeMilliseconds());
-        return (SagaCommands.Advance(now, move, after, commit.Topic, _detail, commit.Effects), after);
+        return SagaCommands.Advance(_preparedAt, move, commit.End(), _detail, commit.Effects);
     }
 
-    /// <summary>Takes the answer to a commit.</summary>
+    /// <summary>Takes the answer to a commit: the saga as the state machine has moved it, or a failure.</summary>
     /// <returns>False if the saga must be read before the next task.</returns>
-    public bool Answered(SagaTask.Commit commit, SagaState after, Failure? failure)
+    public bool Answered(SagaTask.Commit commit, SagaState? after, Failure? failure)
     {
         var move = commit.Move;
         if (failure is not null)
         {
             var isFinal = failure.Code is Failure.Types.Code.Invalid or Failure.Types.Code.TooLarge
                 || (failure.Code == Failure.Types.Code.NoSpace && commit.Effects.Count > 0);
-            return isFinal && Replace(commit, after, failure);
+            return isFinal && Replace(commit, failure);
         }
 
         if (move.Id != Saga.Id)
@@ -230,11 +234,11 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
             return false;
         }
 
-        Saga = after;
-        LedAt(after.ChangedUnixMs);
+        Saga = after ?? Saga;
+        LedAt(_preparedAt.ToUnixTimeMilliseconds());
         _results.RemoveAll(result => result.Step.Step == move.Step);
         _doubts.RemoveAll(doubt => (doubt.Step, doubt.Compensating) == (move.Step, move.Compensating));
-        return Saga.Flow is not { Children.Count: > 0 };
+        return after is { Flow: null or { Children.Count: 0 } };
     }
 
     private static bool CanBeStopped(SagaState child) =>
@@ -246,10 +250,10 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
             : 0;
 
     /// <summary>Finds another command for one that can never be applied: a smaller one, or the failure of its step.</summary>
-    private bool Replace(SagaTask.Commit commit, SagaState after, Failure failure)
+    private bool Replace(SagaTask.Commit commit, Failure failure)
     {
         var mayBeSize = failure.Code == Failure.Types.Code.TooLarge || commit.Effects.Count == 0;
-        if (mayBeSize && after.IsEnded && commit.Topic is not null && MayShortenEvent(commit, after))
+        if (mayBeSize && commit.End() is { } end && MayShortenEvent(commit, end.Saga))
         {
             _detail++;
             return true;

@@ -121,7 +121,8 @@ public static class SagasTranslation
 
     public static Wire.SagaStarted ToWire(SagaStarted started) => new() { Id = started.Id };
 
-    public static Wire.SagaAdvanced ToWire(SagaAdvanced advanced) => new() { Id = advanced.Id, Status = advanced.Status.ToString() };
+    public static Wire.SagaAdvanced ToWire(SagaAdvanced advanced) =>
+        new() { Id = advanced.Id, Status = advanced.Status.ToString(), Saga = advanced.Saga };
 
     internal static SignalSaga ToCore(Wire.SignalSaga wire) => new(wire.Id, wire.Name, wire.Data.Memory);
 

@@ -3,6 +3,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
+using ActorCluster.Sagas;
 using ActorCluster.Tests.Seeded;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -75,7 +76,14 @@ internal sealed class SimulatedLog(SeededLoop loop, SagaBug bug)
         Demand.That(CommandCodec.TryDecode(bytes, out var command, out var error), $"{error}");
         command = command! with { Operations = [.. command.Operations.Select(Plant)] };
         var id = new EntryId(Term, _state.Applied.Index.Next);
+        var move = command.Operations[0] as AdvanceSaga;
+        var before = move is null ? null : Ask(new SagaQuery(move.Id)) as SagaQueryResult;
         var result = _state.Apply(id, command);
+        if (move is not null && result is { Rejection: null, Results: [SagaAdvanced advanced, ..] })
+        {
+            CheckEnd(before!.Saga, move, advanced.Saga!);
+        }
+
         _twin.Apply(id, command);
         Demand.That(
             result.Rejection is not null || (leader ?? Term) == Term, $"a deposed leader has moved a saga: {command.Operations[0]}");
@@ -86,6 +94,13 @@ internal sealed class SimulatedLog(SeededLoop loop, SagaBug bug)
         }
 
         return AnswerTranslation.ToWire(id, _state.Revision, result);
+    }
+
+    private static void CheckEnd(SagaState before, AdvanceSaga move, SagaState after)
+    {
+        var foreseen = SagaEnd.After(before, move) is { } ended ? SagaJson.Summary(ended).ToJsonString() : null;
+        var applied = after.IsEnded && move.Outcome is not StepOutcome.Mended ? SagaJson.Summary(after).ToJsonString() : null;
+        Demand.That(foreseen == applied, $"the end event of {move} says {foreseen}, and the state says {applied}");
     }
 
     private Operation Plant(Operation operation) => (bug, operation) switch
