@@ -1,59 +1,40 @@
-using System.Text.RegularExpressions;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Architecture;
 
-/// <summary>Who may use whom: projects by their references, folders by the namespaces that their files name.</summary>
-public sealed partial class DirectionTests
+/// <summary>
+/// Projects and folders use each other in one direction. Each table lists a project's folders in layers, the lowest first. A folder may
+/// use only the layers below its own, so there is no circle, and features in the same layer do not know each other.
+/// </summary>
+public sealed class DirectionTests
 {
-    /// <summary>Inside Core a feature may use Raft and the messages of Events; Machine puts all of them together.</summary>
-    private static readonly Dictionary<string, string[]> Core = new()
-    {
-        ["Raft"] = [],
-        ["Paxos"] = ["Raft"],
-        ["Kv"] = ["Raft", "Events"],
-        ["Events"] = ["Raft"],
-        ["Sagas"] = ["Raft", "Events"],
-        ["Auth"] = ["Kv"],
-        ["ActorStores"] = ["Events"],
-        ["Machine"] = ["ActorStores", "Auth", "Raft", "Kv", "Events", "Sagas"],
-        ["Histories"] = ["Raft", "Kv"],
-        ["Shared"] = [],
-    };
+    private static readonly string[][] Core =
+    [
+        [SourceFolders.Top],
+        ["Raft", "Shared"],
+        ["Events", "Paxos"],
+        ["Kv", "Sagas", "ActorStores"],
+        ["Auth", "Linearizability"],
+        ["StateMachine"],
+    ];
 
-    /// <summary>
-    /// Inside ActorCluster every room may also use Settings and the way in to the replicated machine, and a saga's steps go through the breakers.
-    /// Machine translates every feature's commands; Grpc and Http serve all of them.
-    /// </summary>
-    private static readonly Dictionary<string, string[]> Shells = new()
-    {
-        ["Hocon"] = [],
-        ["Telemetry"] = [],
-        ["Tls"] = [],
-        ["Remoting"] = ["Tls"],
-        ["Settings"] = ["Hocon", "Remoting", "Tls"],
-        ["Journal"] = ["Settings"],
-        ["Snapshots"] = [],
-        ["Machine"] = [],
-        ["Backups"] = ["Settings", "Snapshots"],
-        ["Replication"] = ["Settings", "Backups", "Snapshots", "Machine", "Telemetry"],
-        ["Kv"] = ["Machine", "Events", "Telemetry"],
-        ["Events"] = ["Settings", "Machine", "Telemetry"],
-        ["Sagas"] = ["Settings", "Machine", "Kv", "Events", "Breakers", "Telemetry"],
-        ["ReadModels"] = ["Settings", "Machine", "Events"],
-        ["Breakers"] = ["Settings", "Events"],
-        ["Shared"] = ["Settings", "Machine"],
-        ["Registers"] = ["Replication", "Settings", "Machine"],
-        ["Auth"] = ["Machine"],
-        ["ActorStores"] = ["Machine", "Kv"],
-        ["StateMachine"] = ["ActorStores", "Auth", "Replication", "Settings", "Snapshots", "Machine", "Kv", "Events", "Sagas"],
-        ["Grpc"] = ["ActorStores", "Auth", "Backups", "Settings", "Machine", "Kv", "Telemetry"],
-        ["Http"] =
-            ["ActorStores", "Machine", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Registers", "Shared", "Telemetry", "Grpc"],
-        ["Page"] = ["Auth", "Sagas", "Breakers", "Telemetry", "Http"],
-        ["Access"] = ["ActorStores", "Page", "Auth", "Machine", "Kv", "Grpc", "Http"],
-        ["Hosting"] = ["Page", "Access", "Hocon", "Settings", "Kv", "Events", "Sagas", "ReadModels", "Breakers", "Shared", "Grpc", "Http"],
-    };
+    private static readonly string[][] Actors =
+    [
+        ["Text", "IO", "Runtime", "Tls"],
+        ["Contracts", "Hocon", "Remoting", "Snapshots", "Telemetry"],
+        ["Settings"],
+        ["View", "Journal", "Backups", "Breakers"],
+        ["Replication", "Kv", "Events", "Sagas", "ReadModels", "Auth", "Shared"],
+        ["StateMachine", "Registers"],
+        ["Node", "Offline"],
+        ["ActorStores"],
+        ["Grpc"],
+        ["Http"],
+        ["Page"],
+        ["Access"],
+        ["Hosting"],
+        [SourceFolders.Top],
+    ];
 
     [Fact]
     public void Projects_reference_in_one_direction()
@@ -65,51 +46,37 @@ public sealed partial class DirectionTests
     }
 
     [Fact]
-    public void Rooms_of_Core_use_only_what_they_may() => Check("src/ActorCluster.Core", "ActorCluster.Core", Core);
+    public void Folders_of_Core_use_only_lower_layers() => Check("src/ActorCluster.Core", Core);
 
     [Fact]
-    public void Rooms_of_ActorCluster_use_only_what_they_may() => Check("src/ActorCluster", "ActorCluster", Shells);
+    public void Folders_of_ActorCluster_use_only_lower_layers() => Check("src/ActorCluster", Actors);
 
-    [Fact]
-    public void No_room_uses_itself_by_way_of_others()
+    [Theory]
+    [InlineData("High _field;", "High")]
+    [InlineData("object M() => new N.High();", "High")]
+    [InlineData("int M() => Unknown.Call(x => High.Limit);", "High")]
+    [InlineData("[High] void M() { }", "High")]
+    [InlineData("void M() => 1.Extend();", "Extend")]
+    [InlineData("int High => 1; int M() => High; /* High */", null)]
+    public void A_use_is_found_without_a_using(string members, string? used)
     {
-        foreach (var rules in new[] { Core, Shells })
-        {
-            var left = rules.ToDictionary(rule => rule.Key, rule => rule.Value.ToHashSet());
-            while (left.FirstOrDefault(rule => rule.Value.Count == 0) is { Key: { } free })
-            {
-                left.Remove(free);
-                left.Values.ToList().ForEach(used => used.Remove(free));
-            }
-
-            Assert.Empty(left.Keys);
-        }
+        var folders = new SourceFolders(
+        [
+            ("Low.cs", $"namespace N; class Low {{ {members} }}"),
+            ("Up/High.cs", "namespace N; class High : System.Attribute { public const int Limit = 1; }"),
+            ("Up/Extensions.cs", "namespace N; static class Extensions { public static void Extend(this int x) { } }"),
+        ]);
+        Assert.Equal(used is null ? null : $"Low.cs uses Up/{used}", folders.ForbiddenUses((_, _) => false).SingleOrDefault());
     }
 
-    private static void Check(string source, string root, Dictionary<string, string[]> rules)
+    private static void Check(string project, string[][] layers)
     {
-        var folders = Directory.GetDirectories(Path.Combine(Repository.Root, source)).Select(path => Path.GetFileName(path)!)
-            .Where(folder => folder is not ("bin" or "obj"));
-        Assert.Empty(folders.Except(rules.Keys));
-        var broken =
-            from rule in rules
-            where Directory.Exists(Path.Combine(Repository.Root, source, rule.Key))
-            from file in Repository.SourcesOf(Path.Combine(source, rule.Key))
-            from used in Used(File.ReadAllText(file), root, rules.Keys)
-            where used != rule.Key && !rule.Value.Contains(used)
-            select $"{Path.GetRelativePath(Repository.Root, file)} uses {root}.{used}";
-        Assert.Empty(broken.Distinct());
-    }
-
-    /// <summary>The rooms that a file's code names, whether in a using or in front of a type.</summary>
-    private static IEnumerable<string> Used(string text, string root, IEnumerable<string> rooms)
-    {
-        var code = Comment().Replace(text, "");
-        return rooms.Where(room => Regex.IsMatch(code, $@"\b{Regex.Escape(root)}\.{room}\b"));
+        var folders = SourceFolders.Of(project);
+        var layerOf = layers.SelectMany((names, layer) => names.Select(name => (name, layer))).ToDictionary();
+        Assert.Equal(layerOf.Keys.Order(), folders.Names.Order());
+        var forbidden = folders.ForbiddenUses((user, used) => layerOf[used] < layerOf[user]).ToList();
+        Assert.True(forbidden.Count == 0, string.Join('\n', forbidden));
     }
 
     private static string Project(string name) => Path.Combine(Repository.Root, "src", name, name + ".csproj");
-
-    [GeneratedRegex(@"^\s*//.*$", RegexOptions.Multiline)]
-    private static partial Regex Comment();
 }
