@@ -12,7 +12,7 @@ internal sealed class GroupCalls(
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
-    private readonly KeylessReceives _keyless = new();
+    private readonly CompetingReceives _competing = new();
 
     public TimeProvider Time => time;
 
@@ -106,7 +106,7 @@ internal sealed class GroupCalls(
                 // Any member can stand in, so one tries for all. None yields twice in a row: asking also keeps a member in its group.
                 var forAnyMember = due.AtUnixMs > nowMs ? 1 : due.ForAnyMember;
                 var received = forAnyMember > 0 && !mustAsk && !hasYielded
-                    ? await _keyless.AskAsync((receive.Topic, receive.Group), forAnyMember, () => TakeAsync(isRevised))
+                    ? await _competing.AskAsync((receive.Topic, receive.Group), forAnyMember, () => TakeAsync(isRevised))
                     : await TakeAsync(isRevised);
                 hasYielded = received is null;
                 if (received is not null && (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0)))

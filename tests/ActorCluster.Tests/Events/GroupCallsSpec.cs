@@ -43,6 +43,36 @@ public sealed class GroupCallsSpec : TestKit
         Assert.Equal([false, false, true], told);
     }
 
+    [Fact]
+    public async Task Only_one_waiting_member_tries_to_stand_in_for_a_silent_one()
+    {
+        var replica = new FakeReplica(Sys);
+        var topics = new Topics(replica, new Signals(), Settings, _clock);
+        await topics.ConfigureGroupAsync("t", "g", new() { RedeliverAfterMs = 600_000, SessionTimeoutMs = 9000 });
+        await HoldAnEventAsync(replica);
+        var events = Enumerable.Range(0, 40).Select(key => new Core.Events.NewEvent("", $"{key}", "1"u8.ToArray()));
+        var members = "abc".Select(name => new ReceiveEvents("t", "g", $"{name}", 100)).ToList();
+        _clock.Now += TimeSpan.FromSeconds(8);
+        await ReceiveOwnEventsAsync();
+        await topics.PublishAsync("t", events);
+        await ReceiveOwnEventsAsync();
+        _clock.Now += TimeSpan.FromSeconds(1);
+        var slow = new SlowReplica(replica);
+        var calls = CallsOf(slow);
+        calls.RevisedReceives = new MemberConsent(() => Task.FromResult(true), _clock);
+        using var stop = new CancellationTokenSource();
+
+        var waiting = members.ConvertAll(member => calls.ReceiveAsync(member, TimeSpan.FromMinutes(1), stop.Token));
+        slow.Commit.SetResult();
+
+        Assert.NotEmpty((await waiting[0]).Events);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
+        Assert.Equal(1, slow.Commands);
+
+        Task ReceiveOwnEventsAsync() => Task.WhenAll(members.Select(member => topics.Calls.ReceiveAsync(member, TimeSpan.Zero, default)));
+    }
+
     private GroupCalls CallsOf(IReplica replica) => new(replica, new Signals(), Settings, _clock);
 
     private static EventSettings Settings => new(TimeSpan.FromSeconds(5), 500, 1 << 20);
@@ -59,6 +89,26 @@ public sealed class GroupCallsSpec : TestKit
         public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch.AddYears(50);
 
         public override DateTimeOffset GetUtcNow() => Now;
+    }
+
+    /// <summary>Its commands wait until the test commits them.</summary>
+    private sealed class SlowReplica(IReplica replica) : IReplica
+    {
+        public NodeId Name => replica.Name;
+
+        public TaskCompletionSource Commit { get; } = new();
+
+        public int Commands { get; private set; }
+
+        public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+        {
+            Commands++;
+            await Commit.Task;
+            return await replica.ExecuteAsync(command, cancellationToken);
+        }
+
+        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+            replica.ReadAsync(query, level, cancellationToken);
     }
 
     private sealed class LaggingReplica(IReplica current, IReplica lagging) : IReplica

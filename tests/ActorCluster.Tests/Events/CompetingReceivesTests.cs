@@ -3,9 +3,9 @@ using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
-public sealed class KeylessReceivesTests
+public sealed class CompetingReceivesTests
 {
-    private readonly KeylessReceives _receives = new();
+    private readonly CompetingReceives _receives = new();
     private readonly TaskCompletionSource<string> _answer = new();
 
     [Fact]
