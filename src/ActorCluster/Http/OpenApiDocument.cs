@@ -10,8 +10,9 @@ using Microsoft.AspNetCore.WebUtilities;
 namespace ActorCluster.Http;
 
 /// <summary>
-/// <c>GET /v1/openapi.json</c>: OpenAPI 3.1, made from the routes that are mapped. ASP.NET's own generator passes over plain request
-/// delegates, and would need its services in every application that maps these routes.
+/// <c>GET /v1/openapi.json</c>: OpenAPI 3.1, made from the routes that are mapped. A dependency on Microsoft.AspNetCore.OpenApi would
+/// break applications that embed a node: it forces Microsoft.OpenApi 2 on them, with which Swashbuckle 9 throws a TypeLoadException at
+/// their start, and those that reference an earlier patch of the package fail to restore (NU1605).
 /// </summary>
 internal sealed class OpenApiDocument
 {
