@@ -150,7 +150,7 @@ internal sealed class EventCursor : IRecordSource
 
     private void Capture(Topic topic)
     {
-        var (log, options, ids) = (topic.Log, topic.Options, topic.Ids.ToArray());
+        var (log, options, ids) = (topic.Log, topic.Options, topic.Ids.Capture().GetEnumerator());
         EventChunk[] chunks = [.. log.Chunks];
         Event[] tail = [.. log.Tail.SkipWhile(each => each.Offset.Value < log.First)];
         var isPlain = tail is [{ Offset.Value: 1 } first, ..] && IsPlain(first) && topic.Generation == 0 && options == TopicOptions.Default;
@@ -163,7 +163,13 @@ internal sealed class EventCursor : IRecordSource
         _runs.Enqueue((isPlain ? 0 : 1, (block, _) => WriteNamed(block, EventRecord.Topic, topic.Name, head)));
         _runs.Enqueue((chunks.Length, (block, i) => WriteChunk(block, chunks[i])));
         _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
-        _runs.Enqueue((ids.Length, (block, i) => WriteNamed(block, EventRecord.MessageId, ids[i].Id, ids[i].Offset, ids[i].AtUnixMs)));
+        _runs.Enqueue((topic.Ids.Count, (block, _) => WriteNextId(block, ids)));
+    }
+
+    private static void WriteNextId(RecordWriter block, IEnumerator<SeenId> ids)
+    {
+        ids.MoveNext();
+        WriteNamed(block, EventRecord.MessageId, ids.Current.Id, ids.Current.Offset, ids.Current.AtUnixMs);
     }
 
     private static void WriteNamed(RecordWriter block, EventRecord kind, string name, params ReadOnlySpan<long> numbers)

@@ -6,7 +6,7 @@ public static class EventRules
     /// <summary>The longest time that a member may keep events to itself, in milliseconds: a day.</summary>
     public const long MaxRedeliverAfterMs = 24 * 60 * 60 * 1000;
 
-    private const int MaxMessageIdLength = 1024;
+    internal const int MaxMessageIdLength = 1024;
     private const int MaxHeaderBytes = 64 << 10;
 
     /// <summary>What a reader of removed events is told.</summary>
