@@ -90,6 +90,23 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
     private Task<JsonElement> SendAsync(string verb, object body, CancellationToken cancellation) =>
         calls.SendAsync(Post(verb, body), Repetition.Idempotent, cancellation);
 
+    /// <summary>A node of an earlier release rejects the field "deliveries", and names it.</summary>
+    private async Task<JsonElement> SettleAsync(string verb, SettleBody body, CancellationToken cancellation)
+    {
+        try
+        {
+            return await SendAsync(verb, body, cancellation).ConfigureAwait(false);
+        }
+        catch (ActorClusterException failure)
+            when (failure.Code == ErrorCodes.Invalid && failure.Message.Contains("\"deliveries\"", StringComparison.Ordinal))
+        {
+            return await SendAsync(verb, body with { Deliveries = null }, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private sealed record SettleBody(
+        string Member, long Generation, IReadOnlyList<long> Offsets, string? Reason, long? DelayMs, int[]? Deliveries);
+
     /// <summary>The events of one answer.</summary>
     internal sealed class Batch(GroupReceiver receiver, string member, JsonElement answer)
     {
@@ -116,8 +133,9 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             var (generation, delayMs) = (answer.GetProperty("generation").GetInt64(), (long?)delay?.TotalMilliseconds);
             try
             {
-                var body = new { member, generation, offsets, reason, delayMs };
-                return await receiver.SendAsync(verb, body, cancellation).ConfigureAwait(false);
+                int[]? deliveries = verb == "refuse" ? [.. offsets.Select(DeliveryOf)] : null;
+                var body = new SettleBody(member, generation, offsets, reason, delayMs, deliveries);
+                return await receiver.SettleAsync(verb, body, cancellation).ConfigureAwait(false);
             }
             catch
             {
@@ -140,5 +158,8 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
                 // The member is fenced: the group has taken them back already.
             }
         }
+
+        private int DeliveryOf(long offset) =>
+            All.First(json => json.GetProperty("offset").GetInt64() == offset).GetProperty("delivery").GetInt32();
     }
 }

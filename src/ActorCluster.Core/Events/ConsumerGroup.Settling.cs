@@ -32,6 +32,9 @@ internal sealed partial class ConsumerGroup
             RejectionReason.NotFound, $"offset {offset} of topic '{topic.Name}' is no dead letter of group '{name}'"))
         .FirstOrDefault();
 
+    public HeldDeliveries DeliveriesAt(string member, IEnumerable<long> offsets) =>
+        new([.. offsets.Select(offset => Backlog.Find(offset) is { } open && open.Holder?.Name == member ? open.Deliveries : 0)]);
+
     public TopicChanged Settle(SettleEvents settle, long nowUnixMs)
     {
         var member = Members.Find(settle.Member)!;

@@ -84,6 +84,7 @@ public sealed partial class EventStore
             LastOf(name)),
         OffsetQuery(var name, var start) => new OffsetResult(new(TopicOf(name).Log.OffsetOf(start)), new(TopicOf(name).Log.First)),
         ReceiveDueQuery(var name, var group, var member) => GroupOf(name, group).DueFor(member),
+        HeldDeliveriesQuery(var name, var group, var member, var offsets) => GroupOf(name, group).DeliveriesAt(member, offsets),
         TopicDutiesQuery => new TopicDuties(
             [.. _topics.Values.Select(topic => (topic.Name, topic.DueUnixMs)).Where(due => due.DueUnixMs < long.MaxValue)],
             [.. _topics.Values.SelectMany(topic => topic.Groups.Values.Select(each => HookOf(topic.Name, each))).OfType<WebhookGroup>()]),

@@ -100,6 +100,12 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
     public int ForAnyMember { get; init; }
 }
 
+/// <summary>Asks in which deliveries a member holds some events.</summary>
+public sealed record HeldDeliveriesQuery(string Topic, string Group, string Member, IReadOnlyList<long> Offsets) : EventQuery;
+
+/// <summary>The <see cref="DeliveredEvent.Delivery"/> for each offset of the query; 0 if the member does not hold it.</summary>
+public sealed record HeldDeliveries(IReadOnlyList<int> Deliveries) : QueryResult;
+
 /// <summary>Asks what the leader has to do for topics.</summary>
 public sealed record TopicDutiesQuery : EventQuery;
 

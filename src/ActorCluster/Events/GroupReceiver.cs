@@ -84,7 +84,11 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
             };
             try
             {
-                return await calls.RepeatAsync(_ => calls.ChangeAsync(settle, cancellationToken), cancellationToken);
+                return await calls.RepeatAsync(
+                    _ => outcome == Settlement.Refuse
+                        ? calls.RefuseAsync(settle, [.. offsets.Select(DeliveryOf)], cancellationToken)
+                        : calls.ChangeAsync(settle, cancellationToken),
+                    cancellationToken);
             }
             catch
             {
@@ -107,5 +111,7 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
                 // The member is fenced: the group has taken them back already.
             }
         }
+
+        private int DeliveryOf(long offset) => received.Events.First(each => each.Event.Offset.Value == offset).Delivery;
     }
 }

@@ -95,7 +95,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
 
         if (received.Events.Count > 0)
         {
-            await SettleAsync(Release(_generation, [.. received.Events.Select(each => each.Event.Offset.Value)]), cancellationToken);
+            var release = Release(_generation, [.. received.Events.Select(each => each.Event.Offset.Value)]);
+            await SettleAsync(_ => calls.ChangeAsync(release, cancellationToken), cancellationToken);
         }
 
         // After a seek the group no longer knows which keys have a request under way.
@@ -189,17 +190,21 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             await Task.Delay(BreakerPause, calls.Time, cancellationToken);
         }
 
-        await SettleAsync(settle, cancellationToken);
+        await SettleAsync(
+            mayBeDone => mayBeDone && settle.Outcome == Settlement.Refuse
+                ? calls.RefuseAsync(settle, [each.Delivery], cancellationToken)
+                : calls.ChangeAsync(settle, cancellationToken),
+            cancellationToken);
     }
 
     private SettleEvents Release(long generation, long[] offsets) =>
         new(first.Topic, first.Group, Webhook.Member, generation, Settlement.Release, offsets);
 
-    private async Task SettleAsync(SettleEvents settle, CancellationToken cancellationToken)
+    private async Task SettleAsync(Func<bool, Task<TopicChanged>> settle, CancellationToken cancellationToken)
     {
         try
         {
-            await calls.RepeatAsync(_ => calls.ChangeAsync(settle, cancellationToken), cancellationToken);
+            await calls.RepeatAsync(settle, cancellationToken);
         }
         catch (CommandFailedException failure) when (failure.Code == Code.Conflict)
         {

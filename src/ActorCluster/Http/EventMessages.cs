@@ -24,7 +24,8 @@ internal sealed record ReceiveBody(
     bool Rejoin = false, bool Create = true, JsonElement? From = null);
 
 internal sealed record SettleBody(
-    string Member, long Generation, long[]? Offsets = null, long UpTo = 0, long? DelayMs = null, string? Reason = null);
+    string Member, long Generation, long[]? Offsets = null, long UpTo = 0, long? DelayMs = null, string? Reason = null,
+    int[]? Deliveries = null);
 
 internal sealed record LeaveBody(string Member, long Generation = 0);
 

@@ -67,7 +67,9 @@ internal sealed class GroupsApi(ClusterNode node)
             DelayMs = body.DelayMs,
             Reason = body.Reason ?? "",
         };
-        var settled = await ChangeAsync(context, settle);
+        var settled = body.Deliveries is { } deliveries
+            ? await node.Topics.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
+            : await ChangeAsync(context, settle);
         await HttpReplies.WriteAsync(context, new SettledReply(settled.Position.Value, settled.Count, settled.NotHeld));
     }
 

@@ -119,6 +119,62 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
         Assert.Single(hook.Calls);
     }
 
+    [Fact]
+    public async Task A_web_hook_does_not_repeat_a_refusal_for_the_next_delivery()
+    {
+        var replica = new RefusalLostOnce(_replica);
+        await using var hook = await ScriptedNode.StartAsync(HttpProtocols.Http1, ScriptedNode.Json(400, "{}"));
+        var options = new GroupOptions { MaxAttempts = 2, BackoffMs = 0, Webhook = new($"http://{hook.Address}/", "secret") };
+        await _topics.ConfigureGroupAsync("t", "g", options);
+        var group = _replica.Ask<WebhookResult>(new WebhookQuery("t", "g")).Group!;
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var stop = new CancellationTokenSource();
+        var calls = new GroupCalls(replica, new Signals(), Settings, TimeProvider.System);
+
+        var sending = new WebhookSender(calls, http, NoGuard.Instance, group).RunAsync(stop.Token);
+
+        await replica.Repeated.Task.WaitAsync(LocalCluster.Patience);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
+        Assert.Equal(0, Assert.Single(await _topics.ListGroupsAsync("t")).DeadLetters);
+    }
+
+    /// <summary>Its first refusal is committed, the member receives the event again, and then the refusal's answer is lost.</summary>
+    private sealed class RefusalLostOnce(FakeReplica replica) : IReplica
+    {
+        private ReadOnlyMemory<byte> _receive;
+        private int _settlements;
+
+        public NodeId Name => replica.Name;
+
+        public TaskCompletionSource Repeated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+        {
+            var operation = ActorCluster.Machine.Wire.Command.Parser.ParseFrom(command.Span).Operations[0];
+            var answer = await replica.ExecuteAsync(command, cancellationToken);
+            if (operation.TopicChange.Receive is { } receive)
+            {
+                receive.Rejoin = false;
+                _receive = ActorCluster.Machine.CommandBytes.Of(DateTimeOffset.UtcNow, operation);
+            }
+            else if (++_settlements == 1)
+            {
+                await replica.ExecuteAsync(_receive, cancellationToken);
+                return Failures.Of(Code.OutcomeUnknown, "lost");
+            }
+            else
+            {
+                Repeated.TrySetResult();
+            }
+
+            return answer;
+        }
+
+        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+            replica.ReadAsync(query, level, cancellationToken);
+    }
+
     /// <summary>Its first fetch is committed, but the caller gives up before the answer.</summary>
     private sealed class CanceledOnce(FakeReplica replica, Func<Task> meanwhile) : IReplica
     {
