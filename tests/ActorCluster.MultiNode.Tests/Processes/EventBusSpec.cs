@@ -190,6 +190,21 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
         Assert.Equal("deleted", await RunAsync("topic", "delete", "cli"));
     }
 
+    [Fact]
+    public async Task The_command_line_discards_one_dead_letter_and_redrives_the_other()
+    {
+        await _client.Topics.PublishAsync("redriven", [new("", "a", "1"), new("", "b", "2")]);
+        await foreach (var each in _client.Topics.ReceiveAsync("redriven", "g", null, _patience.Token).Take(2))
+        {
+            await each.DeadLetterAsync("no");
+        }
+
+        Assert.Matches("deadLetters +2", await RunAsync("group", "show", "redriven", "g"));
+        Assert.Equal("1", await RunAsync("group", "redrive", "redriven", "g", "--offset", "1", "--discard"));
+        Assert.Equal("1", await RunAsync("group", "redrive", "redriven", "g"));
+        Assert.StartsWith("{\"offset\":2,", await RunAsync("subscribe", "redriven", "--group", "g", "--count", "1"));
+    }
+
     private static string EndpointsOf(SharedCluster shared) => string.Join(',', shared.Cluster.Nodes.Select(node => node.Client));
 
     private Task WhenAsync(string topic, Func<GroupSummary, bool> holds) =>
