@@ -121,7 +121,7 @@ public sealed class ClusterProcesses : IAsyncDisposable
     private static void Forget(ClusterLayout layout)
     {
         var folders = EarlierNodes.FoldersIn(layout.DataDirectory)
-            .Select(folder => (Path: folder, IsInUse: StoppedData.IsInUse(folder)))
+            .Select(folder => (Path: folder, IsInUse: OfflineDataDirectory.IsInUse(folder)))
             .Where(folder => folder.IsInUse is not null || layout.Nodes.Any(node => node.Name == Path.GetFileName(folder.Path))).ToList();
         if (folders.Where(folder => folder.IsInUse is true).Select(folder => folder.Path).ToList() is { Count: > 0 } used)
         {

@@ -76,7 +76,8 @@ internal sealed class EarlierNodes
     /// <summary>What people should know of members that are not started with these nodes, and of former ones; a line each.</summary>
     public IEnumerable<string> NotesFor(IReadOnlyList<RunningNode> wanted) =>
     [
-        .. members.Members.Select(member => member.Name.Name).Except(Names(wanted)).Select(name => StoppedData.IsInUse(FolderOf(name)) is true
+        .. members.Members.Select(member => member.Name.Name).Except(Names(wanted))
+            .Select(name => OfflineDataDirectory.IsInUse(FolderOf(name)) is true
             ? $"{name} is a member too; its node runs already"
             : $"{name} is a member too, but its data is not in {directory}: start its node by itself (actorcluster node --help)"),
         .. journals.Keys.Union(Names(recorded)).Where(name => IsRemoved(name) && Directory.Exists(FolderOf(name)))
@@ -92,14 +93,16 @@ internal sealed class EarlierNodes
 
     /// <summary>Folders in which a node may have data; what was put aside is none.</summary>
     public static IEnumerable<string> FoldersIn(string directory) => !Directory.Exists(directory) ? []
-        : Directory.GetDirectories(directory).Where(folder => !Path.GetFileName(folder).Contains(StoppedData.PutAsideMark, StringComparison.Ordinal));
+        : Directory.GetDirectories(directory)
+            .Where(folder => !Path.GetFileName(folder).Contains(OfflineDataDirectory.PutAsideMark, StringComparison.Ordinal));
 
     /// <summary>Where a member's node is; null if it is not to be started here.</summary>
     private RunningNode? Place(MemberInfo member)
     {
         var name = member.Name.Name;
         if (recorded.FirstOrDefault(node => node.Name == name) is { } known) return known;
-        return journals.ContainsKey(name) && StoppedData.IsInUse(FolderOf(name)) is not true && member is { Client.Length: > 0, Http.Length: > 0 }
+        return journals.ContainsKey(name) && OfflineDataDirectory.IsInUse(FolderOf(name)) is not true
+            && member is { Client.Length: > 0, Http.Length: > 0 }
             ? new RunningNode(name, 0, member.Client, member.Http, member.Remoting)
             : null;
     }

@@ -1,6 +1,7 @@
 namespace ActorCluster.Settings;
 
 /// <summary>The earlier name of <see cref="OfflineDataDirectory"/>.</summary>
+[Obsolete("Use OfflineDataDirectory.")]
 public sealed class StoppedData : IDisposable
 {
     /// <inheritdoc cref="OfflineDataDirectory.PutAsideMark"/>
@@ -11,7 +12,6 @@ public sealed class StoppedData : IDisposable
     private StoppedData(OfflineDataDirectory directory) => _directory = directory;
 
     /// <inheritdoc cref="OfflineDataDirectory.Take"/>
-    [Obsolete("Use OfflineDataDirectory.Take.")]
     public static StoppedData Take(NodeSettings settings) => new(OfflineDataDirectory.Take(settings));
 
     /// <inheritdoc cref="OfflineDataDirectory.IsInUse"/>
