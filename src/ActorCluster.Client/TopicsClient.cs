@@ -69,7 +69,7 @@ public sealed partial class TopicsClient
         {
             var request = new ApiRequest(HttpMethod.Get, $"{PathOf(topic)}/events?from={from}") { NeedsLeader = true };
             await using var stream = await attempts
-                .RunAsync(node => EventStream.OpenAsync(node, request, cancellationToken), cancellationToken).ConfigureAwait(false);
+                .RunAsync(node => TopicStream.OpenAsync(node, request, cancellationToken), cancellationToken).ConfigureAwait(false);
             cluster.Require(stream.Response);
             while (await stream.NextAsync().ConfigureAwait(false) is { } next)
             {

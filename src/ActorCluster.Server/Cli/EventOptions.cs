@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Core.Events;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 

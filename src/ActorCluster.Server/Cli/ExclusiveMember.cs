@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 

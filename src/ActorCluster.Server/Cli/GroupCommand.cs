@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventAnswers;
 using static ActorCluster.Server.Cli.EventOptions;
 

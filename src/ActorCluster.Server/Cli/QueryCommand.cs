@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.ReadModels;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 

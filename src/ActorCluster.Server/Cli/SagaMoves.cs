@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 

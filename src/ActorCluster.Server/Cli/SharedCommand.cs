@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Core.Shared;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 

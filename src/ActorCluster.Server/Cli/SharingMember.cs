@@ -3,6 +3,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 

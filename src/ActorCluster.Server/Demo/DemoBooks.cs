@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Spectre.Console;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 

@@ -51,6 +51,18 @@ public sealed class DirectionTests
     [Fact]
     public void Folders_of_ActorCluster_use_only_lower_layers() => Check("src/ActorCluster", Actors);
 
+    [Fact]
+    public void Folders_of_the_client_use_only_lower_layers() =>
+        Check("src/ActorCluster.Client", [["Values", "Tls"], ["Wire"], [SourceFolders.Top]]);
+
+    [Fact]
+    public void Folders_of_the_plugins_use_only_lower_layers() =>
+        Check("src/ActorCluster.AkkaPlugins", [[SourceFolders.Top], ["Connections"], ["Journal", "Leases"], ["Queries"], ["Hosting"]]);
+
+    [Fact]
+    public void Folders_of_the_program_use_only_lower_layers() =>
+        Check("src/ActorCluster.Server", [["Terminal", "Client", "Linearizability"], ["Nodes"], ["Demo"], ["Cli"], [SourceFolders.Top]]);
+
     [Theory]
     [InlineData("High _field;", "High")]
     [InlineData("object M() => new N.High();", "High")]

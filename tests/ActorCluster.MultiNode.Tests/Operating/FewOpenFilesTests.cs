@@ -5,6 +5,7 @@ using ActorCluster.Hocon;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Cli;
+using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;

@@ -1,3 +1,4 @@
+using ActorCluster.Server;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;

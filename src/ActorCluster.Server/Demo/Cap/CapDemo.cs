@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
 using Google.Protobuf;
 

@@ -1,10 +1,11 @@
 using System.Net.ServerSentEvents;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client.Wire;
+namespace ActorCluster.Client;
 
 /// <summary>The events that one node sends over one connection.</summary>
-internal sealed class EventStream : IAsyncDisposable
+internal sealed class TopicStream : IAsyncDisposable
 {
     private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = 1010 };
 
@@ -12,7 +13,7 @@ internal sealed class EventStream : IAsyncDisposable
     private readonly HttpResponseMessage _response;
     private readonly IAsyncEnumerator<SseItem<Event>> _events;
 
-    private EventStream(NodeCalls node, HttpResponseMessage response, Stream body, CancellationToken cancellation)
+    private TopicStream(NodeCalls node, HttpResponseMessage response, Stream body, CancellationToken cancellation)
     {
         (_node, _response) = (node, response);
         var parser = SseParser.Create(body, (_, json) => Event.Of(JsonElement.Parse(json, AnyDepth)));
@@ -29,10 +30,10 @@ internal sealed class EventStream : IAsyncDisposable
 
     /// <summary>Asks a node for events.</summary>
     /// <exception cref="CallFailedException">It does not send any.</exception>
-    public static async Task<EventStream> OpenAsync(NodeCalls node, ApiRequest request, CancellationToken cancellation)
+    public static async Task<TopicStream> OpenAsync(NodeCalls node, ApiRequest request, CancellationToken cancellation)
     {
         var response = await node.StreamAsync(request, cancellation).ConfigureAwait(false);
-        return new EventStream(node, response, await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false), cancellation);
+        return new TopicStream(node, response, await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false), cancellation);
     }
 
     /// <summary>The next event, as soon as it is there; null: the connection was lost, or the node stops.</summary>

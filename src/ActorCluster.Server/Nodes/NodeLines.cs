@@ -1,7 +1,6 @@
-using ActorCluster.Server.Nodes;
 using Spectre.Console;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Nodes;
 
 /// <summary>The lines of several nodes on one terminal: each behind its node's name, in the node's colour.</summary>
 internal sealed class NodeLines(IReadOnlyList<RunningNode> nodes)

@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Client;
 
 /// <summary>A call of the HTTP interface was answered with a failure.</summary>
 internal sealed class ApiFailureException(GrpcStatusCode code, string message) : GrpcException(code, message)

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using ActorCluster.Server.Cli;
+using ActorCluster.Server.Demo;
 using ActorCluster.Server.Demo.Cap;
 
-namespace ActorCluster.Server.Demo;
+namespace ActorCluster.Server.Cli;
 
 /// <summary><c>actorcluster demo orders</c> and <c>demo cap</c>.</summary>
 internal static class DemoCommand

@@ -3,9 +3,8 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
-using ActorCluster.Server.Client;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Client;
 
 /// <summary>Calls of the HTTP interface that answer with JSON.</summary>
 internal static class ApiCalls

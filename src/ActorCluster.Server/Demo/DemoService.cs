@@ -1,7 +1,5 @@
-using System.CommandLine;
 using System.Net;
 using System.Text.Json;
-using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -11,24 +9,17 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ActorCluster.Server.Demo;
 
 /// <summary>
-/// <c>actorcluster demo-service</c>: one of the demo's three services. It knows nothing of the cluster: it takes HTTP calls, does each one
-/// once by its idempotency key, and keeps its ledger in a file.
+/// Books an amount for an order, or takes it back. It knows nothing of the cluster: it takes HTTP calls, does each one once by its
+/// idempotency key, and keeps its ledger in a file.
 /// </summary>
-internal static class DemoServiceCommand
+internal sealed class DemoService(string name, Ledger ledger)
 {
-    public static Command Create()
-    {
-        var name = new Argument<string>("name");
-        name.AcceptOnlyFromAmong(DemoService.Stock, DemoService.Payment, DemoService.Shipping);
-        var port = new Option<int>("--port") { Required = true }.Between(1, IPEndPoint.MaxPort);
-        var file = new Option<string>("--file") { Required = true };
-        var command = new Command("demo-service", "One of the services that 'demo orders' calls") { name, port, file };
-        command.Hidden = true;
-        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(name)!, parsed.GetValue(port), parsed.GetValue(file)!));
-        return command;
-    }
+    public const string Stock = "stock";
+    public const string Payment = "payment";
+    public const string Shipping = "shipping";
 
-    private static async Task<int> RunAsync(string name, int port, string file)
+    /// <summary>Serves until standard input ends.</summary>
+    public static async Task<int> RunAsync(string name, int port, string file)
     {
         using var stop = new StopSignal(onlyInput: true);
         using var ledger = new Ledger(file);
@@ -44,14 +35,6 @@ internal static class DemoServiceCommand
         await stop.WhenSignalled;
         return ExitCodes.Ok;
     }
-}
-
-/// <summary>What a service does: it books an amount for an order, or takes it back.</summary>
-internal sealed class DemoService(string name, Ledger ledger)
-{
-    public const string Stock = "stock";
-    public const string Payment = "payment";
-    public const string Shipping = "shipping";
 
     /// <summary>Answers {"order", "amount"}: 200 when booked, 422 when the service refuses for good.</summary>
     public async Task CallAsync(HttpContext context, bool undo)
