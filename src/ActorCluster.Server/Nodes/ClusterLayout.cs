@@ -100,10 +100,13 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
     /// <summary>Everything that stands in the way of a start, a line each; empty where nothing does.</summary>
     public IReadOnlyList<string> Obstacles()
     {
+        var addresses = new ListenAddresses();
         var taken =
             from node in Nodes
             from place in new (string Use, string Address)[] { ("client", node.Client), ("http", node.Http), ("remoting", node.Remoting) }
-            let reason = HostPort.TryParse(place.Address, out var address) ? ListenAddress.WhyNot(address) : "is no address"
+            let reason = HostPort.TryParse(place.Address, out var address)
+                ? addresses.Claim(address, $"the {place.Use} address of {node.Name}")
+                : "is no address"
             where reason is not null
             select $"{place.Address} {reason}: {node.Name} needs it as its {place.Use} address";
         return [.. (Unwritable() ?? ForeignSettingsFile()) is { } directory ? [directory] : Array.Empty<string>(), .. taken];

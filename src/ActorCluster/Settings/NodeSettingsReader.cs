@@ -65,6 +65,8 @@ internal static partial class NodeSettingsReader
         return errors.Count == 0 ? settings : throw new SettingsException(errors);
     }
 
+    public const string NameRule = "must be letters, digits, '-' and '_', at most 64 of them";
+
     public static bool IsName(string text) =>
         text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
 
@@ -78,7 +80,7 @@ internal static partial class NodeSettingsReader
         {
             if (!IsName(name))
             {
-                reader.Refuse(name, "{ … }", "a member's name must be letters, digits, '-' and '_'");
+                reader.Refuse(name, "{ … }", $"a member's name {NameRule}");
             }
 
             members.Add(new MemberSettings(

@@ -128,7 +128,7 @@ internal sealed partial class SettingsReader(Config config, string path, List<Se
 
     public HostPort Endpoint(string key)
     {
-        const string rule = "must be a host and a port from 1 to 65535, such as 127.0.0.1:2379";
+        const string rule = "must be a host and a port from 1 to 65535, such as 127.0.0.1:2379 or [::1]:2379";
         var text = Raw(key);
         if (HostPort.TryParse(text, out var endpoint))
         {

@@ -41,6 +41,26 @@ public sealed class ClusterLayoutTests : IDisposable
         Assert.Equal($"localhost:{ports[0]}", Assert.Single(layout.Nodes).Client);
     }
 
+    [Theory]
+    [InlineData("localhost")]
+    [InlineData("0.0.0.0")]
+    public void One_address_in_two_spellings_is_an_obstacle(string host)
+    {
+        var ports = FreePorts.Take(2);
+        var layout = Of($"client = \"127.0.0.1:{ports[0]}\", http = \"{host}:{ports[0]}\", remoting = \"127.0.0.1:{ports[1]}\"");
+        Assert.Equal(
+            $"{host}:{ports[0]} is already the client address of n1: n1 needs it as its http address", Assert.Single(layout.Obstacles()));
+    }
+
+    [Fact]
+    public void A_long_name_and_an_IPv6_address_without_brackets_are_told_their_rules()
+    {
+        var file = Write($"actorcluster.members.{new string('x', 65)}.client = \"::1:2379\"");
+        var error = Assert.Throws<SettingsException>(() => ClusterLayout.Of(null, _folder, file));
+        Assert.Contains("at most 64", error.Message);
+        Assert.Contains("[::1]:2379", error.Message);
+    }
+
     [Fact]
     public void Tables_show_IPv6_addresses()
     {
