@@ -39,12 +39,22 @@ internal static class CommandTree
         ["demo-service"] = DemoServiceCommand.Create,
     };
 
-    /// <exception cref="FormatException">It is unclear whose option an argument is.</exception>
+    /// <exception cref="FormatException">It is unclear whose option an argument is, or a word is in the wrong place.</exception>
     public static ParseResult Parse(string[] arguments)
     {
         // By default "@ann" would stand for the content of a file named ann.
         var parsed = Create(new HelpOption { Recursive = true }, arguments.FirstOrDefault())
             .Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (parsed.Errors.Count > 0 && MisplacedWords.AsHelp(parsed, arguments) is { } help)
+        {
+            return Parse(help);
+        }
+
+        if (parsed.Errors.Count > 0 && MisplacedWords.Advice(parsed, arguments) is { } advice)
+        {
+            throw new FormatException(advice);
+        }
+
         if (parsed.Action is HelpAction && !arguments.Intersect(["--help", "-h", "-?"]).Any())
         {
             // "/h" and "-hello" are data if the command can take them as arguments.
