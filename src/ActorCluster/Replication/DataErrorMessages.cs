@@ -29,7 +29,8 @@ internal static class DataErrorMessages
     /// <param name="what">A full sentence that describes the damage and its location.</param>
     public static string Damaged(NodeSettings settings, string what) =>
         $"{what} This member's data is damaged and must not be used; the other members go on without it as long as they are a majority. "
-        + $"It gets everything from them again with: {Repair(settings)}";
+        + $"It gets everything from them again with: {Repair(settings)}. "
+        + "If it is the only member, or the majority is lost, restore a backup; 'actorcluster snapshot salvage' may still make one";
 
     private static string Repair(NodeSettings settings) =>
         $"actorcluster member repair {settings.Name} --config FILE (and --data, if its node is started with that)";

@@ -41,6 +41,7 @@ public sealed class DamagedJournalSpec
         Assert.Matches($"sequence number {damaged} of persistence id raft|after sequence number {damaged - 1}: ", what);
         Assert.Contains("has a wrong checksum", what);
         Assert.Contains("must not be used; the other members go on without it", what);
+        Assert.Contains("If it is the only member, or the majority is lost, restore a backup", what);
         Assert.EndsWith(what, (await Assert.ThrowsAsync<ReadUnavailableException>(() => node.WhenServing).WaitAsync(Patience)).Message);
         Directory.Delete(_folder, recursive: true);
     }
