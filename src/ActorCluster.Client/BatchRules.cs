@@ -68,7 +68,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
 
     /// <summary>Why an extension has failed that the group took for the later events only.</summary>
     public static string NotHeld(string member, long offset) =>
-        $"member '{member}' does not hold offset {offset}: its time is over, or an earlier event of its key was refused";
+        $"member '{member}' does not hold offset {offset}: its time is over, or it or an earlier event of its key was given back";
 
     /// <summary>A settlement has failed, so the member may have lost the batch: no further event is offered.</summary>
     public void Lose() => _isLost = true;

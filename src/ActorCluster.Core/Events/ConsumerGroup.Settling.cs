@@ -20,7 +20,7 @@ internal sealed partial class ConsumerGroup
             ? $"is fenced: its generation {settle.Generation} has ended, and its events are handed out again"
             : settle is { Outcome: Settlement.Acknowledge or Settlement.Extend, UpTo: < 1 }
                 && settle.Offsets.All(offset => IsNotHeld(member, offset))
-            ? $"does not hold offset {settle.Offsets[0]}: its time is over, or an earlier event of its key was refused"
+            ? $"does not hold offset {settle.Offsets[0]}: its time is over, or it or an earlier event of its key was given back"
             : null;
         return problem is null
             ? null

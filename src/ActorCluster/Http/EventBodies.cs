@@ -63,9 +63,18 @@ internal static class EventBodies
     private static bool NeedsEnvelope(JsonElement json) =>
         Is(json, "data", SingleFields, isEnvelope: false) && !Is(json, "data", PlainFields, isEnvelope: false);
 
-    private static Publish ReadBatch(JsonElement batch) => Is(batch, "events", BatchFields, isEnvelope: false)
-        ? List(EventRequests.Addressable(JsonBodies.Text(batch, "topic")), batch, isEnvelope: true)
-        : throw new BadRequestException($"a batch must be an object with \"topic\", \"events\" and nothing else but \"{Expected}\"");
+    private static Publish ReadBatch(JsonElement batch, int index)
+    {
+        if (Is(batch, "events", BatchFields, isEnvelope: false))
+        {
+            return List(EventRequests.Addressable(JsonBodies.Text(batch, "topic")), batch, isEnvelope: true);
+        }
+
+        var names = batch.ValueKind == JsonValueKind.Object ? batch.EnumerateObject().Select(JsonBodies.NameOf) : [];
+        var problem = names.Except(BatchFields).FirstOrDefault() is { } unknown ? $"has '{PlainText.OneLine(unknown)}'" : "is wrong";
+        throw new BadRequestException(
+            $"batch {index + 1} {problem}: a batch must be an object with \"topic\", \"events\" and nothing else but \"{Expected}\"");
+    }
 
     private static Publish List(string topic, JsonElement body, bool isEnvelope) =>
         body.GetProperty("events") is { ValueKind: JsonValueKind.Array } events && events.GetArrayLength() > 0

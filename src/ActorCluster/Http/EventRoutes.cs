@@ -147,6 +147,11 @@ internal static class EventRoutes
         {
             if (about.IsStrict && context.Request.QueryString.HasValue)
             {
+                if (about.IsRead)
+                {
+                    QueryParameters.RefuseReadHeaders(context);
+                }
+
                 QueryParameters.AllowOnly(context, [.. about.Query.Select(parameter => parameter.Name)]);
             }
 

@@ -28,6 +28,18 @@ internal static class QueryParameters
         : bool.TryParse(text, out var flag) ? flag
         : throw new BadRequestException($"the query parameter {name} is '{text}'; it must be true or false");
 
+    /// <exception cref="BadRequestException">The query has an option of a read that only a header can give.</exception>
+    public static void RefuseReadHeaders(HttpContext context)
+    {
+        foreach (var name in context.Request.Query.Keys)
+        {
+            if ($"actorcluster-{name}" is (ReadHeaders.Consistency or ReadHeaders.MaxAge or ReadHeaders.MinRevision) and var header)
+            {
+                throw new BadRequestException($"the query parameter {name} is not known; use the header {header}");
+            }
+        }
+    }
+
     /// <summary>A mistyped condition must not become a write without one.</summary>
     /// <exception cref="BadRequestException">The request has a query parameter that is not <paramref name="known"/>.</exception>
     public static void AllowOnly(HttpContext context, params string[] known)
