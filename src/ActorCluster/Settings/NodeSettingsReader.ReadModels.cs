@@ -17,8 +17,9 @@ internal static partial class NodeSettingsReader
     [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]{0,63}$")]
     private static partial Regex SqlNamePattern();
 
-    [GeneratedRegex(@"^(?!pg_)[a-z][a-z0-9_]{0,39}\z")]
-    private static partial Regex SchemaPattern();
+    /// <summary>Every start checks this, and the first regular expression of a process takes 30 ms.</summary>
+    private static bool IsSchema(string text) => text is [>= 'a' and <= 'z', ..] and { Length: <= 40 }
+        && !text.StartsWith("pg_", StringComparison.Ordinal) && text.All(c => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '_');
 
     private static List<ReadModelSettings> ReadReadModels(SettingsReader reader)
     {
@@ -211,7 +212,7 @@ internal static partial class NodeSettingsReader
         const string Key = "connection-string";
         var database = reader.OneOf("database", "sqlite", "postgresql");
         var text = reader.OptionalText(Key);
-        var schema = reader.Text("schema", "must be up to 40 small letters, digits and '_', the first a letter", SchemaPattern().IsMatch);
+        var schema = reader.Text("schema", "must be up to 40 small letters, digits and '_', the first a letter", IsSchema);
         var takeoverAfter = reader.Duration("takeover-after", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
         if (database == "postgresql" && (text is null || !IsConnectionString(text)))
         {
