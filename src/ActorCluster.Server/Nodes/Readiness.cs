@@ -9,7 +9,8 @@ namespace ActorCluster.Server.Nodes;
 /// <summary>Whether nodes serve. Asks only what needs no login.</summary>
 public static class Readiness
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
+    /// <summary>Between attempts to connect. Once a node listens, its answer waits for the election.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Ends when every node answers linearizable reads, except those that have ended and are not started again; gives the role of each
