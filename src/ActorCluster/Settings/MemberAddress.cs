@@ -28,7 +28,7 @@ internal static class MemberAddress
 
         if (addresses.Length > 0 && !NodeSettingsReader.IsName(name))
         {
-            throw new ArgumentException($"'{name}' is no member's name: it {NodeSettingsReader.NameRule}");
+            throw new ArgumentException($"'{name}' is no member's name: it {NodeSettingsReader.NameRuleFor(name)}");
         }
 
         if (Array.Find(addresses, address => address.Length > 0 && !HostPort.TryParse(address, out _)) is { } wrong)

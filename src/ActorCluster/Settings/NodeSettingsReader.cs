@@ -9,6 +9,8 @@ namespace ActorCluster.Settings;
 /// <summary>Reads the sections one by one, each into its own record, and gathers what is wrong in all of them.</summary>
 internal static partial class NodeSettingsReader
 {
+    private const int MaxNameLength = 64;
+
     private const string Root = "actorcluster";
 
     /// <summary>PostgreSQL's names have 63 characters; the longest is that of an index, journal_NAME_sequence_number_idx.</summary>
@@ -65,10 +67,12 @@ internal static partial class NodeSettingsReader
         return errors.Count == 0 ? settings : throw new SettingsException(errors);
     }
 
-    public const string NameRule = "must be letters, digits, '-' and '_', at most 64 of them";
+    /// <summary>The rule that a text breaks if it is no name.</summary>
+    public static string NameRuleFor(string text) =>
+        text.Length > MaxNameLength ? $"must have at most {MaxNameLength} characters" : "must be letters, digits, '-' and '_'";
 
     public static bool IsName(string text) =>
-        text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
+        text.Length is > 0 and <= MaxNameLength && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
 
     /// <summary>It is the name of the actor system, for which Akka.NET allows less.</summary>
     private static bool IsClusterName(string text) => IsName(text) && text[0] != '-' && !text.Contains('_');
@@ -80,7 +84,7 @@ internal static partial class NodeSettingsReader
         {
             if (!IsName(name))
             {
-                reader.Refuse(name, "{ … }", $"a member's name {NameRule}");
+                reader.Refuse(name, "{ … }", $"a member's name {NameRuleFor(name)}");
             }
 
             members.Add(new MemberSettings(
