@@ -105,7 +105,10 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
         members.Where(member => !member.IsLearner).Select(Info), null, members.Where(member => member.IsLearner).Select(Info));
 
     private static MemberInfo Info(Member member) => new(
-        new NodeId(member.Name.Length > 0 ? member.Name : $"{Unnamed}{member.ID:x16}"), member.ID, AddressOf(member.PeerURLs), AddressOf(member.ClientURLs));
+        new NodeId(member.Name.Length > 0 ? member.Name : $"{Unnamed}{member.ID:x16}"),
+        member.ID,
+        AddressOf(member.PeerURLs),
+        AddressOf(member.ClientURLs));
 
     private static string AddressOf(IReadOnlyList<string> urls) => urls.Count == 0 ? "" : Endpoints.HostAndPort(urls[0]);
 }
