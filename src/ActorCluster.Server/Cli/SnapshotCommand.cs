@@ -167,7 +167,7 @@ internal static class SnapshotCommand
     {
         try
         {
-            Snapshots.DiskFolder.FlushFolder(Path.GetDirectoryName(path)!);
+            DiskFlush.FlushFolder(Path.GetDirectoryName(path)!);
         }
         catch (IOException cause)
         {

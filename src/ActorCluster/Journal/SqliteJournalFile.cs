@@ -235,7 +235,7 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         _isLogInDoubt = true;
         command.CommandText = "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE";
         command.ExecuteNonQuery();
-        DataFlush.Rewrite(_writeAheadLog);
+        DiskFlush.Rewrite(_writeAheadLog);
         Commit();
     }
 
