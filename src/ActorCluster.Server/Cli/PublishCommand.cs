@@ -101,7 +101,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             Console.Error.WriteLine(warning);
         }
 
-        var json = isJson ? text : ActorCluster.Sagas.SagaJson.TextOf(text);
+        var json = isJson ? text : JsonText.Of(text);
         return new NewEvent(parsed.GetValue(Type) ?? "", parsed.GetValue(Key) ?? "", json)
         {
             MessageId = parsed.GetValue(Id) is not { Length: > 0 } id ? null : _count == 1 ? id : $"{id}#{_count}",

@@ -152,7 +152,7 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
     private static string ChildInput(JsonNode template, SagaStepContext context)
     {
         LostOutputs.RequireNoneIn(template, context, "its child");
-        return SagaJson.TextOf(SagaTemplate.FillJson(template, context));
+        return JsonText.Of(SagaTemplate.FillJson(template, context));
     }
 
     /// <returns>Null if it is not known before the parent's first step.</returns>

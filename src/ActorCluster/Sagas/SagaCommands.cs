@@ -64,7 +64,7 @@ internal static class SagaCommands
                 {
                     Type = type,
                     Key = saga.Id,
-                    Data = UnsafeByteOperations.UnsafeWrap(Encoding.UTF8.GetBytes(SagaJson.TextOf(SagaJson.Summary(saga, detail)))),
+                    Data = UnsafeByteOperations.UnsafeWrap(Encoding.UTF8.GetBytes(JsonText.Of(SagaJson.Summary(saga, detail)))),
                 },
             },
         },

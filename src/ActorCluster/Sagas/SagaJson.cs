@@ -1,9 +1,7 @@
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
-using ActorCluster.Client.Wire;
 using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Sagas;
@@ -12,9 +10,6 @@ namespace ActorCluster.Sagas;
 public static class SagaJson
 {
     private const int MaxDepth = 56;
-
-    private static readonly JsonSerializerOptions Compact =
-        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = JsonText.MaxDepth };
 
     /// <summary>All of a saga: id, definition, status, steps, where it is, input, outputs by step, history.</summary>
     public static JsonObject Of(SagaState saga)
@@ -76,9 +71,6 @@ public static class SagaJson
     /// <summary>A status as one lower-case word: running, compensating, completed, compensated, stuck.</summary>
     public static string StatusWord(SagaStatus status) => status.ToString().ToLowerInvariant();
 
-    /// <summary>JSON for the log. .NET's default writes each letter outside ASCII as six bytes, and an emoji as twelve.</summary>
-    internal static string TextOf(JsonNode? json) => JsonEmoji.Unescape(json?.ToJsonString(Compact) ?? "null");
-
     internal static string WaitWord(SagaWait wait) => wait.ToString().ToLowerInvariant();
 
     /// <summary>Why a saga is undone; null if it is not.</summary>
@@ -98,22 +90,11 @@ public static class SagaJson
         if (text.Length == 0)
             return default;
         var bytes = Encoding.UTF8.GetBytes(text);
-        return IsJson(bytes) ? SagaText.Mend(bytes) : Encoding.UTF8.GetBytes(TextOf(text));
+        return IsJson(bytes) ? SagaText.Mend(bytes) : Encoding.UTF8.GetBytes(JsonText.Of(text));
     }
 
     /// <summary>Whether it is JSON, and no deeper than readers of a list of sagas allow it to be.</summary>
-    internal static bool IsJson(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new Utf8JsonReader(bytes.Span, new JsonReaderOptions { MaxDepth = MaxDepth });
-        try
-        {
-            return reader.Read() && reader.TrySkip() && !reader.Read();
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
-    }
+    internal static bool IsJson(ReadOnlyMemory<byte> bytes) => JsonText.IsJson(bytes.Span, MaxDepth);
 
     internal static IEnumerable<(string Step, ReadOnlyMemory<byte> Json)> Outputs(SagaState saga, int before = int.MaxValue) =>
         FlowRules.SucceededSteps(saga).TakeWhile(step => step < before).Select(step => (saga.Steps[step], saga.Outputs[step]));

@@ -294,7 +294,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private bool MayShortenEvent(SagaTask.Commit commit, SagaState after) => _detail switch
     {
         EventDetail.All => true,
-        EventDetail.WithoutOutputs => Encoding.UTF8.GetByteCount(SagaJson.TextOf(SagaJson.Summary(after, _detail)["input"]))
+        EventDetail.WithoutOutputs => Encoding.UTF8.GetByteCount(JsonText.Of(SagaJson.Summary(after, _detail)["input"]))
             > ((commit.Move.Outcome as StepOutcome.Succeeded)?.Output.Length ?? 0) + commit.Effects.Sum(effect => effect.CalculateSize()),
         _ => false,
     };

@@ -128,7 +128,7 @@ internal sealed class SagaWrite
                     Type = SagaTemplate.FillText(type ?? "", context),
                     Key = key is null ? context.SagaId : SagaTemplate.FillText(key, context),
                     Data = ByteString.CopyFromUtf8(
-                        fields["data"] is { } data ? SagaJson.TextOf(SagaTemplate.FillJson(data, context)) : "{}"),
+                        fields["data"] is { } data ? JsonText.Of(SagaTemplate.FillJson(data, context)) : "{}"),
                 },
             },
         };
@@ -141,6 +141,6 @@ internal sealed class SagaWrite
     private static ByteString Value(JsonNode? template, SagaStepContext context)
     {
         var value = SagaTemplate.FillJson(template, context);
-        return ByteString.CopyFromUtf8(value?.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : SagaJson.TextOf(value));
+        return ByteString.CopyFromUtf8(value?.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : JsonText.Of(value));
     }
 }

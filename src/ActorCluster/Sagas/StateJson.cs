@@ -18,7 +18,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     public JsonObject Write(TState state) => Parse(Writing(json => JsonSerializer.Serialize(state, json)))
         ?? throw new InvalidOperationException($"the state of saga definition '{definition}' must be an object in JSON");
 
-    public string TextOf(object value) => SagaJson.TextOf(JsonNode.Parse(Writing(json => JsonSerializer.Serialize(value, json))));
+    public string TextOf(object value) => JsonText.Of(JsonNode.Parse(Writing(json => JsonSerializer.Serialize(value, json))));
 
     public T Read<T>(string text, bool isNew = false) =>
         Reading(ApplicationJson.ReadingInput, json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json), isNew)

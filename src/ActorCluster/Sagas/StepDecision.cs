@@ -167,7 +167,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
     private SagaTask EndWait(SagaState? child) => child switch
     {
-        { Status: SagaStatus.Completed } => Receive(SagaJson.TextOf(SagaJson.Summary(child)["outputs"]), LostOutputs.NoteOn(child)),
+        { Status: SagaStatus.Completed } => Receive(JsonText.Of(SagaJson.Summary(child)["outputs"]), LostOutputs.NoteOn(child)),
         { Status: SagaStatus.Compensated } => Fail($"saga '{child.Id}' was undone: {SagaJson.ErrorOf(child)}", child),
         _ when open.DueUnixMs == 0 => new SagaTask.Wait(),
         _ when open.DueUnixMs > leader.NowUnixMs => new SagaTask.Wait(open.DueUnixMs),

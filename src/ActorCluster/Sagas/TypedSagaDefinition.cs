@@ -66,7 +66,7 @@ public sealed class SagaDefinition<TState>
                 context.Report?.Add(SagaText.Short(loss, SagaAttempt.MaxErrorText));
             }
 
-            return SagaJson.TextOf(changes);
+            return JsonText.Of(changes);
         }
 
         async Task<string> UndoAsync(SagaStepContext context, CancellationToken cancellationToken)

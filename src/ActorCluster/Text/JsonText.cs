@@ -1,7 +1,10 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Unicode;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster;
 
@@ -17,6 +20,9 @@ public static class JsonText
     private const int EscapeLength = 6;
 
     private static readonly string[] s_messageSuffixes = [" Path: ", " LineNumber: ", " Change the reader options."];
+
+    private static readonly JsonSerializerOptions Compact =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = MaxDepth };
 
     /// <summary>
     /// Returns the JSON on one line: removes the white space between tokens and changes nothing else. Returns null if the bytes are not
@@ -57,6 +63,9 @@ public static class JsonText
     /// <param name="json">The text in UTF-8.</param>
     /// <param name="maxDepth">The maximum nesting depth.</param>
     public static string? ProblemIn(ReadOnlySpan<byte> json, int maxDepth = 64) => JsonProblem.Of(json, maxDepth);
+
+    /// <summary>JSON for the log. .NET's default writes each letter outside ASCII as six bytes, and an emoji as twelve.</summary>
+    internal static string Of(JsonNode? json) => JsonEmoji.Unescape(json?.ToJsonString(Compact) ?? "null");
 
     /// <summary>
     /// Turns each lone surrogate into the six literal characters of its escape, so that .NET can read all strings and names in the JSON.
@@ -104,9 +113,9 @@ public static class JsonText
             ? (char)code
             : null;
 
-    private static bool IsJson(ReadOnlySpan<byte> json)
+    internal static bool IsJson(ReadOnlySpan<byte> json, int maxDepth = MaxDepth)
     {
-        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth });
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = maxDepth });
         try
         {
             while (reader.Read())

@@ -43,7 +43,7 @@ public sealed class CarriedDataTests(SagaHost host)
 
     [Fact]
     public void An_emoji_is_stored_as_itself_and_a_text_that_spells_its_escape_stays_that_text() =>
-        Assert.Equal(@"""\\🍵\\uD83C\\uDF75""", ActorCluster.Sagas.SagaJson.TextOf(@"\🍵\uD83C\uDF75"));
+        Assert.Equal(@"""\\🍵\\uD83C\\uDF75""", JsonText.Of(@"\🍵\uD83C\uDF75"));
 
     [Fact]
     public async Task Letters_outside_ASCII_do_not_grow_on_their_way_to_an_event_a_child_and_back()
