@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 
 namespace ActorCluster.Core.Events;
 
@@ -8,8 +7,6 @@ namespace ActorCluster.Core.Events;
 /// <param name="Value">The offset, or the time in milliseconds since 1970 (UTC).</param>
 public readonly record struct StartAt(StartKind Kind, long Value = 0)
 {
-    private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd"];
-
     /// <summary>The first event that the topic still has.</summary>
     public static StartAt First => default;
 
@@ -34,22 +31,8 @@ public readonly record struct StartAt(StartKind Kind, long Value = 0)
         "NOW" => Now,
         var word when long.TryParse(word, CultureInfo.InvariantCulture, out var offset) =>
             offset switch { < 0 => null, 0 => First, _ => Offset(offset) },
-        var word => ParseTime(word),
+        var word => TimeText.ParseArgument(word) is { } time ? Time(time) : null,
     };
-
-    private static StartAt? ParseTime(string text)
-    {
-        // People write a space for the T, and a query string turns the + of a zone into one.
-        const int DateLength = 10;
-        var iso = text.Length > DateLength && text[DateLength] == ' ' ? $"{text[..DateLength]}T{text[(DateLength + 1)..]}" : text;
-
-        // Go and Java write nanoseconds, and `date -Ins` puts a comma before them. .NET reads seven digits after a point.
-        iso = Regex.Replace(iso, "[.,]([0-9]{1,7})[0-9]*", ".$1");
-        return DateTimeOffset.TryParseExact(
-            iso.Replace(' ', '+'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? Time(time)
-            : null;
-    }
 }
 
 /// <summary>The kinds of <see cref="StartAt"/>; numbered as in the log.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
 using Microsoft.AspNetCore.Http;
@@ -42,9 +43,8 @@ internal static class SagaRequests
 
         string? Text(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
 
-        // The plus sign of an offset arrives as a space if it was not escaped.
         long? Time(string name) => Text(name) is { } text
-            ? (TimeText.Parse(text) ?? TimeText.Parse(text.Replace(' ', '+')) ?? now - DurationText.Parse(text)
+            ? (TimeText.ParseArgument(text) ?? now - DurationText.Parse(text)
                 ?? throw Wrong(name, text, $"{ATime}, or {ADuration} before now")).ToUnixTimeMilliseconds()
             : null;
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using ActorCluster.Core;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;

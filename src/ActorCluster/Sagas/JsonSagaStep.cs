@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using static ActorCluster.Sagas.SagaFields;
 

@@ -6,6 +6,28 @@ namespace ActorCluster.Core.Tests.Events;
 public sealed class GroupStartTests
 {
     [Theory]
+    [InlineData("2030-01-02T03:04:05Z")]
+    [InlineData("2030-01-02 03:04:05")]
+    [InlineData("2030-01-02 03:04:05 UTC")]
+    [InlineData("2030-01-02 04:04:05+01")]
+    [InlineData("2030-01-02 04:04:05 01:00")]
+    [InlineData("2030-01-02T04:04:05 0100")]
+    [InlineData("2030-01-02 04:04:05 +0100")]
+    [InlineData("2030-01-02 04:04:05  0100")]
+    [InlineData("2030-01-02T04:04:05+01:00[Europe/Paris]")]
+    [InlineData("2030-01-02T04:04:05,000999999+01:00")]
+    public void A_start_is_read_as_databases_and_programs_print_a_time(string text) =>
+        Assert.Equal(StartAt.Time(new DateTimeOffset(2030, 1, 2, 3, 4, 5, TimeSpan.Zero)), StartAt.Parse(text));
+
+    [Theory]
+    [InlineData("01/02/2030")]
+    [InlineData("03:04")]
+    [InlineData("2030-02-30")]
+    [InlineData("2030-13-01")]
+    [InlineData("2030-01-02 03:04:05 CET")]
+    public void A_doubtful_time_is_no_start(string text) => Assert.Null(StartAt.Parse(text));
+
+    [Theory]
     [InlineData("first", "1 2 3 4 5")]
     [InlineData("2", "2 3 4 5")]
     [InlineData("1970-01-01T00:00:02.5Z", "3 4 5")]
