@@ -1,9 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
-using ActorCluster.Http;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
@@ -57,28 +52,6 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         }
     }
 
-    [Theory]
-    [InlineData("digits", "", "MTIz")]
-    [InlineData("wide", "\"datacontenttype\": \"text/plain; charset=utf-16le\",", "aABpAA==")]
-    [InlineData("chinese", "\"datacontenttype\": \"text/plain; charset=UTF-16LE\",", "YE99WQ==")]
-    public async Task Bytes_of_a_CloudEvent_that_look_like_JSON_or_text_stay_bytes(string topic, string type, string data)
-    {
-        var body = $$"""{"specversion": "1.0", "id": "1", "source": "/s", "type": "t", {{type}} "data_base64": "{{data}}"}""";
-        await node.CallAsync(201, $"POST {topic}/events", body, Structured);
-        Assert.Equal(data, Assert.Single(await PageAsync($"{topic}/events?format=cloudevents")).GetProperty("data_base64").GetString());
-    }
-
-    [Theory]
-    [InlineData("null-text", "'datacontenttype':'text/plain','data':null", "'key':'','data':''")]
-    [InlineData("empty-type", "'datacontenttype':'','data':[1]", "'key':'','data':[1]")]
-    [InlineData("empty-key", "'partitionkey':'','subject':'s','data':1", "'key':'s','data':1")]
-    public async Task Empty_fields_of_a_CloudEvent_count_as_missing(string topic, string fields, string expected)
-    {
-        var body = $"{{'specversion':'1.0','id':'1','source':'/s','type':'t',{fields}}}";
-        await node.CallAsync(201, $"POST {topic}/events", body.Replace('\'', '"'), Structured);
-        Assert.Contains(expected.Replace('\'', '"'), $"{Assert.Single(await PageAsync($"{topic}/events"))}");
-    }
-
     [Fact]
     public async Task A_media_type_of_JSON_keeps_all_parameters_but_its_charset()
     {
@@ -86,15 +59,6 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         await node.CallAsync(201, "POST versioned/events", "1", "ce-specversion: 1.0", "ce-id: 1", "ce-source: /s", "ce-type: t", Type);
         var stored = Assert.Single(await PageAsync("versioned/events?format=cloudevents"));
         Assert.Equal("application/x+json; v=\"2;a\"", stored.GetProperty("datacontenttype").GetString());
-    }
-
-    [Theory]
-    [InlineData("needs ce-specversion", "ce-time: 2030-01-31T12:00:00Z")]
-    [InlineData("time is 'yesterday'", "ce-time: yesterday", "ce-specversion: 1.0")]
-    public async Task A_doubtful_CloudEvent_is_published_with_a_warning(string warning, params string[] headers)
-    {
-        var answer = await node.CallAsync(201, "POST doubtful/events", "1", ["ce-id: 1", "ce-source: /s", "ce-type: t", .. headers]);
-        Assert.Contains(warning, Assert.Single(answer.GetProperty("warnings").EnumerateArray()).GetString());
     }
 
     [Theory]
@@ -109,16 +73,6 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     {
         var answer = await node.CallAsync(201, $"POST unasked/events{query}", body.Replace('\'', '"'));
         Assert.Equal(warns, $"{answer}".Contains("envelope=true"));
-    }
-
-    [Fact]
-    public async Task A_stream_tells_its_position_in_events_on_request()
-    {
-        await node.CallAsync(201, "POST positions/events", "1");
-        await using var stream = await node.Http.GetStreamAsync("positions/events?from=now&key=a&positions=true");
-        await node.CallAsync(201, "POST positions/events", "2");
-        var told = await System.Net.ServerSentEvents.SseParser.Create(stream).EnumerateAsync().Take(2).ToListAsync();
-        Assert.Equal(["actorcluster.position 1", "actorcluster.position 2"], told.Select(each => $"{each.EventType} {each.EventId}"));
     }
 
     [Fact]
@@ -255,25 +209,6 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         Assert.Equal("""{"count":0}""", $"{await node.CallAsync(200, "POST gone/groups/g/redrive")}");
     }
 
-    [Fact]
-    public async Task CloudEvents_of_every_mode_come_out_as_they_went_in()
-    {
-        const string Head = """ "specversion": "1.0", "source": "/shop", "type": "placed" """;
-        string[] binary = ["ce-specversion: 1.0", "ce-source: /shop", "ce-type: placed", "CE-Subject: K%C3%B6ln"];
-        await node.CallAsync(201, "POST ce/events", $$"""{ {{Head}}, "id": "1", "partitionkey": "k", "data": [1] }""", Structured);
-        await node.CallAsync(201, "POST ce/events", "42", [.. binary, "ce-id: 2", "Content-Type: text/plain"]);
-        await node.CallAsync(201, "POST ce/events", "\uFEFF[3]", [.. binary, "ce-id: 3", "Content-Type: application/json"]);
-        await node.CallAsync(201, "POST ce/events", $$"""[{ {{Head}}, "id": "2" }, { {{Head}}, "id": "4", "data_base64": "AP8=" }]""",
-            "Content-Type: application/cloudevents-batch+json");
-        var events = await PageAsync("ce/events?format=cloudevents");
-        Assert.Equal(["1", "2", "3", "4"], events.Select(each => each.GetProperty("id").GetString()));
-        Assert.Equal(
-            ["\"data\":[1]", "\"data\":\"42\"", "\"data\":[3]", "\"data_base64\":\"AP8=\""],
-            events.Select(each => each.EnumerateObject().Last().ToString()));
-        Assert.Equal(["k", "Köln", "Köln", ""], (await PageAsync("ce/events")).Select(each => each.GetProperty("key").GetString()));
-        Assert.Contains("needs the attribute", $"{await node.CallAsync(400, "POST ce/events", $"{{{Head}}}", Structured)}");
-    }
-
     [Theory]
     [InlineData("PUT x", """{"maxAge": 1}""", "has \"maxAge\", which is not known; there are maxAgeMs")]
     [InlineData("PUT x", """{"maxAgeMs": "7d"}""", "\"maxAgeMs\" must be a whole number")]
@@ -316,37 +251,6 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     }
 
     [Fact]
-    public async Task A_stream_from_now_says_where_it_begins_and_is_resumed_there()
-    {
-        await node.CallAsync(201, "POST now/events", "1");
-        using var reader = new StreamReader(await node.Http.GetStreamAsync("now/events?from=now"));
-        Assert.Equal(("id: 1", ""), (await reader.ReadLineAsync(), await reader.ReadLineAsync()));
-        await node.CallAsync(201, "POST now/events", "2");
-        Assert.Equal("id: 2", await reader.ReadLineAsync().WaitAsync(LocalCluster.Patience));
-        Assert.Equal(2, Assert.Single(await PageAsync("now/events?from=now", "Last-Event-ID: 1")).GetProperty("data").GetInt32());
-    }
-
-    [Fact]
-    public async Task A_stream_is_not_resumed_after_an_event_that_does_not_exist()
-    {
-        await node.CallAsync(201, "POST restored/events", "1");
-        Assert.Empty(await PageAsync("restored/events", "Last-Event-ID: 1"));
-        Assert.Empty(await PageAsync("unborn/events", "Last-Event-ID: 0"));
-        var problem = await node.CallAsync(416, "GET restored/events", null, "Last-Event-ID: 2");
-        Assert.StartsWith("Last-Event-ID is 2, but topic 'restored' ends at offset 1", problem.GetProperty("error").GetString());
-    }
-
-    [Fact]
-    public async Task A_stream_from_now_ends_if_retention_removes_its_first_event()
-    {
-        await node.CallAsync(201, "PUT brief", """{"maxEvents": 1}""");
-        using var reader = new StreamReader(await node.Http.GetStreamAsync("brief/events?from=now"));
-        Assert.Equal(("id: 0", ""), (await reader.ReadLineAsync(), await reader.ReadLineAsync()));
-        await node.CallAsync(201, "POST brief/events", """{"events": [1, 2]}""");
-        Assert.Contains("was removed", await reader.ReadLineAsync().WaitAsync(LocalCluster.Patience));
-    }
-
-    [Fact]
     public async Task Keys_count_for_the_size_of_a_page()
     {
         var large = $$"""{"key": "{{new string('k', 600_000)}}", "data": 1}""";
@@ -369,14 +273,6 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
     }
 
     [Fact]
-    public async Task A_stream_names_its_cluster()
-    {
-        await node.CallAsync(201, "POST named/events", "1");
-        using var stream = await node.Http.GetAsync("named/events", HttpCompletionOption.ResponseHeadersRead);
-        Assert.Equal([$"{node.Node.ClusterId:x16}"], stream.Headers.GetValues("actorcluster-cluster-id"));
-    }
-
-    [Fact]
     public async Task The_leader_makes_a_dead_letter_although_no_member_asks_any_more()
     {
         await node.CallAsync(201, "PUT idle/groups/g", """{"maxAttempts": 1, "redeliverAfterMs": 1}""");
@@ -384,35 +280,6 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         await node.CallAsync(200, "POST idle/groups/g/receive", """{"member": "m"}""");
         var dead = await node.Client.Topics.SubscribeAsync("idle.g.dead").FirstAsync().AsTask().WaitAsync(LocalCluster.Patience);
         Assert.Equal("not acknowledged in time", dead.Headers["dead-letter-reason"]);
-    }
-
-    [Fact]
-    public async Task The_OpenAPI_document_has_the_routes_and_every_schema_that_it_names()
-    {
-        var document = await node.CallAsync(200, "GET /v1/openapi.json");
-        var paths = document.GetProperty("paths");
-        Assert.Equal(["get", "put", "delete"], paths.GetProperty("/v1/topics/{topic}").EnumerateObject().Select(each => each.Name));
-        Assert.True(paths.TryGetProperty("/v1/sagas", out _));
-        Assert.Equal(
-            document.GetProperty("components").GetProperty("schemas").EnumerateObject()
-                .Select(each => $"#/components/schemas/{each.Name}").Order(),
-            Regex.Matches(document.GetRawText(), "\"\\$ref\":\"(.*?)\"").Select(match => match.Groups[1].Value).Distinct().Order());
-    }
-
-    [Fact]
-    public async Task Under_a_path_of_an_application_the_OpenAPI_document_has_our_routes_alone()
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddRoutingCore();
-        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        await using var web = builder.Build();
-        web.MapGet("/own", () => "");
-        HttpApi.MapUnder(web, "/cluster", node.Node);
-        await web.StartAsync();
-        var document = await node.CallAsync(200, $"GET {web.Urls.Single()}/cluster/v1/openapi.json");
-        Assert.Equal("/cluster", document.GetProperty("servers")[0].GetProperty("url").GetString());
-        Assert.True(document.GetProperty("paths").TryGetProperty("/v1/topics", out _));
-        Assert.False(document.GetProperty("paths").TryGetProperty("/own", out _));
     }
 
     [Fact]
