@@ -26,7 +26,11 @@ var commands = new RootCommand("Measures ActorCluster.")
     ActorCluster.Benchmarks.AkkaPlugins.PluginsCommand.Create(),
 };
 AddSeeded(commands);
-return await commands.Parse(args).InvokeAsync();
+
+// After a signal, these end their round and remove their nodes and networks. By default the process would end after two seconds.
+var parsed = commands.Parse(args);
+return await parsed.InvokeAsync(
+    parsed.CommandResult.Command.Name is "chaos" or "steady" ? new() { ProcessTerminationTimeout = TimeSpan.FromMinutes(2) } : null);
 
 internal static partial class Program
 {
