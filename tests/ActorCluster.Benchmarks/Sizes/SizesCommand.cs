@@ -13,6 +13,14 @@ internal static class SizesCommand
     /// <summary>Each node optimizes its code by itself, which would count ten times over.</summary>
     private const int WarmUpsOfMembers = 8;
 
+    /// <summary>Thirty nodes on a few cores wait for a processor longer than the default timeouts allow.</summary>
+    private const string LongTimeouts = """
+
+        actorcluster { raft.election-timeout-ticks { min = 500, max = 1000 }, requests.timeout = 60s }
+        akka.remote.transport-failure-detector.acceptable-heartbeat-pause = 60s
+        akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s
+        """;
+
     public static Command Create()
     {
         var only = new Option<string[]>("--only") { Description = "These loads", AllowMultipleArgumentsPerToken = true };
@@ -40,7 +48,7 @@ internal static class SizesCommand
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-sizes-").FullName;
         var settings = Path.Combine(folder, "settings.conf");
-        await File.WriteAllTextAsync(settings, SizeLoads.Settings);
+        await File.WriteAllTextAsync(settings, SizeLoads.Settings + (nodes > 5 * Environment.ProcessorCount ? LongTimeouts : ""));
         var layout = ClusterLayout.OnFreePorts(nodes, Path.Combine(folder, "data"), settings);
         await using (var cluster = ClusterProcesses.Start(layout, restart: false, fresh: false, (_, _) => { }))
         {
