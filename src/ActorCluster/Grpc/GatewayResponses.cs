@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using Google.Protobuf;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace ActorCluster.Grpc;
 
@@ -30,8 +31,8 @@ internal static class GatewayResponses
 
     public static string OfBrokenStream(GrpcException failure)
     {
-        var code = (int)failure.Code;
-        var error = new { code, grpc_code = code, http_code = StatusOf(failure), message = failure.Message };
+        var (code, phrase) = ((int)failure.Code, ReasonPhrases.GetReasonPhrase(StatusOf(failure)));
+        var error = new { code, grpc_code = code, http_code = StatusOf(failure), message = failure.Message, http_status = phrase };
         return JsonSerializer.Serialize(new { error }, Json);
     }
 }

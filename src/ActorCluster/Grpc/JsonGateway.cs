@@ -1,3 +1,4 @@
+using System.Text;
 using ActorCluster.Client.Wire;
 using Microsoft.AspNetCore.Http;
 
@@ -30,7 +31,10 @@ internal static class JsonGateway
                 ? call.RunAsync(context.Request.Body, WriteAsync, context.RequestAborted)
                 : GatewaySocket.AnswerAsync(context, call));
 
-            Task WriteAsync(string json) => context.Response.WriteAsync(route.GivesMany ? json + "\n" : json, context.RequestAborted);
+            Task WriteAsync(string json) =>
+                route.GivesMany
+                    ? WriteLineAsync(context.Response, json, context.RequestAborted)
+                    : context.Response.WriteAsync(json, context.RequestAborted);
         }
         catch (GrpcException failure)
         {
@@ -38,11 +42,19 @@ internal static class JsonGateway
         }
     }
 
+    /// <summary>Clients such as etcd3gw parse each HTTP chunk by itself. Bytes leave as one chunk; a string is cut every 4 KiB.</summary>
+    private static Task WriteLineAsync(HttpResponse response, string json, CancellationToken cancellationToken)
+    {
+        var line = new byte[Encoding.UTF8.GetByteCount(json) + 1];
+        line[Encoding.UTF8.GetBytes(json, line)] = (byte)'\n';
+        return response.Body.WriteAsync(line, cancellationToken).AsTask();
+    }
+
     private static Task FailAsync(HttpResponse response, GrpcException failure)
     {
         if (response.HasStarted)
         {
-            return response.WriteAsync(GatewayResponses.OfBrokenStream(failure) + "\n");
+            return WriteLineAsync(response, GatewayResponses.OfBrokenStream(failure), CancellationToken.None);
         }
 
         if (failure.Detail is { Length: > 0 } detail)

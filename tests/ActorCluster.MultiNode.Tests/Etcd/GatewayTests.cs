@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using ActorCluster.Grpc;
 using ActorCluster.MultiNode.Tests.Processes;
 using Grpc.Health.V1;
@@ -67,6 +69,31 @@ public sealed class GatewayTests(SharedCluster shared) : IClassFixture<SharedClu
         using var put = await _http.PostAsync("/v3/kv/put", new StringContent($$"""{"key": "dw==", "value": "{{value}}"}"""));
         Assert.Equal(HttpStatusCode.OK, put.StatusCode);
         Assert.EndsWith(value + "\"}}]}}", await lines.ReadLineAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_message_of_a_stream_is_one_HTTP_chunk_and_an_error_has_etcds_fields()
+    {
+        using var limit = new CancellationTokenSource(_http.Timeout);
+        using var socket = new TcpClient(_http.BaseAddress!.Host, _http.BaseAddress.Port);
+        using var lines = new StreamReader(socket.GetStream());
+        await socket.GetStream().WriteAsync("POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"u8.ToArray());
+        await SendChunkAsync("""{"create_request": {"key": "Yw=="}}""");
+        Assert.EndsWith("\"created\":true}}", await NextMessageAsync());
+
+        var value = new string('A', 200_000);
+        using var put = await _http.PostAsync("/v3/kv/put", new StringContent($$"""{"key": "Yw==", "value": "{{value}}"}"""));
+        Assert.EndsWith(value + "\"}}]}}", await NextMessageAsync(), StringComparison.Ordinal);
+
+        await SendChunkAsync("{no JSON}");
+        Assert.EndsWith("\"http_status\":\"Bad Request\"}}", await NextMessageAsync());
+
+        ValueTask SendChunkAsync(string text) => socket.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"{text.Length:x}\r\n{text}\r\n"));
+
+        // Passes over headers and chunk sizes. The end of a chunk within a message would end its line too.
+        async Task<string?> NextMessageAsync() => await lines.ReadLineAsync(limit.Token) is var line && line is null or ['{', ..]
+            ? line
+            : await NextMessageAsync();
     }
 
     [Fact]
