@@ -40,6 +40,9 @@ public abstract record ConfigurationChange
     /// <param name="Http">As in <see cref="MemberInfo"/>; empty keeps the current address.</param>
     public sealed record ChangeAddress(NodeId Name, string Remoting, string Client, string Http) : ConfigurationChange
     {
+        /// <summary>The member itself says that it runs at these addresses. Another member whom the log places there has moved.</summary>
+        public bool IsOwn { get; init; }
+
         public override string ToString() => $"change the addresses of {Name}";
     }
 }

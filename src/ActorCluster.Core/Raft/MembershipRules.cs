@@ -98,21 +98,31 @@ internal static class MembershipRules
             return NoSuch(address.Name);
         }
 
-        if (TakenAddress(now, address.Name, address.Remoting, address.Client, address.Http) is { } taken)
-        {
-            return Refuse(ChangeRefusal.InUse, taken);
-        }
-
         var after = before with
         {
             Remoting = address.Remoting.Length > 0 ? address.Remoting : before.Remoting,
             Client = address.Client.Length > 0 ? address.Client : before.Client,
             Http = address.Http.Length > 0 ? address.Http : before.Http,
         };
-        IEnumerable<MemberInfo> With(IReadOnlyList<NodeId> names) =>
-            MembersOf(now, names).Select(member => member == before ? after : member);
-        return (new Configuration(With(now.Voters), null, With(now.Learners)), null, "");
+        var next = new Configuration(With(now.Voters), null, With(now.Learners));
+        return TakenAddress(next, address.Name, address.Remoting, address.Client, address.Http) is { } taken
+            ? Refuse(ChangeRefusal.InUse, taken)
+            : (next, null, "");
+
+        IEnumerable<MemberInfo> With(IReadOnlyList<NodeId> names) => MembersOf(now, names).Select(member =>
+            member == before ? after : address.IsOwn && member.Remoting == after.Remoting ? Displaced(member, before, after) : member);
     }
+
+    /// <summary>
+    /// Two members that have exchanged their addresses would each wait for the other to leave. So the member whose place is taken gets the
+    /// addresses that become free. If it runs elsewhere, it corrects them itself.
+    /// </summary>
+    private static MemberInfo Displaced(MemberInfo member, MemberInfo moverBefore, MemberInfo moverAfter) => member with
+    {
+        Remoting = moverBefore.Remoting,
+        Client = member.Client == moverAfter.Client ? moverBefore.Client : member.Client,
+        Http = member.Http == moverAfter.Http ? moverBefore.Http : member.Http,
+    };
 
     /// <summary>
     /// Returns an error text if another member uses one of these addresses for any purpose; otherwise null. Empty addresses are not known

@@ -47,6 +47,12 @@ internal static class ChangeCoding
                 writer.Text(address.Remoting);
                 writer.Text(address.Client);
                 writer.Text(address.Http);
+                if (address.IsOwn)
+                {
+                    // Earlier releases ignore this too.
+                    writer.Octet(1);
+                }
+
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(request), request.Change, "a change that nobody knows");
@@ -62,7 +68,10 @@ internal static class ChangeCoding
             Kind.Add => new AddLearner(Only(Configuration.Decode(reader.Bytes().Span))),
             Kind.Promote => new Promote(Node(ref reader), DataId(reader.Bytes().Span)),
             Kind.Remove => new Remove(Node(ref reader)) { Among = reader.IsAtEnd ? null : Configuration.Decode(reader.Bytes().Span) },
-            Kind.ChangeAddress => new ChangeAddress(Node(ref reader), reader.Text(), reader.Text(), reader.Text()),
+            Kind.ChangeAddress => new ChangeAddress(Node(ref reader), reader.Text(), reader.Text(), reader.Text())
+            {
+                IsOwn = !reader.IsAtEnd && reader.Octet() == 1,
+            },
             var kind => throw new FormatException($"there is no change {kind} of the members"),
         });
     }

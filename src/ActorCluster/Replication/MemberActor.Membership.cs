@@ -270,7 +270,7 @@ internal sealed partial class MemberActor
         var here = _parts.Settings.Self.Info;
         if ((known.Remoting, known.Client, known.Http) != (here.Remoting, here.Client, here.Http))
         {
-            _announcing = new ChangeRequest(new ConfigurationChange.ChangeAddress(_self, here.Remoting, here.Client, here.Http));
+            _announcing = new(new ConfigurationChange.ChangeAddress(_self, here.Remoting, here.Client, here.Http) { IsOwn = true });
             Change(_announcing);
         }
     }

@@ -65,7 +65,7 @@ internal sealed class PeerDirectory
                 && HostPort.TryParse(member.Remoting, out var remoting))
             {
                 var address = MemberAddress.Of(_settings, remoting);
-                _peers[member.Name] = before?.Address == address
+                _peers[member.Name] = before is not null && (before.Address == address || IsDisplaced(before, member, configuration))
                     ? before with { Id = member.Id, Configured = member.Remoting }
                     : At(address, member.Id, member.Remoting);
             }
@@ -108,6 +108,13 @@ internal sealed class PeerDirectory
             Found(peer, by.Path.Address);
         }
     }
+
+    /// <summary>
+    /// Whether another member has taken the place of one that was found elsewhere. Its new address in the log is then only a guess.
+    /// </summary>
+    private bool IsDisplaced(Known before, MemberInfo member, Configuration configuration) =>
+        before.Id == member.Id && configuration.Members.Any(other => other.Remoting == before.Configured)
+        && HostPort.TryParse(before.Configured ?? "", out var former) && before.Address != MemberAddress.Of(_settings, former);
 
     private Known At(Address address, ulong? id, string? configured) =>
         new(address, _resolve(address, MemberPath), _resolve(address, RolePath), id, configured);

@@ -135,6 +135,42 @@ public sealed class ConfigurationProperties
     }
 
     [Fact]
+    public void Members_that_start_at_each_others_addresses_need_one_change_each_and_never_share_an_address()
+    {
+        for (var seed = 1; seed <= 200; seed++)
+        {
+            var random = new Random(seed);
+            int[] hosts = [0, 1, 2, 3, 4, 5], order = [0, 1, 2, 3, 4];
+            var now = new Configuration(order.Select(At));
+            random.Shuffle(hosts);
+            random.Shuffle(order);
+            foreach (var member in order.Select(At))
+            {
+                var change = new ConfigurationChange.ChangeAddress(member.Name, member.Remoting, member.Client, member.Http);
+                var (next, _, refusal) = MembershipRules.Next(now, change with { IsOwn = true });
+                Assert.Equal((seed, ""), (seed, refusal));
+                now = next!;
+                Assert.Distinct(now.Members.SelectMany(each => new[] { each.Remoting, each.Client, each.Http }));
+            }
+
+            Assert.True(now.Members.SequenceEqual(order.Order().Select(At)), $"seed {seed}");
+
+            MemberInfo At(int n) => new(new NodeId($"n{n}"), (ulong)n + 1, $"h{hosts[n]}:1", $"h{hosts[n]}:2", $"h{hosts[n]}:3");
+        }
+    }
+
+    /// <summary>Two running members can both claim a client address such as 127.0.0.1:2379, and would take it in turn for ever.</summary>
+    [Theory]
+    [InlineData("h:1", false)]
+    [InlineData("g:1", true)]
+    public void Only_a_member_that_runs_at_the_remoting_address_of_another_takes_its_place(string remoting, bool isOwn)
+    {
+        var now = new Configuration([new MemberInfo(new NodeId("a"), 1, "h:1", "h:2"), new MemberInfo(new NodeId("b"), 2, "g:1", "g:2")]);
+        var change = new ConfigurationChange.ChangeAddress(new NodeId("b"), remoting, "h:2", "") { IsOwn = isOwn };
+        Assert.Equal(ChangeRefusal.InUse, MembershipRules.Next(now, change).Refusal);
+    }
+
+    [Fact]
     public void A_removal_that_was_prepared_among_other_members_is_refused()
     {
         MemberInfo a = new(new NodeId("a"), 1), b = new(new NodeId("b"), 2), c = new(new NodeId("c"), 3), d = new(new NodeId("d"), 4);

@@ -152,6 +152,7 @@ public sealed class SerializersSpec : TestKit
             new ConfigurationChange.Promote(N2),
             new ConfigurationChange.Remove(N1),
             new ConfigurationChange.ChangeAddress(N1, "host:1", "", "host:3"),
+            new ConfigurationChange.ChangeAddress(N1, "host:1", "", "host:3") { IsOwn = true },
         ];
         foreach (var change in changes)
         {
