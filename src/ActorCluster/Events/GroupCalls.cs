@@ -24,6 +24,8 @@ internal sealed class GroupCalls(
     /// <summary>For the requests of all web hooks.</summary>
     public MemoryBudget WebhookMemory { get; } = new(webhookBytes, time);
 
+    public WebhookTroubles WebhookTroubles { get; } = new(time);
+
     public WaitingMembers Waiting { get; } = new(replica, time);
 
     /// <summary>Whether the same call can succeed later: a leader was lost, or the cluster is overloaded.</summary>

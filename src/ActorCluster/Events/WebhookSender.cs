@@ -55,6 +55,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             _room?.Dispose();
             await ending.CancelAsync();
             await LeaveAsync();
+            calls.WebhookTroubles.Forget(first);
         }
     }
 
@@ -84,6 +85,12 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         var wait = _room is null ? Wait : TimeSpan.Zero;
         var received = await calls.RepeatAsync(mayBeDone => ReceiveAsync(receive, wait, mayBeDone, cancellationToken), cancellationToken);
         var isOvertaking = received.Generation != _generation && _requests.Count > 0;
+        if (_generation != 0 && received.Generation != _generation)
+        {
+            // A seek has ended the pauses.
+            calls.WebhookTroubles.Forget(group);
+        }
+
         _generation = received.Generation;
 
         // This node has applied the delivery, and so every change of the group that came before these events.
@@ -170,6 +177,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             var refusal = await guard.CallUnlimitedAsync(BreakerOf(group), token => PostAsync(group, each, token), cancellationToken);
             settle = settle with { Outcome = refusal is null ? Settlement.Acknowledge : Settlement.Refuse, Reason = refusal ?? "" };
             Volatile.Write(ref _failuresInARow, 0);
+            calls.WebhookTroubles.Answered(group, refusal);
         }
         catch (ServiceDownException down)
         {
@@ -190,25 +198,31 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             await Task.Delay(BreakerPause, calls.Time, cancellationToken);
         }
 
-        await SettleAsync(
+        var isSettled = await SettleAsync(
             mayBeDone => mayBeDone && settle.Outcome == Settlement.Refuse
                 ? calls.RefuseAsync(settle, [each.Delivery], cancellationToken)
                 : calls.ChangeAsync(settle, cancellationToken),
             cancellationToken);
+        if (isSettled && settle is { Outcome: Settlement.Refuse, DelayMs: { } pauseMs })
+        {
+            calls.WebhookTroubles.Postponed(group, TimeSpan.FromMilliseconds(pauseMs));
+        }
     }
 
     private SettleEvents Release(long generation, long[] offsets) =>
         new(first.Topic, first.Group, Webhook.Member, generation, Settlement.Release, offsets);
 
-    private async Task SettleAsync(Func<bool, Task<TopicChanged>> settle, CancellationToken cancellationToken)
+    private async Task<bool> SettleAsync(Func<bool, Task<TopicChanged>> settle, CancellationToken cancellationToken)
     {
         try
         {
             await calls.RepeatAsync(settle, cancellationToken);
+            return true;
         }
         catch (CommandFailedException failure) when (failure.Code == Code.Conflict)
         {
             // The group has taken the events back, and hands them out again if they are still to be done.
+            return false;
         }
     }
 

@@ -138,9 +138,11 @@ internal sealed class NodeFeatures
     }
 
     /// <summary>Returns warnings for the node's regular checkup.</summary>
-    public IEnumerable<string> Check() => (_blocked?.Check() ?? []).Concat(_sagas?.Connections is { IsAwaited: true }
-        ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
-        : []);
+    public IEnumerable<string> Check() => (_blocked?.Check() ?? [])
+        .Concat(_topics?.Calls.WebhookTroubles.Warnings() ?? [])
+        .Concat(_sagas?.Connections is { IsAwaited: true }
+            ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
+            : []);
 
     public IEnumerable<string> Warnings() => _sharedParts switch
     {

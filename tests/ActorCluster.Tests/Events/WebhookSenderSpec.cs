@@ -37,6 +37,33 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         Assert.Equal((0, 1, 1), ((await DoneAsync()).DeadLetters, old.Calls.Count, next.Calls.Count));
     }
 
+    [Theory]
+    [InlineData(401, "keeps refusing events: HTTP 401")]
+    [InlineData(429, "has postponed events by Retry-After")]
+    public async Task The_status_names_a_hook_that_holds_up_its_group_until_the_event_is_taken(int status, string cause)
+    {
+        await using var hook = await HookAsync(context =>
+        {
+            (context.Response.StatusCode, context.Response.Headers.RetryAfter) = (_mayAnswer.Task.IsCompleted ? 200 : status, "3600");
+            return Task.CompletedTask;
+        });
+        var webhook = new Webhook($"http://{hook.Address}", "s");
+        await Topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 0, BackoffMs = 100, MaxBackoffMs = 100, Webhook = webhook });
+        await PublishAsync("a");
+        await Eventually.HoldsAsync("the status warns", Warns);
+
+        _mayAnswer.SetResult();
+        if (status == 429)
+        {
+            await Topics.SeekAsync("t", "g", StartAt.First);
+        }
+
+        Assert.Equal(0, (await DoneAsync()).DeadLetters);
+        await Eventually.HoldsAsync("the warning has ended", () => !Warns());
+
+        bool Warns() => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains($"the web hook of group g of topic t {cause}"));
+    }
+
     [Fact]
     public async Task A_removed_hook_gets_no_later_event_and_leaves_the_group()
     {

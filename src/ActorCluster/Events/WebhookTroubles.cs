@@ -1,0 +1,71 @@
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.Events;
+
+/// <summary>
+/// Web hooks that hold up their groups without opening a breaker: they refuse event after event, or ask for a long pause. Thread-safe.
+/// </summary>
+internal sealed class WebhookTroubles(TimeProvider time)
+{
+    private const int RefusalsToWarn = 3;
+    private const int MaxWarnings = 10;
+
+    private static readonly TimeSpan RefusalShownFor = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongPause = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(string Topic, string Group), (int InARow, string Status, DateTimeOffset At)> _refusals = [];
+    private readonly Dictionary<(string Topic, string Group), DateTimeOffset> _pausesUntil = [];
+
+    /// <param name="group">The web hook's group.</param>
+    /// <param name="refusal">The HTTP status; null if the web hook has taken the event.</param>
+    public void Answered(WebhookGroup group, string? refusal)
+    {
+        var name = (group.Topic, group.Group);
+        lock (_gate)
+        {
+            _refusals.Remove(name, out var before);
+            if (refusal is not null)
+            {
+                _refusals[name] = (Math.Min(before.InARow + 1, RefusalsToWarn), refusal, time.GetUtcNow());
+            }
+        }
+    }
+
+    public void Postponed(WebhookGroup group, TimeSpan pause)
+    {
+        var (name, until) = ((group.Topic, group.Group), time.GetUtcNow() + pause);
+        lock (_gate)
+        {
+            if (pause > LongPause && until > _pausesUntil.GetValueOrDefault(name))
+            {
+                _pausesUntil[name] = until;
+            }
+        }
+    }
+
+    public void Forget(WebhookGroup group)
+    {
+        lock (_gate)
+        {
+            _refusals.Remove((group.Topic, group.Group));
+            _pausesUntil.Remove((group.Topic, group.Group));
+        }
+    }
+
+    /// <summary>They are shown without a login, so they quote neither a URL nor data.</summary>
+    public string[] Warnings()
+    {
+        var now = time.GetUtcNow();
+        lock (_gate)
+        {
+            var refusing = _refusals.Where(each => each.Value.InARow == RefusalsToWarn && now - each.Value.At < RefusalShownFor)
+                .Select(each => $"{HookOf(each.Key)} keeps refusing events: {each.Value.Status}");
+            var pausing = _pausesUntil.Where(each => each.Value > now)
+                .Select(each => $"{HookOf(each.Key)} has postponed events by Retry-After, the last until {each.Value:u}");
+            return [.. refusing.Concat(pausing).Take(MaxWarnings)];
+        }
+    }
+
+    private static string HookOf((string Topic, string Group) name) => $"the web hook of group {name.Group} of topic {name.Topic}";
+}
