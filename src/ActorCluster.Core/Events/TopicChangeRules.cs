@@ -54,10 +54,11 @@ public static class TopicChangeRules
     /// <summary>The URL is not parsed here: what a parser accepts can change with the runtime, and entries must replay alike.</summary>
     private static Rejection? Check(Webhook webhook) =>
         Range("the length of the web hook's URL", webhook.Url.Length, 1, MaxUrlLength)
+        ?? (webhook.Secret.Length == 0 ? Invalid("the web hook's secret is empty: it is never shown, so give it with each change") : null)
         ?? Range("the length of the web hook's secret", webhook.Secret.Length, 1, MaxUrlLength)
         ?? (webhook.Secret.StartsWith(Webhook.SecretPrefix, StringComparison.Ordinal)
             && !(Base64.IsValid(webhook.Secret.AsSpan(Webhook.SecretPrefix.Length), out var length) && length > 0)
-            ? Invalid($"a secret that begins with {Webhook.SecretPrefix} must go on in base64")
+            ? Invalid($"a secret that begins with {Webhook.SecretPrefix} must go on in base64, with its padding of =")
             : null);
 
     private static Rejection? Check(SettleEvents settle) =>

@@ -24,8 +24,14 @@ internal static class EventAnswers
             await read(path => client.CallAsync(HttpMethod.Get, path, null, cancellation, level.Metadata(parsed)), parsed), print));
     }
 
-    public static void PrintConfigured(JsonElement answer) =>
+    public static void PrintConfigured(JsonElement answer)
+    {
         Console.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : "it exists; its options were replaced");
+        if (answer.TryGetProperty("warnings", out var warnings))
+        {
+            Console.Error.WriteLine($"warning: {string.Join("; ", warnings.EnumerateArray().Select(TextOf))}");
+        }
+    }
 
     /// <summary>A row for each object; of a list its length.</summary>
     public static void PrintTable(JsonElement rows, params string[] fields)

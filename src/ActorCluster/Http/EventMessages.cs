@@ -52,7 +52,8 @@ internal sealed record PageReply(
 
 internal sealed record OffsetReply(long Offset);
 
-internal sealed record ConfiguredReply(bool Created);
+internal sealed record ConfiguredReply(
+    bool Created, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string[]? Warnings = null);
 
 internal sealed record DeletedReply(bool Deleted = true);
 

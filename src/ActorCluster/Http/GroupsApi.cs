@@ -31,8 +31,11 @@ internal sealed class GroupsApi(ClusterNode node)
     {
         var configure = new ConfigureGroup(context.Topic(), context.Group(), await OptionsAsync(context), context.From());
         EventRequests.Addressable(configure.Options.DeadLetterTopic ?? "");
-        var isNew = (await ChangeAsync(context, configure)).IsNew;
-        await HttpReplies.WriteAsync(context, new ConfiguredReply(isNew), isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+        var warnings = await RemovesWebhookAsync(configure, context.RequestAborted)
+            ? new[] { "the group's web hook is removed, because the new options have none" }
+            : null;
+        var reply = new ConfiguredReply((await ChangeAsync(context, configure)).IsNew, warnings);
+        await HttpReplies.WriteAsync(context, reply, reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }
 
     public async Task DeleteAsync(HttpContext context)
@@ -142,6 +145,11 @@ internal sealed class GroupsApi(ClusterNode node)
             ? options with { RedeliverAfterMs = (long)node.Settings.Events.RedeliverAfter.TotalMilliseconds }
             : options;
     }
+
+    private async Task<bool> RemovesWebhookAsync(ConfigureGroup configure, CancellationToken cancellationToken) =>
+        configure.Options.Webhook is null
+        && (await node.ReadAsync(new WebhookQuery(configure.Topic, configure.Group), Consistency.Local, cancellationToken)).Result
+            is WebhookResult { Group: not null };
 
     private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) => GroupReply.Of(
         group.Options.Webhook is { } hook && node.Gate.HidesDetails(context)

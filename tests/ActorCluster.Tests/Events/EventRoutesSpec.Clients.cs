@@ -19,6 +19,18 @@ public sealed partial class EventRoutesSpec
     }
 
     [Fact]
+    public async Task Options_that_would_lose_a_web_hook_or_its_secret_say_so()
+    {
+        const string Put = "PUT unhooked/groups/g";
+        await node.CallAsync(201, Put, """{"webhook": {"url": "http://127.0.0.1:9/", "secret": "s"}}""");
+        var shown = (await node.CallAsync(200, "GET unhooked/groups/g")).GetProperty("options").GetRawText();
+
+        Assert.Contains("give it with each change", (await node.CallAsync(400, Put, shown)).GetRawText());
+        Assert.Contains("web hook is removed", (await node.CallAsync(200, Put, """{"maxAttempts": 20}""")).GetRawText());
+        Assert.False((await node.CallAsync(200, Put, "{}")).TryGetProperty("warnings", out _));
+    }
+
+    [Fact]
     public async Task A_client_that_accepts_anything_can_ask_for_a_page()
     {
         using var page = await node.Http.GetAsync("paged/events?stream=false", HttpCompletionOption.ResponseHeadersRead);
