@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using Microsoft.AspNetCore.Http;
@@ -63,7 +65,7 @@ internal sealed class GroupsApi(ClusterNode node)
 
     public async Task SettleAsync(HttpContext context, Settlement outcome)
     {
-        var body = await context.BodyAsync<SettleBody>();
+        var body = TypedBodies.Read<SettleBody>(WithReadableReason(await context.JsonOrEmptyAsync()));
         var settle = new SettleEvents(context.Topic(), context.Group(), body.Member, body.Generation, outcome, body.Offsets ?? [])
         {
             UpTo = body.UpTo,
@@ -146,9 +148,15 @@ internal sealed class GroupsApi(ClusterNode node)
             : options;
     }
 
+    /// <summary>A consumer that cuts its error message inside an emoji must still be able to refuse the event.</summary>
+    private static JsonElement WithReadableReason(JsonElement body) =>
+        JsonMarshal.GetRawUtf8Value(body) is var json && json.IndexOf("\"reason\""u8) >= 0
+            ? JsonElement.Parse(JsonText.EscapeHalves(json.ToArray()).Span)
+            : body;
+
     private async Task<bool> RemovesWebhookAsync(ConfigureGroup configure, CancellationToken cancellationToken) =>
         configure.Options.Webhook is null
-        && (await node.ReadAsync(new WebhookQuery(configure.Topic, configure.Group), Consistency.Local, cancellationToken)).Result
+        && (await node.ReadAsync(new WebhookQuery(configure.Topic, configure.Group), Consistency.Linearizable, cancellationToken)).Result
             is WebhookResult { Group: not null };
 
     private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) => GroupReply.Of(

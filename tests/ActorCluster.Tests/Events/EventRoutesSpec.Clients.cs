@@ -19,6 +19,19 @@ public sealed partial class EventRoutesSpec
     }
 
     [Fact]
+    public async Task A_reason_that_is_cut_inside_an_emoji_reaches_the_dead_letter()
+    {
+        await node.CallAsync(201, "POST halved/events", "1");
+        var generation = (await node.CallAsync(200, "POST halved/groups/g/receive", """{"member": "m"}""")).GetProperty("generation");
+
+        var body = $$"""{"member": "m", "generation": {{generation}}, "offsets": [1], "reason": "cut \ud83d"}""";
+        await node.CallAsync(200, "POST halved/groups/g/dead-letter", body);
+
+        var headers = Assert.Single(await PageAsync("halved.g.dead/events")).GetProperty("headers");
+        Assert.Equal(@"cut \ud83d", headers.GetProperty("dead-letter-reason").GetString());
+    }
+
+    [Fact]
     public async Task Options_that_would_lose_a_web_hook_or_its_secret_say_so()
     {
         const string Put = "PUT unhooked/groups/g";
