@@ -8,6 +8,8 @@ namespace ActorCluster.Client.Wire;
 /// <summary>The way to a cluster: a call goes to the first endpoint that answers, and is never sent twice.</summary>
 internal class ClusterConnection : IDisposable
 {
+    private const int HandshakeMarginMs = 200;
+
     private readonly IReadOnlyList<string> _endpoints;
     private readonly Func<Socket>? _open;
     private readonly Patience _patience;
@@ -23,7 +25,16 @@ internal class ClusterConnection : IDisposable
     {
         (_endpoints, _open, _patience) = (endpoints, open, new Patience(answersWithin));
         Credentials = credentials ?? Credentials.None;
-        _http = new HttpMessageInvoker(Credentials.Apply(Patience.Watch(GrpcClient.HandlerOf(open))));
+        var handler = Patience.Watch(GrpcClient.HandlerOf(open));
+        if (Credentials.HasTls || endpoints.Any(endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase)))
+        {
+            // The kernel accepts a plain connection for a busy node, but a handshake waits for the node itself. The limit ends a little
+            // before that of the request, so that the failure says that nothing was sent.
+            handler.ConnectTimeout = TimeSpan.FromMilliseconds(
+                Math.Clamp(RetryFor.TotalMilliseconds - HandshakeMarginMs, handler.ConnectTimeout.TotalMilliseconds, int.MaxValue));
+        }
+
+        _http = new HttpMessageInvoker(Credentials.Apply(handler));
         _choice = new EndpointChoice(endpoints.Count, ProbeAsync);
         Channels = [.. endpoints.Select(endpoint => new GrpcClient(endpoint, _patience, _http))];
     }

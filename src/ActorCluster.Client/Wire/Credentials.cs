@@ -36,6 +36,9 @@ internal sealed class Credentials
     /// <exception cref="FormatException">A file is missing or wrong.</exception>
     public static TlsHandshakes? TlsOf(PemFiles files) => files is (null, null, null) ? null : new(new CertificatesInUse(files));
 
+    /// <summary>Whether every connection is encrypted, whatever its URL says.</summary>
+    public bool HasTls => _tls is not null;
+
     /// <summary>Has all requests of a handler use these credentials.</summary>
     public HttpMessageHandler Apply(SocketsHttpHandler handler)
     {

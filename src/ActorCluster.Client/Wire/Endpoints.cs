@@ -38,6 +38,11 @@ internal static class Endpoints
     /// node.</summary>
     public static string Explain(Exception failure)
     {
+        if (failure is OperationCanceledException { InnerException: TimeoutException })
+        {
+            return "no connection was made in time: its machine is down or cut off, or the node stands still";
+        }
+
         var cause = failure.InnerException?.Message ?? failure.Message;
         var error = (failure as HttpRequestException)?.HttpRequestError;
         if (error == HttpRequestError.SecureConnectionError || failure.InnerException is AuthenticationException)

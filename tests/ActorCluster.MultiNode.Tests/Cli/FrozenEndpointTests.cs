@@ -39,6 +39,22 @@ public sealed class FrozenEndpointTests : IDisposable
     }
 
     [Fact]
+    public async Task A_TLS_handshake_waits_as_long_as_the_timeout_allows()
+    {
+        using var stop = new CancellationTokenSource();
+        using var patient = new ClusterClient([$"https://{Frozen}"], TimeSpan.FromHours(1));
+        using var hasty = new ClusterClient([$"https://{Frozen}"]);
+        var waiting = patient.StatusAsync(stop.Token);
+        using var accepted = await _frozen.AcceptTcpClientAsync().WaitAsync(ServedNode.Patience);
+
+        var failure = await Assert.ThrowsAsync<UnreachableException>(() => hasty.StatusAsync(default));
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        Assert.Contains("no connection was made in time", failure.Message);
+    }
+
+    [Fact]
     public async Task A_node_without_a_leader_is_chosen_only_if_no_other_answers()
     {
         await using var served = await ServedNode.AloneAsync();
