@@ -247,7 +247,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
                 {
                     _log.Warning(
                         "Closed the connection to {0}: it announced a message of {1} bytes, and the limit is {2}{3}", RemoteAddress, length, limit,
-                        limit < _maxFrameBytes ? " for the first one. Another program than a node seems to have connected" : "");
+                        isGreeted ? "" : $" for the first one. {GuessAtStranger(buffer)}");
                     return;
                 }
 
@@ -281,6 +281,11 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
             filled -= taken;
         }
     }
+
+    /// <summary>TLS begins with a record of type 22 and major version 3 (RFC 8446 §5.1).</summary>
+    private static string GuessAtStranger(ReadOnlySpan<byte> first) => first is [22, 3, ..]
+        ? "It speaks TLS, and this node does not: compare actorcluster.tls.peers of both"
+        : "Another program than a node seems to have connected";
 
     /// <summary>Receives a frame that is larger than the buffer into memory of its own.</summary>
     private async Task<ByteString> ReceiveRestAsync(ReadOnlyMemory<byte> begin, int length)

@@ -57,7 +57,7 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
         return isOfConnection && EndOfConnection().IsMatch(text) ? LogFilterDecision.Drop : LogFilterDecision.NoDecision;
     }
 
-    [GeneratedRegex(@"(Tried to associate with unreachable remote|Quarantined) address \[[^\]]*\]|^\S+ leads to|program than a node")]
+    [GeneratedRegex(@"(Tried to associate with unreachable remote|Quarantined) address \[[^\]]*\]|^\S+ leads to|than a node|speaks TLS")]
     private static partial Regex Unreachable();
 
     /// <summary>Also gossip of shared data that reaches a new node before their first use there. It is repeated.</summary>

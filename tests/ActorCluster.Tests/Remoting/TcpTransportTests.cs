@@ -114,8 +114,10 @@ public sealed class TcpTransportTests()
         Assert.IsType<Disassociated>(await client.NextAsync());
     }
 
-    [Fact]
-    public async Task Another_protocol_is_answered_with_the_end_of_its_connection_and_one_line_in_the_log()
+    [Theory]
+    [InlineData("474554202F20", "Another program than a node")] // "GET / "
+    [InlineData("160301012001", "It speaks TLS")]
+    public async Task Another_protocol_is_answered_with_the_end_of_its_connection_and_one_line_in_the_log(string hex, string guess)
     {
         Sys.EventStream.Subscribe(TestActor, typeof(Warning));
         Sys.EventStream.Subscribe(TestActor, typeof(Error));
@@ -123,12 +125,12 @@ public sealed class TcpTransportTests()
 
         using (var browser = await ConnectPlainAsync(here))
         {
-            await browser.SendAsync("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
+            await browser.SendAsync(Convert.FromHexString(hex));
             Assert.Equal(0, await ReadToEndAsync(browser));
         }
 
         var line = (await ExpectMsgAsync<Warning>(Patience)).Message.ToString();
-        Assert.Contains("Another program than a node", line);
+        Assert.Contains(guess, line);
         using var other = ActorSystem.Create("other", Config(""));
         Sys.ActorOf(dsl => dsl.ReceiveAny((message, context) => context.Sender.Tell(message)), "echo");
         Assert.Equal("hello", await other.ActorSelection($"{here}/user/echo").Ask<string>("hello", Patience));
