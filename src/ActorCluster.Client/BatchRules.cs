@@ -19,6 +19,9 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     /// <summary>Before a member asks again, if the group is busy or the node knows no leader.</summary>
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>More than a group keeps, so that the group still makes the cut, at the end of a character.</summary>
+    private const int SentReasonLength = 1000;
+
     private readonly List<long> _skipped = [];
     private readonly long _began = time.GetTimestamp();
     private readonly Dictionary<long, double> _extendedUntilMs = [];
@@ -26,6 +29,9 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
 
     /// <summary>The offsets that <see cref="Offer"/> has left out. The member gives them back to the group.</summary>
     public IReadOnlyList<long> Skipped => _skipped;
+
+    /// <summary>A reason may quote a large event. Sent whole, it could exceed a request, and the attempt would not count.</summary>
+    public static string Shorten(string reason) => reason is { Length: > SentReasonLength } ? reason[..SentReasonLength] : reason;
 
     /// <summary>Leaves out events behind one of their key that is not acknowledged, and all once half of their time is over.</summary>
     /// <param name="events">The answer's events, in order.</param>

@@ -31,11 +31,11 @@ public sealed class ReceivedEvent : Event
 
     /// <summary>The attempt has failed. The event comes again after the delay or the group's back-off, or becomes a dead letter.</summary>
     public Task RefuseAsync(string reason, TimeSpan? delay = null, CancellationToken cancellationToken = default) =>
-        SettleAsync("refuse", reason, delay, cancellationToken);
+        SettleAsync("refuse", BatchRules.Shorten(reason), delay, cancellationToken);
 
     /// <summary>No attempt can succeed: the event becomes a dead letter at once.</summary>
     public Task DeadLetterAsync(string reason, CancellationToken cancellationToken = default) =>
-        SettleAsync("dead-letter", reason, null, cancellationToken);
+        SettleAsync("dead-letter", BatchRules.Shorten(reason), null, cancellationToken);
 
     /// <summary>Keeps the event for so long from now, and those behind it at least as long; null: the group's time.</summary>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>

@@ -79,7 +79,7 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
         {
             var settle = new SettleEvents(request.Topic, request.Group, request.Member, received.Generation, outcome, offsets)
             {
-                Reason = reason,
+                Reason = BatchRules.Shorten(reason),
                 DelayMs = (long?)delay?.TotalMilliseconds,
             };
             try

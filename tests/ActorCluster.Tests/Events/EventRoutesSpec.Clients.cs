@@ -19,6 +19,23 @@ public sealed partial class EventRoutesSpec
     }
 
     [Fact]
+    public async Task A_reason_that_is_larger_than_a_request_is_cut_by_both_receivers()
+    {
+        var reason = new string('x', 999) + "🍵" + new string('x', 3_000_000);
+        await node.CallAsync(201, "POST wordy/events", "1");
+        await using var embedded = node.Node.Topics.ReceiveAsync("wordy", "a").GetAsyncEnumerator();
+        await using var remote = node.Client.Topics.ReceiveAsync("wordy", "b").GetAsyncEnumerator();
+        Assert.True(await embedded.MoveNextAsync() && await remote.MoveNextAsync());
+
+        await embedded.Current.DeadLetterAsync(reason);
+        await remote.Current.DeadLetterAsync(reason);
+
+        var letters = (await PageAsync("wordy.a.dead/events")).Concat(await PageAsync("wordy.b.dead/events"));
+        var reasons = letters.Select(letter => letter.GetProperty("headers").GetProperty("dead-letter-reason").GetString());
+        Assert.Equal([reason[..500], reason[..500]], reasons);
+    }
+
+    [Fact]
     public async Task A_reason_that_is_cut_inside_an_emoji_reaches_the_dead_letter()
     {
         await node.CallAsync(201, "POST halved/events", "1");
