@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 
 namespace ActorCluster.Sagas;
 
@@ -26,21 +27,17 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
 
     public TState Merge(TState state, string output)
     {
-        var fields = Write(state);
-        foreach (var (name, value) in output.Length == 0 ? [] : Parse(output) ?? throw new JsonException("an object is needed"))
-        {
-            // A property that is left out for having its default value cannot always be null.
-            if (value is null && IsValueType(name))
-            {
-                fields.Remove(name);
-            }
-            else
-            {
-                fields[name] = value?.DeepClone();
-            }
-        }
+        var changes = output.Length == 0 ? [] : Parse(output) ?? throw new JsonException("an object is needed");
+        var fields = Overlay(Write(state), changes);
+        var merged = StateOf(fields);
 
-        return StateOf(fields);
+        // A null that the options leave out of the JSON has got the value of its initializer again.
+        var cleared = new JsonObject(
+            from property in Properties()
+            where !fields.ContainsKey(property.Name) && property is { Get: { } get, IsExtensionData: false }
+                && get(state) is null && get(merged) is not null
+            select KeyValuePair.Create(property.Name, (JsonNode?)null));
+        return cleared.Count == 0 ? merged : StateOf(Overlay(Overlay(Write(state), cleared), changes));
     }
 
     /// <summary>Names a change that the next step will not find; null if there is none.</summary>
@@ -48,7 +45,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     {
         try
         {
-            var again = Write(StateOf(after));
+            var again = Write(StateOf(Overlay(after.DeepClone().AsObject(), changes)));
             return changes.FirstOrDefault(change => !JsonNode.DeepEquals(change.Value, again[change.Key])).Key is { } name
                 ? $"the change of '{name}' is lost: {typeof(TState).Name} does not read it back from JSON"
                 : null;
@@ -71,8 +68,27 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     private T Writing<T>(Func<JsonSerializerOptions, T> write) =>
         options is null ? ApplicationJson.Convert(write, ApplicationJson.Writing, JsonSerializerOptions.Web) : write(options);
 
+    private JsonObject Overlay(JsonObject fields, JsonObject changes)
+    {
+        foreach (var (name, value) in changes)
+        {
+            // A property that is left out for having its default value cannot always be null.
+            if (value is null && IsValueType(name))
+            {
+                fields.Remove(name);
+            }
+            else
+            {
+                fields[name] = value?.DeepClone();
+            }
+        }
+
+        return fields;
+    }
+
+    private IList<JsonPropertyInfo> Properties() => Writing(json => json.GetTypeInfo(typeof(TState))).Properties;
+
     private bool IsValueType(string property) =>
-        Writing(json => json.GetTypeInfo(typeof(TState))).Properties.FirstOrDefault(each => each.Name == property)?.PropertyType
-            is { IsValueType: true } type
+        Properties().FirstOrDefault(each => each.Name == property)?.PropertyType is { IsValueType: true } type
         && Nullable.GetUnderlyingType(type) is null;
 }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.ObjectModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.Sagas;
 using Xunit;
 
@@ -15,6 +17,18 @@ public sealed class StateJsonTests
         const string Approved = """{"isApproved": true}""";
         Assert.False(_json.Read<Order>(Approved).IsApproved);
         Assert.True(_json.Merge(new Order(), Approved).IsApproved);
+    }
+
+    [Theory]
+    [InlineData(JsonIgnoreCondition.WhenWritingNull)]
+    [InlineData(JsonIgnoreCondition.WhenWritingDefault)]
+    public void A_property_that_a_step_has_cleared_stays_null_for_all_later_steps(JsonIgnoreCondition condition)
+    {
+        var json = new StateJson<Cart>("cart", new(JsonSerializerOptions.Web) { DefaultIgnoreCondition = condition });
+        string[] outputs = ["""{"coupon": null}""", "{}", """{"items": 2}"""];
+        Assert.Equal(new Cart(null, 2), outputs.Aggregate(new Cart(), json.Merge));
+        Assert.Equal(new Cart("gift"), json.Merge(new Cart(null), """{"Coupon": "gift"}"""));
+        Assert.Null(json.LossOf(new() { ["coupon"] = null }, json.Write(new Cart(null))));
     }
 
     [Fact]
@@ -38,6 +52,8 @@ public sealed class StateJsonTests
     [Fact]
     public void Members_that_earlier_releases_ignored_stop_no_saga() =>
         Assert.Equal(3, new StateJson<Auction>("auction", null).Merge(new Auction(), """{"bids": 3}""").Bids);
+
+    private sealed record Cart(string? Coupon = "welcome", int Items = 0);
 
     private sealed class Order
     {
