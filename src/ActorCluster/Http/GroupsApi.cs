@@ -33,7 +33,7 @@ internal sealed class GroupsApi(ClusterNode node)
     {
         var configure = new ConfigureGroup(context.Topic(), context.Group(), await OptionsAsync(context), context.From());
         EventRequests.Addressable(configure.Options.DeadLetterTopic ?? "");
-        var warnings = await RemovesWebhookAsync(configure, context.RequestAborted)
+        var warnings = configure.Options.Webhook is null && await HasWebhookAsync(configure, context.RequestAborted)
             ? new[] { "the group's web hook is removed, because the new options have none" }
             : null;
         var reply = new ConfiguredReply((await ChangeAsync(context, configure)).IsNew, warnings);
@@ -154,10 +154,12 @@ internal sealed class GroupsApi(ClusterNode node)
             ? JsonElement.Parse(JsonText.EscapeHalves(json.ToArray()).Span)
             : body;
 
-    private async Task<bool> RemovesWebhookAsync(ConfigureGroup configure, CancellationToken cancellationToken) =>
-        configure.Options.Webhook is null
-        && (await node.ReadAsync(new WebhookQuery(configure.Topic, configure.Group), Consistency.Linearizable, cancellationToken)).Result
-            is WebhookResult { Group: not null };
+    private async Task<bool> HasWebhookAsync(ConfigureGroup configure, CancellationToken cancellationToken)
+    {
+        await node.CatchUpAsync(cancellationToken);
+        var answer = await node.ReadAsync(new WebhookQuery(configure.Topic, configure.Group), Consistency.Local, cancellationToken);
+        return answer.Result is WebhookResult { Group: not null };
+    }
 
     private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) => GroupReply.Of(
         group.Options.Webhook is { } hook && node.Gate.HidesDetails(context)
