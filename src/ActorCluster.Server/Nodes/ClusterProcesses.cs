@@ -212,7 +212,7 @@ public sealed class ClusterProcesses : IAsyncDisposable
     /// <summary>What mends a node that is not started again.</summary>
     private string? NextStep(string name, int exitCode) => exitCode switch
     {
-        ExitCodes.WrongData => "to get its data from the other members, while they run: "
+        ExitCodes.WrongData when layout.Nodes.Count > 1 => "to get its data from the other members, while they run: "
             + $"actorcluster member repair {name} --config {ShellWord.Of(layout.SettingsFile)} --data {ShellWord.Of(layout.DataDirectory)}",
         ExitCodes.Removed => $"it is no member any more; the next start does without it, and {Path.Combine(layout.DataDirectory, name)} can be deleted",
         ExitCodes.Refused => "it was refused for the reason above; start again once that is mended",

@@ -12,7 +12,7 @@ public static class Failures
     internal static Answer NoLeader(TimeSpan waited) => Of(
         Failure.Types.Code.Unavailable,
         $"no leader was known for {waited.TotalSeconds:0.###} s: nothing was applied; repeat it once a majority of the members runs, "
-            + "or at another node if this one is cut off");
+            + "or at another node if this one is cut off or its disk fails (see 'actorcluster status')");
 
     internal static Answer NoMajority(TimeSpan waited) => Of(
         Failure.Types.Code.Unavailable,

@@ -23,6 +23,19 @@ public sealed class ClusterProcessesSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_sole_member_with_damaged_data_is_not_sent_to_other_members()
+    {
+        var layout = ClusterLayout.OnFreePorts(1, Data, null);
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(Data, "n1")).FullName, "journal.db"), new string('x', 8192));
+
+        await using var cluster = ClusterProcesses.Start(layout, restart: true, fresh: false, (_, line) => _lines.Enqueue(line));
+        await cluster.WhenAllEnded.WaitAsync(TimeSpan.FromSeconds(60));
+
+        Assert.EndsWith("ended with exit code 4", _lines.Last());
+        Assert.Contains(_lines, line => line.Contains("restore a backup", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_fresh_start_deletes_the_data_of_all_nodes_and_nothing_else()
     {
         foreach (var folder in (string[])["n1", "n2", "n3", "n3-put-aside-20260101T000000Z", "notes"])
