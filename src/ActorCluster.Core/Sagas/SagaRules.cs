@@ -44,8 +44,7 @@ public static class SagaRules
         if (start.Definition.Length == 0)
             return new(RejectionReason.Invalid, $"saga '{start.Id}': name its definition");
         if (start.Steps.Count == 0 || start.Steps.Any(step => step.Length == 0) || start.Steps.Distinct().Count() < start.Steps.Count)
-            return new(RejectionReason.Invalid, $"saga '{start.Id}': it needs steps, each with a name of its own. "
-                + "Sagas.ExecuteAsync of the node fills them in from the definition, with its version, pivot and limits");
+            return new(RejectionReason.Invalid, $"saga '{start.Id}': it needs steps, each with a name of its own");
         if (start.Plan is { } plan && !FlowRules.IsValid(plan, start.Steps.Count))
             return new(RejectionReason.Invalid, $"saga '{start.Id}': its plan does not fit its steps");
         if (existing is not null && start.Plan?.Parent is not null)

@@ -38,6 +38,28 @@ public static class CommandBytes
     public static ReadOnlyMemory<byte> Of(DateTimeOffset at, params Wire.Operation[] operations) =>
         new Wire.Command { AtUnixMs = at.ToUnixTimeMilliseconds(), Operations = { operations } }.ToByteArray();
 
+    /// <summary>Whether a command has an operation with this field number. It decodes no operation.</summary>
+    /// <exception cref="FormatException">The bytes are truncated or not protobuf.</exception>
+    internal static bool Has(ReadOnlyMemory<byte> command, int kind)
+    {
+        for (var fields = new WireReader(command); fields.Next();)
+        {
+            if (fields.Field != Wire.Command.OperationsFieldNumber)
+            {
+                fields.Skip();
+                continue;
+            }
+
+            var kinds = new WireReader(fields.Bytes());
+            if (kinds.Next() && kinds.Field == kind)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Appends the request's name to a command.</summary>
     internal static ReadOnlyMemory<byte> Named(ReadOnlyMemory<byte> command, RequestName request)
     {

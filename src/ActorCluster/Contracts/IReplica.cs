@@ -18,7 +18,7 @@ public interface IReplica
     /// </summary>
     /// <param name="command">
     /// A serialized <see cref="Command"/>. The bytes become the entry's payload as they are, so they must not change afterwards.
-    /// To start a saga in a command, use the node's <c>Sagas.ExecuteAsync</c>, which adds the plan of its definition.
+    /// Only the start of a saga is completed first, with the steps, version, pivot and limits of its definition.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait; the command may still be applied.</param>
     Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken);

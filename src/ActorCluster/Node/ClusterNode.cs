@@ -147,6 +147,9 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>Why sagas that start themselves several times must stop doing so; null if they may continue.</summary>
     internal string? SagasProblem => _capacity.SagasProblem;
 
+    /// <summary>This node for the sagas' own commands, whose starts are complete.</summary>
+    internal IReplica ForSagas => new VerbatimReplica(this);
+
     /// <summary>The addresses of the other members.</summary>
     internal PeerDirectory Peers { get; }
 
@@ -232,7 +235,7 @@ public sealed partial class ClusterNode : IReplica
 
     /// <inheritdoc />
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-        _capacity.ExecuteAsync(command, cancellationToken);
+        Sagas.StartsInCommands.TryExecute(command, cancellationToken) ?? _capacity.ExecuteAsync(command, cancellationToken);
 
     /// <inheritdoc />
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
@@ -274,5 +277,16 @@ public sealed partial class ClusterNode : IReplica
                 .. status.Warnings, .. checkupWarnings, .. _capacity.Warnings(), .. featureWarnings, .. Breakers.Warnings(withCauses),
             ],
         };
+    }
+
+    private sealed class VerbatimReplica(ClusterNode node) : IReplica
+    {
+        public NodeId Name => node.Name;
+
+        public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
+            node._capacity.ExecuteAsync(command, cancellationToken);
+
+        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+            node.ReadAsync(query, level, cancellationToken);
     }
 }

@@ -84,7 +84,7 @@ internal sealed class NodeFeatures
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };
-        _sagas = new SagaClient(replica, _registry, _sagaSignals, time)
+        _sagas = new SagaClient(replica.ForSagas, _registry, _sagaSignals, time)
         {
             Calls = calls,
             Memory = new MemoryBudget(_settings.Memory.TransferBytes, time),
@@ -100,7 +100,7 @@ internal sealed class NodeFeatures
         Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(_topicSignals), EventsActor.Name));
         Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(_topics, _http, Breakers), TopicDutiesActor.Name));
         var sagasActor = system.ActorOf(
-            SagasActor.Props(replica, _registry, _settings.Sagas, _sagaSignals, _sagas, Breakers), SagasActor.Name);
+            SagasActor.Props(replica.ForSagas, _registry, _settings.Sagas, _sagaSignals, _sagas, Breakers), SagasActor.Name);
         Subscribe<LeadershipChanged>(sagasActor);
         Subscribe<SagaTouched>(sagasActor);
         if (_settings.Keys.KeepRevisions > 0)

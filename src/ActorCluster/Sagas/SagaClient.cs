@@ -21,6 +21,7 @@ public sealed class SagaClient : ISagas
         this.time = time;
         Registry = registry;
         starter = new SagaStarter(replica, registry, time);
+        StartsInCommands = new StartsInCommands(registry, starter);
         interventions = new SagaInterventions(replica, registry, time);
     }
 
@@ -37,6 +38,8 @@ public sealed class SagaClient : ISagas
 
     /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     internal Func<string?> CapacityProblem { get; init; } = () => null;
+
+    internal StartsInCommands StartsInCommands { get; }
 
     internal StrandedSagas Stranded { get; } = new();
 

@@ -26,6 +26,9 @@ public sealed partial record SagaDefinition
     /// <summary>The placeholders by which conditions in JSON read outputs.</summary>
     internal IReadOnlyList<string> OutputsInConditions { get; init; } = [];
 
+    /// <summary>Whether it is more than the first version of a row of calls.</summary>
+    internal bool NeedsPlan => Version != 1 || Limit != 0 || KeyLimit is not null || Steps.Any(step => step.NeedsPlan);
+
     private int Limit { get; init; }
 
     private (int Limit, Func<SagaStepContext, string> Key)? KeyLimit { get; init; }
@@ -155,7 +158,7 @@ public sealed partial record SagaDefinition
     /// <exception cref="SagaStepFailedException">A key cannot be taken from the input.</exception>
     internal SagaPlan? PlanFor(SagaStepContext start, SagaPlan? origin)
     {
-        if (origin is null && Version == 1 && Limit == 0 && KeyLimit is null && !Steps.Any(step => step.NeedsPlan))
+        if (origin is null && !NeedsPlan)
         {
             return null;
         }

@@ -30,6 +30,9 @@ public sealed class SagaRegistry
     /// <summary>The highest version of each definition, ordered by name.</summary>
     public IReadOnlyList<SagaDefinition> All => [.. newest.Values.OrderBy(definition => definition.Name, StringComparer.Ordinal)];
 
+    /// <summary>Every version of every definition.</summary>
+    internal IEnumerable<SagaDefinition> Versions => definitions.Select(each => each.Value);
+
     /// <exception cref="ArgumentException">There is one of this name and version already, or it has no steps.</exception>
     public void Register(SagaDefinition definition)
     {

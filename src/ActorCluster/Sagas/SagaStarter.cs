@@ -38,7 +38,9 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
     }
 
     /// <summary>Executes operations, of which some start sagas, as one command.</summary>
-    public async Task<Answer> ExecuteAsync(IReadOnlyList<Operation> operations, CancellationToken cancellationToken)
+    /// <param name="only">The starts to check and complete; null for all.</param>
+    public async Task<Answer> ExecuteAsync(
+        IReadOnlyList<Operation> operations, CancellationToken cancellationToken, IReadOnlySet<Wire.StartSaga>? only = null)
     {
         var all = operations.ToArray();
         for (var i = 0; i < all.Length; i++)
@@ -49,7 +51,7 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
                 (all[i].Publish.Traceparent, all[i].Publish.Tracestate) = (trace.Parent, trace.State);
             }
 
-            if (all[i].StartSaga is not { } wire)
+            if (all[i].StartSaga is not { } wire || only?.Contains(wire) == false)
                 continue;
             var (start, refusal) = Complete(wire);
             if (refusal is not null)

@@ -22,7 +22,9 @@ internal sealed class TxnLimit(int maxOperations, Func<ReadOnlyMemory<byte>, Can
         Failure? refusal;
         try
         {
-            refusal = maxOperations != KvRules.MaxTxnOperations && HasTxn(command) ? Admit(ref command) : null;
+            refusal = maxOperations != KvRules.MaxTxnOperations && CommandBytes.Has(command, Operation.TxnFieldNumber)
+                ? Admit(ref command)
+                : null;
         }
         catch (Exception cause) when (cause is FormatException or InvalidProtocolBufferException)
         {
@@ -30,26 +32,6 @@ internal sealed class TxnLimit(int maxOperations, Func<ReadOnlyMemory<byte>, Can
         }
 
         return refusal is null ? execute(command, cancellation) : Task.FromResult(new Answer { Failure = refusal });
-    }
-
-    private static bool HasTxn(ReadOnlyMemory<byte> command)
-    {
-        for (var fields = new WireReader(command); fields.Next();)
-        {
-            if (fields.Field != Command.OperationsFieldNumber)
-            {
-                fields.Skip();
-                continue;
-            }
-
-            var kinds = new WireReader(fields.Bytes());
-            if (kinds.Next() && kinds.Field == Operation.TxnFieldNumber)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private Failure? Admit(ref ReadOnlyMemory<byte> command)

@@ -1,0 +1,73 @@
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using Google.Protobuf;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>
+/// Completes the starts of sagas in commands that an application has encoded itself. As written, such a saga would run without the version,
+/// the pivot and the limits of its definition.
+/// </summary>
+internal sealed class StartsInCommands(SagaRegistry registry, SagaStarter starter)
+{
+    /// <summary>Executes a command that has a start to complete; null for any other command.</summary>
+    public Task<Answer>? TryExecute(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return CommandBytes.Has(command, Operation.StartSagaFieldNumber)
+                ? TryExecute(Command.Parser.ParseFrom(command.Span), cancellationToken)
+                : null;
+        }
+        catch (Exception cause) when (cause is FormatException or InvalidProtocolBufferException)
+        {
+            return null; // It is refused like any other bytes that are no command.
+        }
+    }
+
+    private Task<Answer>? TryExecute(Command command, CancellationToken cancellationToken)
+    {
+        HashSet<Wire.StartSaga> incomplete = new(ReferenceEqualityComparer.Instance);
+        foreach (var start in command.Operations.Select(each => each.StartSaga).OfType<Wire.StartSaga>())
+        {
+            if (start.Steps.Count == 0)
+            {
+                incomplete.Add(start);
+            }
+            else if (!HasOwnPlan(start) && DefinitionOf(start) is { } definition && (definition.NeedsPlan || definition.State is not null))
+            {
+                (start.Plan ??= new()).Version = definition.Version;
+                incomplete.Add(start);
+            }
+        }
+
+        return incomplete.Count == 0 ? null : ExecuteAsync(command, incomplete, cancellationToken);
+    }
+
+    private static bool HasOwnPlan(Wire.StartSaga start) =>
+        start.Plan is { } plan && !plan.Equals(new Wire.SagaPlan { Version = plan.Version, StartAtUnixMs = plan.StartAtUnixMs });
+
+    /// <summary>The highest version that has the steps of a start. If this node has none, the leader may still have one.</summary>
+    private SagaDefinition? DefinitionOf(Wire.StartSaga start)
+    {
+        var candidates = start.DefinitionJson.IsEmpty ? registry.Versions
+            : registry.ForNew(start.Id, start.DefinitionJson.Memory).Definition is { } carried ? [carried]
+            : [];
+        return candidates
+            .Where(each => each.Name == start.Definition && each.Steps.Select(step => step.Name).SequenceEqual(start.Steps))
+            .Where(each => start.Plan is not { Version: > 0 } || start.Plan.Version == each.Version)
+            .MaxBy(each => each.Version);
+    }
+
+    private async Task<Answer> ExecuteAsync(Command command, HashSet<Wire.StartSaga> incomplete, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await starter.ExecuteAsync(command.Operations, cancellationToken, incomplete);
+        }
+        catch (ReadUnavailableException cause)
+        {
+            return Failures.Of(Failure.Types.Code.Unavailable, cause.Message);
+        }
+    }
+}
