@@ -10,6 +10,16 @@ namespace ActorCluster.Sagas;
 internal sealed class StateJson<TState>(string definition, JsonSerializerOptions? options)
     where TState : class
 {
+    // Made at their first use: the application may still add converters after it has named the definition.
+    private JsonSerializerOptions ForWriting => field ??= StateContracts.Faithful(options ?? ApplicationJson.Writing);
+
+    private JsonSerializerOptions ForState => field ??= options is null ? StateContracts.Faithful(ApplicationJson.Reading) : ForWriting;
+
+    private JsonSerializerOptions ForInput =>
+        field ??= options is null ? StateContracts.Faithful(ApplicationJson.ReadingInput) : ForWriting;
+
+    private JsonSerializerOptions ForChecking => field ??= StateContracts.RefusingSubclasses(ForWriting);
+
     /// <summary>The properties that differ, with their later values.</summary>
     public static JsonObject Changes(JsonObject before, JsonObject after) => new(
         from name in after.Concat(before).Select(property => property.Key).Distinct()
@@ -22,7 +32,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     public string TextOf(object value) => JsonText.Of(JsonNode.Parse(Writing(json => JsonSerializer.Serialize(value, json))));
 
     public T Read<T>(string text, bool isNew = false) =>
-        Reading(ApplicationJson.ReadingInput, json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json), isNew)
+        Convert(ForInput, json => JsonSerializer.Deserialize<T>(text.Length == 0 ? "null" : text, json), isNew)
         ?? throw new JsonException($"a {typeof(T).Name} is needed");
 
     public TState Merge(TState state, string output)
@@ -57,16 +67,29 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
         }
     }
 
+    /// <summary>Names an object that the next step will find as one of its base classes; null if there is none.</summary>
+    public string? SubclassIn(TState state)
+    {
+        try
+        {
+            Convert(ForChecking, json => JsonSerializer.SerializeToUtf8Bytes(state, json));
+            return null;
+        }
+        catch (StateContracts.SubclassException found)
+        {
+            return found.Message;
+        }
+    }
+
     /// <summary>The serializer's own nodes ignore case, which the keys of a dictionary do not.</summary>
     private static JsonObject? Parse(string json) => JsonNode.Parse(json, null, new() { MaxDepth = JsonText.MaxDepth }) as JsonObject;
 
-    private TState StateOf(JsonObject fields) => Reading(ApplicationJson.Reading, json => fields.Deserialize<TState>(json))!;
+    private TState StateOf(JsonObject fields) => Convert(ForState, json => fields.Deserialize<TState>(json))!;
 
-    private T Reading<T>(JsonSerializerOptions standard, Func<JsonSerializerOptions, T> read, bool isNew = false) =>
-        options is null ? ApplicationJson.Convert(read, standard, JsonSerializerOptions.Web, isNew) : read(options);
+    private T Convert<T>(JsonSerializerOptions json, Func<JsonSerializerOptions, T> convert, bool isNew = false) =>
+        options is null ? ApplicationJson.Convert(convert, json, JsonSerializerOptions.Web, isNew) : convert(json);
 
-    private T Writing<T>(Func<JsonSerializerOptions, T> write) =>
-        options is null ? ApplicationJson.Convert(write, ApplicationJson.Writing, JsonSerializerOptions.Web) : write(options);
+    private T Writing<T>(Func<JsonSerializerOptions, T> write) => Convert(ForWriting, write);
 
     private JsonObject Overlay(JsonObject fields, JsonObject changes)
     {

@@ -59,9 +59,10 @@ public sealed class SagaDefinition<TState>
 
             // A default such as Guid.NewGuid() differs in a second reading. So it counts as a change, and is stored.
             var before = _json.Write(IsFirstSingleAction(context) ? State(context) : state);
-            var after = _json.Write(await action(state, context, cancellationToken));
+            var next = await action(state, context, cancellationToken);
+            var after = _json.Write(next);
             var changes = StateJson<TState>.Changes(before, after);
-            if (changes.Count > 0 && _json.LossOf(changes, after) is { } loss)
+            if (changes.Count > 0 && (_json.LossOf(changes, after) ?? _json.SubclassIn(next)) is { } loss)
             {
                 context.Report?.Add(SagaText.Short(loss, SagaAttempt.MaxErrorText));
             }

@@ -21,6 +21,13 @@ public sealed class CodeStepTests(SagaHost host)
     }
 
     [Fact]
+    public async Task The_history_names_a_subclass_that_is_kept_as_its_base()
+    {
+        var saga = await RunAsync(Changing(cart => cart.Means = new Card("Ada", "4111")).Build());
+        Assert.Contains("a Card is kept only as a Means", Assert.Single(saga.History).Error);
+    }
+
+    [Fact]
     public async Task A_step_that_is_canceled_while_a_breaker_refuses_its_second_call_is_undone_itself()
     {
         var paid = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -196,6 +203,10 @@ public sealed class CodeStepTests(SagaHost host)
         public Guid Id { get; init; } = Guid.NewGuid();
     }
 
+    private record Means(string Owner);
+
+    private sealed record Card(string Owner, string Number) : Means(Owner);
+
     private sealed class Cart
     {
         public int Points;
@@ -205,6 +216,8 @@ public sealed class CodeStepTests(SagaHost host)
         public string? Receipt { get; private set; }
 
         public (int Row, int Place) Shelf { get; set; }
+
+        public Means? Means { get; set; }
 
         public DayOfWeek Day { get; set; }
 

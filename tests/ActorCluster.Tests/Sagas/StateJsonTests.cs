@@ -19,6 +19,29 @@ public sealed class StateJsonTests
         Assert.True(_json.Merge(new Order(), Approved).IsApproved);
     }
 
+    [Fact]
+    public void A_false_that_the_options_would_leave_out_stays_false()
+    {
+        var options = new JsonSerializerOptions { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
+        var json = new StateJson<Parcel>("parcel", options);
+        var changes = StateJson<Parcel>.Changes(json.Write(new()), json.Write(new() { IsInsured = false }));
+        Assert.False(json.Merge(json.Merge(new(), $"{changes}"), "{}").IsInsured);
+    }
+
+    [Fact]
+    public void A_stack_keeps_its_order() =>
+        Assert.Equal([3, 2, 1], new StateJson<Parcel>("parcel", null).Merge(new() { Stops = new([1, 2, 3]) }, "{}").Stops);
+
+    [Fact]
+    public void Collections_with_setters_keep_their_comparers_unless_that_would_cost_an_item()
+    {
+        var json = new StateJson<Parcel>("parcel", null);
+        var parcel = json.Merge(new(), """{"fees": {"EUR": 2}, "tags": ["GIFT"]}""");
+        Assert.Equal((true, true), (parcel.Fees.ContainsKey("eur"), parcel.Tags.Contains("gift")));
+        parcel = json.Merge(new(), """{"fees": {"EUR": 2, "eur": 3}, "tags": ["GIFT", "gift"]}""");
+        Assert.Equal((2, 2), (parcel.Fees.Count, parcel.Tags.Count));
+    }
+
     [Theory]
     [InlineData(JsonIgnoreCondition.WhenWritingNull)]
     [InlineData(JsonIgnoreCondition.WhenWritingDefault)]
@@ -54,6 +77,17 @@ public sealed class StateJsonTests
         Assert.Equal(3, new StateJson<Auction>("auction", null).Merge(new Auction(), """{"bids": 3}""").Bids);
 
     private sealed record Cart(string? Coupon = "welcome", int Items = 0);
+
+    private sealed class Parcel
+    {
+        public bool IsInsured { get; set; } = true;
+
+        public Stack<int> Stops { get; set; } = [];
+
+        public Dictionary<string, int> Fees { get; set; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public HashSet<string> Tags { get; init; } = new(StringComparer.OrdinalIgnoreCase);
+    }
 
     private sealed class Order
     {
