@@ -79,6 +79,7 @@ internal sealed class NodeFeatures
         var time = new SchedulerTime(system.Scheduler);
         _topics = new Topics(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
+        var warnings = new SagaWarnings(time);
         var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
         {
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
@@ -87,6 +88,7 @@ internal sealed class NodeFeatures
         _sagas = new SagaClient(replica.ForSagas, _registry, _sagaSignals, time)
         {
             Calls = calls,
+            Warnings = warnings,
             Memory = new MemoryBudget(_settings.Memory.TransferBytes, time),
             Connections = new MemoryBudget(OpenFiles.ForCalls, time),
             CapacityProblem = () => replica.SagasProblem,
@@ -140,6 +142,7 @@ internal sealed class NodeFeatures
     /// <summary>Returns warnings for the node's regular checkup.</summary>
     public IEnumerable<string> Check() => (_blocked?.Check() ?? [])
         .Concat(_topics?.Calls.WebhookTroubles.Warnings() ?? [])
+        .Concat(_sagas?.Warnings?.Current() ?? [])
         .Concat(_sagas?.Connections is { IsAwaited: true }
             ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
             : []);

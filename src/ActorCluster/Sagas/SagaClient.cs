@@ -41,6 +41,8 @@ public sealed class SagaClient : ISagas
 
     internal StartsInCommands StartsInCommands { get; }
 
+    internal SagaWarnings? Warnings { get; init; }
+
     internal StrandedSagas Stranded { get; } = new();
 
     /// <summary>

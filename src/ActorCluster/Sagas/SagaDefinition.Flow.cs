@@ -23,6 +23,9 @@ public sealed partial record SagaDefinition
     /// <summary>Makes the typed state of the input and the outputs; null if it has none.</summary>
     internal Func<SagaStepContext, object>? State { get; init; }
 
+    /// <summary>Reads the typed state, and names a stored property that its type lacks; null if it has no typed state.</summary>
+    internal Func<SagaStepContext, string?>? LostProperty { get; init; }
+
     /// <summary>The placeholders by which conditions in JSON read outputs.</summary>
     internal IReadOnlyList<string> OutputsInConditions { get; init; } = [];
 

@@ -17,6 +17,8 @@ internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, 
 
     public StrandedSagas? Stranded { get; init; }
 
+    public SagaWarnings? Warnings { get; init; }
+
     /// <summary>For the calls of all sagas; null: no limit.</summary>
     public MemoryBudget? Memory { get; init; }
 
@@ -105,6 +107,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     {
         (Saga, _children) = (found.Saga, found.Children);
         var (definition, problem) = Saga.IsEnded ? (_definition, null) : leader.Registry.For(Saga);
+        problem ??= _definition is null && definition is not null ? CheckState(definition) : null;
         _definition = definition!;
         if (problem is not null)
         {
@@ -243,6 +246,17 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 
     private static bool CanBeStopped(SagaState child) =>
         child.Status == SagaStatus.Running && !FlowRules.IsAtPivot(child) && !FlowRules.IsPastPivot(child);
+
+    private string? CheckState(SagaDefinition definition)
+    {
+        var (problem, warning) = StoredState.Of(Saga, definition);
+        if (warning is not null)
+        {
+            leader.Warnings?.Show(PlainText.OneLine(warning), StoredState.WarnFor);
+        }
+
+        return problem;
+    }
 
     private long EarlierCallOverAt(OpenStep step) =>
         _unanswered.Contains(step.Step) && _definition.Steps[step.Step] is { IsCall: true } call

@@ -24,6 +24,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
             {
                 Calls = client.Calls,
                 Stranded = client.Stranded,
+                Warnings = client.Warnings,
                 Memory = client.Memory,
                 Connections = client.Connections,
                 CapacityProblem = client.CapacityProblem,

@@ -63,7 +63,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
         catch (Exception cause)
         {
             // Constructors and converters throw all kinds. The action is done, and must not be repeated for that.
-            return $"the state cannot be read back from JSON: {cause.Message}";
+            return $"{StoredState.Unreadable}: {cause.Message}";
         }
     }
 
@@ -78,6 +78,40 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
         catch (StateContracts.SubclassException found)
         {
             return found.Message;
+        }
+    }
+
+    /// <summary>The path of a property that a step's output has set, and that the type does not have; null if there is none.</summary>
+    public string? UnknownIn(string output) => output.Length == 0 ? null : UnknownIn(Parse(output), typeof(TState));
+
+    private string? UnknownIn(JsonNode? stored, Type type)
+    {
+        if (stored is null or JsonValue)
+        {
+            return null;
+        }
+
+        var contract = Writing(json => json.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type));
+        var paths = (stored, contract) switch
+        {
+            (JsonArray items, { ElementType: { } element }) => items.Select(item => UnknownIn(item, element)),
+            (JsonObject items, { ElementType: { } element }) => items.Select(item => UnknownIn(item.Value, element)),
+            (JsonObject fields, { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null })
+                when !contract.Properties.Any(property => property.IsExtensionData) =>
+                fields.Where(each => each.Value is not null && !each.Key.StartsWith('$')).Select(each => PathOf(each.Key, each.Value)),
+            _ => [],
+        };
+        return paths.FirstOrDefault(path => path is not null);
+
+        string? PathOf(string name, JsonNode? value)
+        {
+            var comparison = contract.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+            return contract.Properties.FirstOrDefault(each => each.Name.Equals(name, comparison)) switch
+            {
+                null => name,
+                { CustomConverter: null } known when UnknownIn(value, known.PropertyType) is { } inner => $"{name}.{inner}",
+                _ => null,
+            };
         }
     }
 

@@ -33,6 +33,9 @@ public sealed class SagaDefinition<TState>
 
     /// <summary>How the output of each step changes the state.</summary>
     private IReadOnlyList<(string Step, Func<TState, string, TState> Apply)> _changes = [];
+
+    /// <summary>The steps whose outputs are properties of the state.</summary>
+    private IReadOnlyList<string> _actions = [];
     private Action<ISagaServices>? _ensure;
     private SagaDefinition _definition;
 
@@ -51,7 +54,9 @@ public sealed class SagaDefinition<TState>
     /// <summary>Adds a step.</summary>
     public SagaDefinition<TState> Step(string name, SagaAction<TState> action, SagaCompensation<TState>? compensation = null)
     {
-        return With(saga => saga.Step(name, DoAsync, compensation is null ? null : UndoAsync)).Changing(name, _json.Merge);
+        var longer = With(saga => saga.Step(name, DoAsync, compensation is null ? null : UndoAsync)).Changing(name, _json.Merge);
+        longer._actions = [.. _actions, name];
+        return longer;
 
         async Task<string> DoAsync(SagaStepContext context, CancellationToken cancellationToken)
         {
@@ -157,7 +162,7 @@ public sealed class SagaDefinition<TState>
     internal SagaDefinition Build(ISagaServices? services)
     {
         _ensure?.Invoke(services!);
-        return _definition with { Services = services, State = Fold };
+        return _definition with { Services = services, State = Fold, LostProperty = LostProperty };
     }
 
     // Only the finished definition knows the later steps, whose changes a compensation sees.
@@ -182,6 +187,15 @@ public sealed class SagaDefinition<TState>
 
     private TState Fold(SagaStepContext context) => _changes.Aggregate(_json.Read<TState>(context.Input), (state, change) =>
         context.Outputs.TryGetValue(change.Step, out var output) ? change.Apply(state, output) : state);
+
+    /// <summary>An output with a note is left out: a person has given it, or the history names its loss already.</summary>
+    private string? LostProperty(SagaStepContext context)
+    {
+        Fold(context);
+        return context.Saga!.History.Where(entry => entry is { Outcome: "succeeded", Compensating: false, Error: "" })
+            .Select(entry => context.Saga.Steps[entry.Step]).Intersect(_actions)
+            .Select(step => _json.UnknownIn(context.Outputs.GetValueOrDefault(step, ""))).FirstOrDefault(path => path is not null);
+    }
 
     private string? ProblemWith(string? input)
     {
