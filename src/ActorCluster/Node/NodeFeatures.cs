@@ -56,6 +56,9 @@ internal sealed class NodeFeatures
         _registry.AddFiles(settings.Sagas);
     }
 
+    /// <summary>The folder of <see cref="FatalCalls"/>; null in simulations.</summary>
+    public string? CallsFolder { get; init; }
+
     public Topics Topics => _topics ?? throw NotStarted();
 
     public SagaClient Sagas => _sagas ?? throw NotStarted();
@@ -80,8 +83,10 @@ internal sealed class NodeFeatures
         _topics = new Topics(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
         var warnings = new SagaWarnings(time);
-        var calls = new CodeCalls(Akka.Event.Logging.GetLogger(system, typeof(CodeCalls)))
+        var log = Akka.Event.Logging.GetLogger(system, typeof(CodeCalls));
+        var calls = new CodeCalls(log)
         {
+            Fatal = CallsFolder is null ? null : new FatalCalls(CallsFolder, warnings, time, log),
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };

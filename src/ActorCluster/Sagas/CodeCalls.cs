@@ -17,6 +17,9 @@ internal sealed class CodeCalls(ILoggingAdapter log)
     /// <summary>Null without a host.</summary>
     public ApplicationEnd? End { get; init; }
 
+    /// <summary>Null without a data folder.</summary>
+    public FatalCalls? Fatal { get; init; }
+
     /// <summary>The calls that have not returned, also those that their sagas no longer wait for.</summary>
     public ICollection<Task> Running => _running.Keys;
 
@@ -53,6 +56,7 @@ internal sealed class CodeCalls(ILoggingAdapter log)
             // Unlike Task.Run, this stays in the context of a seeded run.
             await Task.Yield();
             cancellation.ThrowIfCancellationRequested();
+            using var mark = Fatal?.Begin(step, cancellation);
             return await action(step, own.Token);
         }
 

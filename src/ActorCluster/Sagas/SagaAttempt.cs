@@ -214,6 +214,7 @@ internal sealed class SagaAttempt(
         Saga = saga,
         Report = report,
         IsRepeated = IsInDoubt,
+        IsTakenOver = isRepeated,
         Trace = report?.Span is { } span ? TraceContext.Parse(span.Id, span.TraceStateString) : saga.Trace,
     };
 

@@ -34,6 +34,9 @@ public sealed record SagaStepContext(
     /// <summary>The same call may have been made before.</summary>
     internal bool IsRepeated { get; init; }
 
+    /// <summary>An earlier leader may have begun this very attempt.</summary>
+    internal bool IsTakenOver { get; init; }
+
     /// <summary>What a call says of its trace: the attempt's span, or what the saga was started with where there is none; null for no trace.</summary>
     internal TraceContext? Trace { get; init; }
 

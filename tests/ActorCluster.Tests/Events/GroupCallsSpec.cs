@@ -10,7 +10,7 @@ namespace ActorCluster.Tests.Events;
 
 public sealed class GroupCallsSpec : TestKit
 {
-    private readonly Clock _clock = new();
+    private readonly SetClock _clock = new();
 
     [Fact]
     public async Task Extending_at_a_node_that_lags_uses_the_newest_options_of_the_group()
@@ -82,13 +82,6 @@ public sealed class GroupCallsSpec : TestKit
         var topics = new Topics(replica, new Signals(), Settings, _clock);
         await topics.PublishAsync("t", [new Core.Events.NewEvent("type", "key", "1"u8.ToArray())]);
         return (await topics.Calls.ReceiveAsync(new ReceiveEvents("t", "g", "m", 1), TimeSpan.Zero, default)).Generation;
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch.AddYears(50);
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 
     /// <summary>Its commands wait until the test commits them.</summary>

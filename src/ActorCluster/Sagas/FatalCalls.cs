@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using System.Text;
+using ActorCluster.Core;
+using Akka.Event;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>
+/// Holds back steps in C# during which this process keeps ending, by a stack overflow for example. Such a call leaves no trace in the log,
+/// so each leader would repeat it at once, and no node would live long enough for a person to step in. A repeated call has a file while it
+/// runs, with one byte for each time that it has begun. Safe for use by many threads at once.
+/// </summary>
+/// <remarks>
+/// The calls beside a fatal one cannot be told from it. So none of them fails: each gets a pause of another length, and the harmless ones
+/// end in between.
+/// </remarks>
+internal sealed class FatalCalls(string folder, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
+{
+    private const int EndsToPause = 2;
+    private const double FirstPauseSeconds = 30;
+    private const double LongestPauseSeconds = 600;
+
+    private static readonly TimeSpan ForgetAfter = TimeSpan.FromDays(1);
+
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<string, DateTimeOffset> _pausedUntil = [];
+
+    /// <summary>How often earlier processes have ended during each call; null before the folder is read.</summary>
+    private Dictionary<string, long>? _ends;
+    private bool _hasWarned;
+
+    /// <summary>Notes a call that was taken over, until the result is disposed of or the call is canceled.</summary>
+    /// <exception cref="BreakerOpenException">The call must wait, which uses no attempt.</exception>
+    public IDisposable? Begin(SagaStepContext step, CancellationToken cancellation)
+    {
+        if (!step.IsTakenOver)
+        {
+            return null;
+        }
+
+        var id = StableId.Of(Encoding.UTF8.GetBytes($"{step.IdempotencyKey}@{step.Saga?.StartedUnixMs}"));
+        var file = Path.Combine(folder, $"{id:x16}");
+        if (EndsDuring(file) is >= EndsToPause and var ends
+            && _pausedUntil.GetOrAdd(file, _ => Pause(step, ends)) is var until && until > time.GetUtcNow())
+        {
+            throw new BreakerOpenException($"step {step.IdempotencyKey}", until);
+        }
+
+        Use(() => File.AppendAllBytes(file, [0]));
+        return new Mark(() => Use(() => File.Delete(file)), cancellation);
+    }
+
+    private DateTimeOffset Pause(SagaStepContext step, long ends)
+    {
+        var longest = Math.Min(FirstPauseSeconds * Math.Pow(4, ends - EndsToPause), LongestPauseSeconds);
+        var pause = TimeSpan.FromSeconds(longest * (1 - (Random.Shared.NextDouble() / 2)));
+        log.Warning(
+            "Saga {0}: this process has ended {1} times while it repeated step '{2}', so the step waits {3} s. "
+                + "If it is the cause, deploy a mended one, or cancel the saga or skip the step",
+            step.SagaId, ends, step.Step, (int)pause.TotalSeconds);
+        warnings.Show(
+            $"this process keeps ending during step '{step.Step}' of saga definition '{step.Definition?.Name}', "
+                + "so the step is held back: the node's log names the sagas",
+            pause);
+        return time.GetUtcNow() + pause;
+    }
+
+    private long EndsDuring(string file)
+    {
+        lock (_gate)
+        {
+            if (_ends is null)
+            {
+                _ends = [];
+                Use(ReadFolder);
+            }
+
+            return _ends.GetValueOrDefault(file);
+        }
+    }
+
+    /// <summary>A file stays behind if another leader has finished its call.</summary>
+    private void ReadFolder()
+    {
+        foreach (var file in Directory.CreateDirectory(folder).GetFiles())
+        {
+            if (DateTime.UtcNow - file.LastWriteTimeUtc > ForgetAfter)
+            {
+                file.Delete();
+            }
+            else
+            {
+                _ends![Path.Combine(folder, file.Name)] = file.Length;
+            }
+        }
+    }
+
+    private void Use(Action files)
+    {
+        try
+        {
+            files();
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            if (!Interlocked.Exchange(ref _hasWarned, true))
+            {
+                log.Warning("A saga step that ends this process may go unnoticed: {0}", cause.Message);
+            }
+        }
+    }
+
+    /// <summary>It is removed once: a canceled call that runs on must not remove the file of the next attempt.</summary>
+    private sealed class Mark : IDisposable
+    {
+        private readonly CancellationTokenRegistration _cancellation;
+        private readonly Action _remove;
+
+        public Mark(Action remove, CancellationToken cancellation) => (_remove, _cancellation) = (remove, cancellation.Register(remove));
+
+        public void Dispose()
+        {
+            if (_cancellation.Unregister())
+            {
+                _remove();
+            }
+        }
+    }
+}
