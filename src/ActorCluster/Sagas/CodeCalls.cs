@@ -57,7 +57,15 @@ internal sealed class CodeCalls(ILoggingAdapter log)
             await Task.Yield();
             cancellation.ThrowIfCancellationRequested();
             using var mark = Fatal?.Begin(step, cancellation);
-            return await action(step, own.Token);
+            try
+            {
+                return await action(step, own.Token);
+            }
+            catch (AggregateException all) when (all.Flatten().InnerExceptions is [SagaStepFailedException or BreakerOpenException] only)
+            {
+                // A step that blocks with Wait or Result means the same as one that awaits.
+                throw only[0];
+            }
         }
 
         // The step's callbacks may block or throw, so they stay off the thread that cancels, except in the context of a seeded run.

@@ -21,6 +21,13 @@ public sealed class CodeStepTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_failure_for_good_is_not_repeated_if_the_step_has_blocked_for_it()
+    {
+        var saga = await RunAsync(Once((_, _) => throw new AggregateException(new SagaStepFailedException("no"))).WithMaxAttempts(2));
+        Assert.Equal("no", Assert.Single(saga.History).Error);
+    }
+
+    [Fact]
     public async Task The_history_names_a_subclass_that_is_kept_as_its_base()
     {
         var saga = await RunAsync(Changing(cart => cart.Means = new Card("Ada", "4111")).Build());
