@@ -9,6 +9,13 @@ namespace ActorCluster;
 /// <content>Membership changes, the members' releases, and leadership transfer.</content>
 public sealed partial class ClusterNode
 {
+    private const int StaysAsideMs = 60_000;
+
+    private long _asideUntilMs;
+
+    /// <summary>Whether this node has just stepped aside. It is then about to stop, or cannot keep up, and should not lead.</summary>
+    internal bool IsAside => Environment.TickCount64 < Volatile.Read(ref _asideUntilMs);
+
     /// <summary>The members in the latest configuration of this node's log; empty until the log is read.</summary>
     public Configuration Members => _view.Member.Configuration;
 
@@ -118,6 +125,7 @@ public sealed partial class ClusterNode
     /// </summary>
     public async Task StepAsideAsync()
     {
+        Volatile.Write(ref _asideUntilMs, Environment.TickCount64 + StaysAsideMs);
         if (_view.Member.Leader == Name && _view.Member.Configuration.Voters.Count > 1)
         {
             await TransferLeadershipAsync(null);

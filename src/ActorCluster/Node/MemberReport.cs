@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorCluster;
 
 /// <summary>What a member says of itself. It travels between nodes as JSON.</summary>
@@ -20,6 +22,10 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
     public IReadOnlyList<Concern> Concerns { get; init; } = [];
 
     public IReadOnlyList<BreakerReport> Breakers { get; init; } = [];
+
+    /// <summary>The saga definitions that it would run as the leader. Null unless they were asked for, and while it stops.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyCollection<string>? SagaDefinitions { get; init; }
 
     public MemberReport WithoutReasons() => this with { Breakers = [.. Breakers.Select(breaker => breaker with { Reason = null })] };
 }

@@ -35,7 +35,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
 
     /// <summary>A member's report; null if none comes in time. After a move it lists only the breaker that was moved.</summary>
     public static async Task<MemberReport?> AskAsync(
-        ClusterNode node, NodeId member, BreakerMove move, string breaker, CancellationToken cancellation)
+        ClusterNode node, NodeId member, BreakerMove move, string breaker, CancellationToken cancellation, bool withDefinitions = false)
     {
         var address = node.Peers.AddressOf(member);
         if (address is null && member != node.Name)
@@ -45,7 +45,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
 
         try
         {
-            var question = JsonSerializer.SerializeToUtf8Bytes(new Question(node.ClusterId, member.Name, move, breaker));
+            var question = JsonSerializer.SerializeToUtf8Bytes(new Question(node.ClusterId, member.Name, move, breaker, withDefinitions));
             var answer = await node.System.ActorSelection(member == node.Name ? $"/user/{Name}" : $"{address}/user/{Name}")
                 .Ask<byte[]>(question, move == BreakerMove.None ? ReportWithin : MoveWithin, cancellation);
             return JsonSerializer.Deserialize<MemberReport>(answer);
@@ -63,7 +63,8 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             && question.Cluster == node.ClusterId && question.Member == node.Name.Name)
         {
             var breakers = question.Move == BreakerMove.None ? Breakers(node) : Move(node, question);
-            Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(Report(node, breakers)));
+            var definitions = question.WithDefinitions && !node.IsAside ? SagaHandover.DefinitionsOf(node) : null;
+            Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(Report(node, breakers) with { SagaDefinitions = definitions }));
         }
         else
         {
@@ -121,5 +122,5 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         .SelectMany(outcome => new[] { node.Metrics.Grpc[outcome].Counts(), node.Metrics.Http[outcome].Counts() })
         .Aggregate((sums, counts) => [.. sums.Zip(counts, (sum, count) => sum + count)]);
 
-    private sealed record Question(ulong Cluster, string Member, BreakerMove Move, string Breaker);
+    private sealed record Question(ulong Cluster, string Member, BreakerMove Move, string Breaker, bool WithDefinitions);
 }

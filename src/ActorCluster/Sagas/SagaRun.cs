@@ -111,7 +111,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
         _definition = definition!;
         if (problem is not null)
         {
-            leader.Stranded?.Add(leader.Term, Saga.Id, problem);
+            leader.Stranded?.Add(leader.Term, Saga.Id, problem, StrandedSagas.NameOf(Saga.Definition, Saga.Version));
         }
 
         return problem;

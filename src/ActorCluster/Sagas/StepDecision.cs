@@ -144,7 +144,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         if (its is null)
         {
             // The node that started the saga had this definition. So the saga is healthy, and waits for another leader.
-            leader.Stranded?.Add(leader.Term, saga.Id, refusal!.Failure.Message);
+            leader.Stranded?.Add(leader.Term, saga.Id, refusal!.Failure.Message, wanted.Definition);
             return new SagaTask.Wait();
         }
 

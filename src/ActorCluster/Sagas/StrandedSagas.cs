@@ -4,8 +4,10 @@ namespace ActorCluster.Sagas;
 internal sealed class StrandedSagas
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, string> _problems = [];
+    private readonly Dictionary<string, (string Problem, string Needed)> _problems = [];
     private long _term;
+
+    public static string NameOf(string definition, int version) => $"{definition} {version}";
 
     /// <summary>Forgets all sagas. The term is 0 if this node does not lead.</summary>
     public void Begin(long term)
@@ -17,13 +19,14 @@ internal sealed class StrandedSagas
         }
     }
 
-    public void Add(long term, string id, string problem)
+    /// <param name="needed">The name of a definition; from <see cref="NameOf"/> if the version matters.</param>
+    public void Add(long term, string id, string problem, string needed)
     {
         lock (_gate)
         {
             if (term == _term)
             {
-                _problems[id] = problem;
+                _problems[id] = (problem, needed);
             }
         }
     }
@@ -37,6 +40,15 @@ internal sealed class StrandedSagas
         }
     }
 
+    /// <summary>The definitions that the sagas need.</summary>
+    public HashSet<string> Needed()
+    {
+        lock (_gate)
+        {
+            return [.. _problems.Values.Select(each => each.Needed)];
+        }
+    }
+
     public string[] Warnings(bool withCauses)
     {
         lock (_gate)
@@ -46,7 +58,7 @@ internal sealed class StrandedSagas
                 return [];
             }
 
-            var (id, problem) = _problems.First();
+            var (id, (problem, _)) = _problems.First();
             var example = withCauses ? PlainText.OneLine($"; saga '{id}': {problem}") : "";
             return [$"the leader lacks the definition of {_problems.Count} of the running sagas{example}"];
         }

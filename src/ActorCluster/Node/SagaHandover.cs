@@ -1,0 +1,63 @@
+using ActorCluster.Core;
+using ActorCluster.Sagas;
+using Akka.Event;
+
+namespace ActorCluster;
+
+/// <summary>
+/// Moves leadership to a member that can run the sagas whose definitions this leader lacks, as in a rolling deployment. Those sagas would
+/// stand still, and hold the places of limits that they share with other versions. The member must have all definitions of this node too,
+/// so leadership cannot go back and forth.
+/// </summary>
+internal sealed class SagaHandover(ClusterNode node)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Commands wait during a transfer, so one that fails or does not last is seldom repeated.</summary>
+    private static readonly TimeSpan PauseAfterTransfer = TimeSpan.FromMinutes(1);
+
+    /// <summary>The names of a node's definitions, without and with their versions.</summary>
+    public static HashSet<string> DefinitionsOf(ClusterNode node) =>
+        [.. node.Sagas.Registry.Versions.SelectMany(each => new[] { each.Name, StrandedSagas.NameOf(each.Name, each.Version) })];
+
+    /// <param name="report">A voter's.</param>
+    /// <param name="own">The leader's definitions.</param>
+    /// <param name="missing">The definitions that sagas wait for.</param>
+    /// <param name="applied">What the leader had applied a moment ago.</param>
+    public static bool IsBetter(MemberReport report, IReadOnlySet<string> own, IReadOnlySet<string> missing, long applied) =>
+        report.Applied >= applied && report.SagaDefinitions is { } its && own.IsSubsetOf(its) && missing.Overlaps(its);
+
+    public async Task RunAsync()
+    {
+        var (ended, pause, applied) = (node.System.WhenTerminated, Interval, 0L);
+        while (await Task.WhenAny(ended, Task.Delay(pause)) != ended)
+        {
+            pause = Interval;
+            if (await FindSuccessorAsync(applied) is { } successor)
+            {
+                node.System.Log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
+                await node.TransferLeadershipAsync(successor);
+                pause = PauseAfterTransfer;
+            }
+
+            applied = node.View.Machine.Applied.Index.Value;
+        }
+    }
+
+    private async Task<NodeId?> FindSuccessorAsync(long applied)
+    {
+        var missing = node.Sagas.Stranded.Needed();
+        var own = missing.Count == 0 ? [] : DefinitionsOf(node);
+        missing.ExceptWith(own);
+        foreach (var voter in node.Members.Voters.Where(voter => missing.Count > 0 && voter != node.Name))
+        {
+            var report = await ReportActor.AskAsync(node, voter, BreakerMove.None, "", CancellationToken.None, withDefinitions: true);
+            if (report is not null && IsBetter(report, own, missing, applied))
+            {
+                return voter;
+            }
+        }
+
+        return null;
+    }
+}
