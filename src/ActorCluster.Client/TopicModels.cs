@@ -107,7 +107,14 @@ public sealed record TopicSummary(
 /// <param name="Members">Ordered by name.</param>
 /// <param name="Options">Its settings.</param>
 public sealed record GroupSummary(
-    string Group, long Position, long Lag, int DeadLetters, long Missed, IReadOnlyList<GroupMemberSummary> Members, GroupSettings Options);
+    string Group, long Position, long Lag, int DeadLetters, long Missed, IReadOnlyList<GroupMemberSummary> Members, GroupSettings Options)
+{
+    /// <summary>The event after <see cref="Position"/> if an attempt at it has failed; otherwise null.</summary>
+    public FailingEventSummary? Failing { get; init; }
+}
+
+/// <summary>An event, how many attempts at it have failed, why the last one has, and when its pause ends if it has one.</summary>
+public sealed record FailingEventSummary(long Offset, int Failures, string Reason, DateTimeOffset? RetryAt);
 
 /// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
 public sealed record GroupMemberSummary(string Member, long Generation, int Held);

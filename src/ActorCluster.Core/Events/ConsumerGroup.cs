@@ -109,7 +109,10 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         name, Position.Value, Lag, DeadLetters.Count, Missed,
         [.. Members.All.Select(member => new GroupMemberStatus(member.Name, member.Generation, member.Held.Count))],
         Delivery,
-        Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook?.WithoutSecret() });
+        Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook?.WithoutSecret() })
+    {
+        Failing = Backlog.Find(Position.Next.Value)?.AsFailing(),
+    };
 
     private void EndExclusiveIfPassed() => Exclusive = Exclusive?.Last > Position ? Exclusive : null;
 

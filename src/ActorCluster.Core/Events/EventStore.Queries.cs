@@ -87,7 +87,18 @@ public sealed partial class EventStore
         HeldDeliveriesQuery(var name, var group, var member, var offsets) => GroupOf(name, group).DeliveriesAt(member, offsets),
         TopicDutiesQuery => new TopicDuties(
             [.. _topics.Values.Select(topic => (topic.Name, topic.DueUnixMs)).Where(due => due.DueUnixMs < long.MaxValue)],
-            [.. _topics.Values.SelectMany(topic => topic.Groups.Values.Select(each => HookOf(topic.Name, each))).OfType<WebhookGroup>()]),
+            [.. _topics.Values.SelectMany(topic => topic.Groups.Values.Select(each => HookOf(topic.Name, each))).OfType<WebhookGroup>()])
+        {
+            Pauses =
+            [
+                .. from topic in _topics.Values
+                   from each in topic.Groups.Values
+                   where each.Options.Webhook is not null
+                   let paused = each.Backlog.LongestPaused?.AsFailing()
+                   where paused is not null
+                   select (topic.Name, each.Name, paused),
+            ],
+        },
         WebhookQuery(var name, var group) => new WebhookResult(HookOf(name, GroupOf(name, group))),
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about events"),
     };

@@ -40,6 +40,9 @@ internal sealed class GroupBacklog(long position, long scanned)
     /// <summary>The event whose time ends first.</summary>
     public OpenEvent? NextDue => _timers.Count > 0 ? _open[_timers.Min.Offset] : null;
 
+    /// <summary>The event whose back-off ends last.</summary>
+    public OpenEvent? LongestPaused => _timers.Reverse().Select(timer => _open[timer.Offset]).FirstOrDefault(open => open.Holder is null);
+
     public OpenEvent this[long offset] => _open[offset];
 
     public OpenEvent? Find(long offset) => _open.GetValueOrDefault(offset);

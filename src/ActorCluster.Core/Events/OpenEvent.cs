@@ -34,6 +34,13 @@ internal sealed class OpenEvent(long offset, ulong key)
     public SortedSet<long>? ReadyIn { get; set; }
 
     public bool IsFree => Holder is null && DueUnixMs == 0 && !IsBlocking;
+
+    private DateTimeOffset? RetryAt => Holder is null && DueUnixMs > 0
+        ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(DueUnixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
+        : null;
+
+    /// <summary>Null if no attempt has failed.</summary>
+    public FailingEvent? AsFailing() => History is [.., var last] ? new(offset, Failures, last.Reason, RetryAt) : null;
 }
 
 /// <summary>An attempt that was refused, or of which the member said nothing (<paramref name="IsSilent"/>).</summary>

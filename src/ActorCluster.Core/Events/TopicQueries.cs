@@ -60,7 +60,18 @@ public sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Las
 /// <param name="Options">With the name of the dead-letter topic, and without the web hook's secret.</param>
 public sealed record GroupStatus(
     string Group, long Position, long Lag, int DeadLetters, long Missed, IReadOnlyList<GroupMemberStatus> Members,
-    GroupDelivery? Delivery, GroupOptions Options);
+    GroupDelivery? Delivery, GroupOptions Options)
+{
+    /// <summary>The event after <see cref="Position"/> if an attempt at it has failed; otherwise null.</summary>
+    public FailingEvent? Failing { get; init; }
+}
+
+/// <summary>An event that a group has tried in vain.</summary>
+/// <param name="Offset">The event.</param>
+/// <param name="Failures">How many attempts have failed.</param>
+/// <param name="Reason">Why the last one has.</param>
+/// <param name="RetryAt">When its pause ends; null if it is held, ready, or a dead letter that blocks its key.</param>
+public sealed record FailingEvent(long Offset, int Failures, string Reason, DateTimeOffset? RetryAt);
 
 /// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
 public sealed record GroupMemberStatus(string Member, long Generation, int Held);
@@ -112,7 +123,11 @@ public sealed record TopicDutiesQuery : EventQuery;
 /// <param name="Maintenance">When each topic that waits for the clock needs a <see cref="MaintainTopic"/>.</param>
 /// <param name="Webhooks">The groups whose events are pushed.</param>
 public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Maintenance, IReadOnlyList<WebhookGroup> Webhooks)
-    : QueryResult;
+    : QueryResult
+{
+    /// <summary>For each web hook with failed events that pause: the one whose pause ends last.</summary>
+    public IReadOnlyList<(string Topic, string Group, FailingEvent Event)> Pauses { get; init; } = [];
+}
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>
 public sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs);

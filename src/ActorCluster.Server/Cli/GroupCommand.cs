@@ -136,6 +136,11 @@ internal static class GroupCommand
     private static void Print(JsonElement group)
     {
         PrintFields(group, Fields);
+        if (group.TryGetProperty("failing", out var failing))
+        {
+            PrintTable(JsonSerializer.SerializeToElement(new[] { failing }), "offset", "failures", "retryAt", "reason");
+        }
+
         if (group.GetProperty("members").GetArrayLength() > 0)
         {
             PrintTable(group.GetProperty("members"), "member", "generation", "held");

@@ -41,6 +41,7 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
         Receive<TopicDuties>(duties =>
         {
             _isBusy = false;
+            _calls.WebhookTroubles.Pauses = _isLeader ? duties.Pauses : [];
             RunSenders(_isLeader ? duties.Webhooks : []);
             if (_hasNews || duties.Maintenance.Count > 0 || duties.Webhooks.Count > 0)
             {
@@ -74,6 +75,7 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
         else
         {
             Context.System.EventStream.Unsubscribe(Self, typeof(TopicAdvanced));
+            _calls.WebhookTroubles.Pauses = [];
             RunSenders([]);
         }
     }

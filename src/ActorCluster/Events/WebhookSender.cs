@@ -87,7 +87,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         var isOvertaking = received.Generation != _generation && _requests.Count > 0;
         if (_generation != 0 && received.Generation != _generation)
         {
-            // A seek has ended the pauses.
+            // A seek may have passed the events that were refused.
             calls.WebhookTroubles.Forget(group);
         }
 
@@ -182,7 +182,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         catch (ServiceDownException down)
         {
             var delayMs = (long)Math.Min(down.RetryAfter?.TotalMilliseconds ?? 0, EventRules.MaxRedeliverAfterMs);
-            settle = settle with { Outcome = Settlement.Refuse, Reason = down.Message, DelayMs = delayMs > 0 ? delayMs : null };
+            var reason = WebhookTroubles.ReasonOf(down.Message, TimeSpan.FromMilliseconds(delayMs));
+            settle = settle with { Outcome = Settlement.Refuse, Reason = reason, DelayMs = delayMs > 0 ? delayMs : null };
             Interlocked.Increment(ref _failuresInARow);
         }
         catch (BreakerOpenException open) when (open.State == Breakers.BreakerState.Open && each.Delivery > 1)
@@ -198,31 +199,25 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             await Task.Delay(BreakerPause, calls.Time, cancellationToken);
         }
 
-        var isSettled = await SettleAsync(
+        await SettleAsync(
             mayBeDone => mayBeDone && settle.Outcome == Settlement.Refuse
                 ? calls.RefuseAsync(settle, [each.Delivery], cancellationToken)
                 : calls.ChangeAsync(settle, cancellationToken),
             cancellationToken);
-        if (isSettled && settle is { Outcome: Settlement.Refuse, DelayMs: { } pauseMs })
-        {
-            calls.WebhookTroubles.Postponed(group, TimeSpan.FromMilliseconds(pauseMs));
-        }
     }
 
     private SettleEvents Release(long generation, long[] offsets) =>
         new(first.Topic, first.Group, Webhook.Member, generation, Settlement.Release, offsets);
 
-    private async Task<bool> SettleAsync(Func<bool, Task<TopicChanged>> settle, CancellationToken cancellationToken)
+    private async Task SettleAsync(Func<bool, Task<TopicChanged>> settle, CancellationToken cancellationToken)
     {
         try
         {
             await calls.RepeatAsync(settle, cancellationToken);
-            return true;
         }
         catch (CommandFailedException failure) when (failure.Code == Code.Conflict)
         {
             // The group has taken the events back, and hands them out again if they are still to be done.
-            return false;
         }
     }
 

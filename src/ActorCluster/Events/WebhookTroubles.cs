@@ -9,13 +9,20 @@ internal sealed class WebhookTroubles(TimeProvider time)
 {
     private const int RefusalsToWarn = 3;
     private const int MaxWarnings = 10;
+    private const string AskedPause = ", Retry-After ";
 
     private static readonly TimeSpan RefusalShownFor = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LongPause = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Topic, string Group), (int InARow, string Status, DateTimeOffset At)> _refusals = [];
-    private readonly Dictionary<(string Topic, string Group), DateTimeOffset> _pausesUntil = [];
+
+    /// <summary>The <see cref="TopicDuties.Pauses"/> while this node leads. They are in the log, so a new leader knows them too.</summary>
+    public IReadOnlyList<(string Topic, string Group, FailingEvent Event)> Pauses { get; set; } = [];
+
+    /// <summary>The reason to store for a failed request. It marks a long pause that the service has asked for.</summary>
+    public static string ReasonOf(string failure, TimeSpan pause) =>
+        pause > LongPause ? $"{failure}{AskedPause}{(long)pause.TotalSeconds} s" : failure;
 
     /// <param name="group">The web hook's group.</param>
     /// <param name="refusal">The HTTP status; null if the web hook has taken the event.</param>
@@ -32,24 +39,11 @@ internal sealed class WebhookTroubles(TimeProvider time)
         }
     }
 
-    public void Postponed(WebhookGroup group, TimeSpan pause)
-    {
-        var (name, until) = ((group.Topic, group.Group), time.GetUtcNow() + pause);
-        lock (_gate)
-        {
-            if (pause > LongPause && until > _pausesUntil.GetValueOrDefault(name))
-            {
-                _pausesUntil[name] = until;
-            }
-        }
-    }
-
     public void Forget(WebhookGroup group)
     {
         lock (_gate)
         {
             _refusals.Remove((group.Topic, group.Group));
-            _pausesUntil.Remove((group.Topic, group.Group));
         }
     }
 
@@ -61,8 +55,10 @@ internal sealed class WebhookTroubles(TimeProvider time)
         {
             var refusing = _refusals.Where(each => each.Value.InARow == RefusalsToWarn && now - each.Value.At < RefusalShownFor)
                 .Select(each => $"{HookOf(each.Key)} keeps refusing events: {each.Value.Status}");
-            var pausing = _pausesUntil.Where(each => each.Value > now)
-                .Select(each => $"{HookOf(each.Key)} has postponed events by Retry-After, the last until {each.Value:u}");
+            var pausing =
+                from each in Pauses
+                where each.Event.RetryAt > now && each.Event.Reason.Contains(AskedPause, StringComparison.Ordinal)
+                select $"{HookOf((each.Topic, each.Group))} has postponed events by Retry-After, the last until {each.Event.RetryAt:u}";
             return [.. refusing.Concat(pausing).Take(MaxWarnings)];
         }
     }

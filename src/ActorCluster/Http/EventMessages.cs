@@ -84,13 +84,14 @@ internal sealed record DeliveryReply(string Member, long LastOffset, DateTimeOff
 
 internal sealed record GroupReply(
     long Position, long LastOffset, DeliveryReply? Delivery, string Group, bool Exists, long Lag, int DeadLetters, long Missed,
-    IReadOnlyList<GroupMemberStatus> Members, GroupOptions? Options)
+    IReadOnlyList<GroupMemberStatus> Members, GroupOptions? Options,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] FailingEvent? Failing = null)
 {
     public static GroupReply Of(GroupStatus group, Offset last) => new(
         group.Position,
         last.Value,
         group.Delivery is { } held ? new(held.Member, held.Last.Value, DateTimeOffset.FromUnixTimeMilliseconds(held.UntilUnixMs)) : null,
-        group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options);
+        group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options, group.Failing);
 }
 
 /// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>

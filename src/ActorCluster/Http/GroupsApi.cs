@@ -161,11 +161,15 @@ internal sealed class GroupsApi(ClusterNode node)
         return answer.Result is WebhookResult { Group: not null };
     }
 
-    private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) => GroupReply.Of(
-        group.Options.Webhook is { } hook && node.Gate.HidesDetails(context)
-            ? group with { Options = group.Options with { Webhook = hook with { Url = "", Secret = "" } } }
-            : group,
-        last);
+    /// <summary>The reason of a failure can name a web hook's host, or quote what only a consumer may know.</summary>
+    private static GroupStatus WithoutDetails(GroupStatus group) => group with
+    {
+        Options = group.Options.Webhook is { } hook ? group.Options with { Webhook = hook with { Url = "", Secret = "" } } : group.Options,
+        Failing = group.Failing is { } failing ? failing with { Reason = "" } : null,
+    };
+
+    private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) =>
+        GroupReply.Of(node.Gate.HidesDetails(context) ? WithoutDetails(group) : group, last);
 
     private Task<TopicChanged> ChangeAsync(HttpContext context, GroupChange change) =>
         node.Topics.Calls.ChangeAsync(change, context.RequestAborted);

@@ -64,6 +64,12 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
             await Assert.ThrowsAsync<IOException>(() => _node.Breakers.CallAsync<int>("b", _ => throw new IOException("private"), default));
         }
 
+        await _node.Topics.PublishAllAsync([new("t", [new("", "", "1"u8.ToArray())])]);
+        await foreach (var each in _node.Topics.ReceiveAsync("t", "refusing").Take(1))
+        {
+            await each.RefuseAsync("private");
+        }
+
         await Eventually.HoldsAsync("it opens", async () => (await AskAsync("GET", "/status", user)).Contains("b is open"));
         Assert.DoesNotContain("private", await AskAsync("POST", "/v3/maintenance/status", null));
         foreach (var path in new[] { "/status", "/v1/breakers", "/ui/api/overview", "/v1/topics/t/groups", "/v1/topics/t/groups/g" })

@@ -42,6 +42,22 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
         Assert.True(await topics.ListGroupsAsync("e") is [{ DeadLetters: 1 }]);
     }
 
+    [Fact]
+    public async Task A_group_shows_the_failure_at_which_it_stands()
+    {
+        var topics = node.Client.Topics;
+        await topics.PublishAsync("failing", [new ActorCluster.Client.NewEvent("", "", "1")]);
+        await foreach (var each in topics.ReceiveAsync("failing", "g", null, _patience.Token).Take(1))
+        {
+            Assert.Null((await topics.ListGroupsAsync("failing"))[0].Failing);
+            await each.RefuseAsync("no stock", TimeSpan.FromHours(1));
+        }
+
+        var failing = (await topics.ListGroupsAsync("failing"))[0].Failing!;
+        Assert.Equal((1, 1, "no stock"), (failing.Offset, failing.Failures, failing.Reason));
+        Assert.InRange((failing.RetryAt!.Value - DateTimeOffset.UtcNow).TotalMinutes, 50, 60);
+    }
+
     [Theory]
     [InlineData(-TimeSpan.TicksPerMillisecond)]
     [InlineData(long.MaxValue)]

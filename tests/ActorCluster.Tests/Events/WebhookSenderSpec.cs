@@ -37,6 +37,26 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         Assert.Equal((0, 1, 1), ((await DoneAsync()).DeadLetters, old.Calls.Count, next.Calls.Count));
     }
 
+    [Fact]
+    public async Task The_next_leader_warns_of_a_pause_too()
+    {
+        await using var hook = await HookAsync(context =>
+        {
+            (context.Response.StatusCode, context.Response.Headers.RetryAfter) = (429, "3600");
+            return Task.CompletedTask;
+        });
+        await Topics.ConfigureGroupAsync("t", "g", new() { Webhook = new($"http://{hook.Address}", "s") });
+        await PublishAsync("a");
+        await Eventually.HoldsAsync("the first leader warns", Warns);
+
+        await _cluster.KillAsync(_cluster.Nodes[0]);
+        await _cluster.StartNodesAsync([new("n1")]);
+        await Eventually.HoldsAsync("the next leader warns", Warns);
+        Assert.Single(hook.Calls);
+
+        bool Warns() => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("has postponed events by Retry-After"));
+    }
+
     [Theory]
     [InlineData(401, "keeps refusing events: HTTP 401")]
     [InlineData(429, "has postponed events by Retry-After")]

@@ -58,6 +58,11 @@ function groupButtons(name, { group }) {
   ];
 }
 
+const failure = ({ offset, failures, reason, retryAt }) => [
+  `offset ${number(offset)}, ${failures === 1 ? 'once' : `${number(failures)} times`}${retryAt ? `, again at ${time(retryAt)}` : ''}`,
+  reason !== '' && h('div', {}, folded(reason)),
+];
+
 const groupTable = (name, groups) => table([
   ['Group', each => each.group, 'text'],
   ['Members', each => shorten(each.members.map(one => one.member).join(', ')) || (each.delivery?.member ?? '–'), 'text'],
@@ -66,6 +71,7 @@ const groupTable = (name, groups) => table([
   ['Dead letters', each => each.deadLetters > 0
     ? link([deadLetters(each.deadLetters), ' show'], 'topic', { name: each.options.deadLetterTopic })
     : '0', 'number'],
+  ...groups.some(each => each.failing) ? [['Failing', each => each.failing ? failure(each.failing) : '–', 'text']] : [],
   ['Actions', each => each.deadLetters > 0 && groupButtons(name, each), 'actions'],
 ], groups, each => each.group, 'No consumer group reads this topic.');
 
