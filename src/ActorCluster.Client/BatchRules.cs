@@ -72,6 +72,16 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         }
     }
 
+    /// <inheritdoc cref="IHeldEvent.Hold"/>
+    public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset)
+    {
+        lock (_extendedUntilMs)
+        {
+            var until = TimeSpan.FromMilliseconds(_extendedUntilMs.GetValueOrDefault(offset, holdMs));
+            return (until - time.GetElapsedTime(_began), TimeSpan.FromMilliseconds(holdMs));
+        }
+    }
+
     /// <summary>Why an extension has failed that the group took for the later events only.</summary>
     public static string NotHeld(string member, long offset) =>
         $"member '{member}' does not hold offset {offset}: its time is over, or it or an earlier event of its key was given back";

@@ -117,6 +117,8 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         public IEnumerable<ReceivedEvent> Events() =>
             _rules.Offer(All.Select(json => new ReceivedEvent(json, this)), each => (each.Offset, each.Key, each.IsAcknowledged));
 
+        public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
+
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)
         {
             var offsets = _rules.Extend(All.Select(json => json.GetProperty("offset").GetInt64()), offset, hold);

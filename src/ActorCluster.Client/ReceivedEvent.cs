@@ -6,7 +6,7 @@ namespace ActorCluster.Client;
 /// An event that a member of a group holds. An acknowledgement or extension throws an <see cref="ActorClusterException"/> with
 /// <see cref="ErrorCodes.Conflict"/> if the member has lost the event meanwhile.
 /// </summary>
-public sealed class ReceivedEvent : Event
+public sealed class ReceivedEvent : Event, IHeldEvent
 {
     private const string Complete = "complete";
 
@@ -25,6 +25,12 @@ public sealed class ReceivedEvent : Event
     internal bool IsSettled => _outcome is not null;
 
     internal bool IsAcknowledged => _outcome == Complete;
+
+    bool IHeldEvent.IsSettled => IsSettled;
+
+    (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset);
+
+    bool IHeldEvent.IsLostBy(Exception failure) => failure is ActorClusterException { Code: ErrorCodes.Conflict };
 
     /// <summary>This event, and no other, is done.</summary>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) => SettleAsync(Complete, null, null, cancellationToken);

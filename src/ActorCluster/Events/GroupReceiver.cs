@@ -65,6 +65,8 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
             received.Events.Select(each => new ReceivedEvent(each, this)),
             each => (each.Offset.Value, each.Key, each.Outcome == Settlement.Acknowledge));
 
+        public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
+
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellationToken)
         {
             var offsets = _rules.Extend(received.Events.Select(each => each.Event.Offset.Value), offset, hold);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Core.Events;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+using IHeldEvent = ActorCluster.Client.IHeldEvent;
 
 namespace ActorCluster.Events;
 
@@ -9,7 +10,7 @@ namespace ActorCluster.Events;
 /// An event that a member of a group holds. Each call is repeated until the cluster has taken it. An acknowledgement or extension
 /// throws a <see cref="CommandFailedException"/> if the member has lost the event meanwhile.
 /// </summary>
-public sealed class ReceivedEvent
+public sealed class ReceivedEvent : IHeldEvent
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
 
@@ -51,6 +52,12 @@ public sealed class ReceivedEvent
 
     /// <summary>What the application has said of it; null while it has not.</summary>
     internal Settlement? Outcome { get; private set; }
+
+    bool IHeldEvent.IsSettled => Outcome is not null;
+
+    (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset.Value);
+
+    bool IHeldEvent.IsLostBy(Exception failure) => failure is CommandFailedException { Code: Code.Conflict };
 
     /// <inheritdoc cref="ConsumedEvent.DataAs"/>
     public T? DataAs<T>() => JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(Data).Span, Json);

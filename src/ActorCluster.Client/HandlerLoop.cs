@@ -1,0 +1,130 @@
+using System.Diagnostics;
+
+namespace ActorCluster.Client;
+
+/// <summary>An event that a member of a group holds, in a client or in a node.</summary>
+internal interface IHeldEvent
+{
+    bool IsSettled { get; }
+
+    /// <summary>How long the member still holds the event, and the group's time for that.</summary>
+    (TimeSpan Left, TimeSpan Whole) Hold { get; }
+
+    Task AcknowledgeAsync(CancellationToken cancellationToken);
+
+    Task RefuseAsync(string reason, TimeSpan? delay, CancellationToken cancellationToken);
+
+    Task ExtendAsync(TimeSpan? time, CancellationToken cancellationToken);
+
+    /// <summary>Whether a failure of these calls says that the group has taken the event back.</summary>
+    bool IsLostBy(Exception failure);
+}
+
+/// <summary>Gives each event of a member to a handler, keeps the event meanwhile, and settles it by the way the handler ends.</summary>
+internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Action<T, Exception>? failed)
+    where T : IHeldEvent
+{
+    /// <summary>A handler that hangs must not keep its events for ever.</summary>
+    public TimeSpan ExtendFor { get; init; } = TimeSpan.FromMinutes(5);
+
+    public async Task RunAsync(IAsyncEnumerable<T> events, CancellationToken stop)
+    {
+        await foreach (var each in events.WithCancellation(stop).ConfigureAwait(false))
+        {
+            var failure = await HandleAsync(each, stop).ConfigureAwait(false);
+            if (failure is not null)
+            {
+                failed?.Invoke(each, failure);
+                stop.ThrowIfCancellationRequested(); // Libraries wrap a cancellation in exceptions of their own.
+            }
+
+            if (!each.IsSettled)
+            {
+                await SettleAsync(each, failure, stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <returns>What the handler has thrown; null if it has returned.</returns>
+    private async Task<Exception?> HandleAsync(T each, CancellationToken stop)
+    {
+        using var handled = new CancellationTokenSource();
+        using var useless = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var keeping = KeepAsync(each, useless, handled.Token);
+        try
+        {
+            await handle(each, useless.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception cause) when (!(cause is OperationCanceledException && stop.IsCancellationRequested))
+        {
+            return cause;
+        }
+        finally
+        {
+            handled.Cancel();
+
+            // An extension under way is canceled. If one has failed because the node has stopped, settling the event reports that.
+            await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>It goes on during a stop, and if the handler has settled early: it keeps the later events of the member too.</summary>
+    private async Task KeepAsync(T each, CancellationTokenSource useless, CancellationToken handled)
+    {
+        for (var began = Stopwatch.GetTimestamp(); !handled.IsCancellationRequested;)
+        {
+            // The handler may have extended the event itself during a wait.
+            var ((left, whole), mayExtend) = (each.Hold, Stopwatch.GetElapsedTime(began) < ExtendFor);
+            if ((mayExtend ? left - (whole / 2) : left) is { TotalMilliseconds: >= 1 } wait)
+            {
+                await Task.Delay(wait, handled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else if (!mayExtend || !(await TryExtendAsync(each, handled).ConfigureAwait(false) || each.IsSettled))
+            {
+                await (each.IsSettled ? Task.CompletedTask : useless.CancelAsync()).ConfigureAwait(false);
+                return;
+            }
+        }
+    }
+
+    /// <returns>False if the event is lost.</returns>
+    private static async Task<bool> TryExtendAsync(T each, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                await each.ExtendAsync(null, cancellation).ConfigureAwait(false);
+                return true;
+            }
+            catch (Exception lost) when (each.IsLostBy(lost))
+            {
+                return false;
+            }
+            catch (ActorClusterException)
+            {
+                // A client gives up sooner than the group does. If the cluster stays away, settling the event reports that.
+                await Task.Delay(BatchRules.RetryPause, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Work that is done is acknowledged even while the application stops, or it would be done again.</summary>
+    private async Task SettleAsync(T each, Exception? failure, CancellationToken stop)
+    {
+        using var patience = new CancellationTokenSource();
+        using var stopping = stop.Register(() => patience.CancelAfter(BatchRules.LeaveWithin));
+        try
+        {
+            var settling = failure is null
+                ? each.AcknowledgeAsync(patience.Token)
+                : each.RefuseAsync($"{failure.GetType().Name}: {failure.Message}", null, patience.Token);
+            await settling.ConfigureAwait(false);
+        }
+        catch (Exception lost) when (each.IsLostBy(lost))
+        {
+            failed?.Invoke(each, lost);
+        }
+    }
+}
