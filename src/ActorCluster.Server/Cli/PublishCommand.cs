@@ -25,6 +25,11 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     private static readonly Option<string?> Put = Text("--put", "KEY=VALUE: write this key too, in one transaction with all events");
     private static readonly Option<string> Output = CommandRun.OutputOption();
 
+    private static readonly Option<bool> Envelope = new("--envelope")
+    {
+        Description = "Each event is an object with data, and may have its own key, type, messageId and headers",
+    };
+
     private static readonly Option<long?> Expected =
         new Option<long?>("--expected-last-offset") { Description = "Publish only if this is the topic's last offset" }.AtLeast(0);
 
@@ -41,7 +46,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     {
         var command = new Command("publish", "Publishes events to a topic, which begins with its first event")
         {
-            Topic, Data, Type, Key, Id, Header, Expected, Put, IfVersion, Output,
+            Topic, Data, Type, Key, Id, Header, Envelope, Expected, Put, IfVersion, Output,
         };
         command.OnCluster(CommandRun.EndpointsOption(), (to, line, stop) => new PublishCommand(to, line, stop).RunAsync());
         return command;
@@ -71,10 +76,30 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
 
         await foreach (var batch in TextBatches.ReadAsync(TextsAsync(), cancellation))
         {
-            await PublishAsync([.. batch.Select(EventOf)]);
+            await PublishBatchAsync(batch);
         }
 
         return ExitCodes.Ok;
+    }
+
+    /// <summary>The events before a wrong envelope are published, wherever their batch ends.</summary>
+    private async Task PublishBatchAsync(IReadOnlyList<string> texts)
+    {
+        List<NewEvent> events = [];
+        try
+        {
+            foreach (var text in texts)
+            {
+                events.Add(EventOf(text));
+            }
+        }
+        catch (FormatException) when (events.Count > 0)
+        {
+            await PublishAsync(events);
+            throw;
+        }
+
+        await PublishAsync(events);
     }
 
     private async IAsyncEnumerable<string> TextsAsync()
@@ -95,19 +120,26 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     private NewEvent EventOf(string text)
     {
         text = text.TrimStart('\uFEFF');
+        _count++;
+        if (parsed.GetValue(Envelope))
+        {
+            return EventEnvelopes.Read(text, _count, WithOptions("null"));
+        }
+
         var isJson = JsonText.OneLine(Encoding.UTF8.GetBytes(text)) is not null;
-        if (_stray.Add(++_count, text, isJson) is { } warning)
+        if (_stray.Add(_count, text, isJson) is { } warning)
         {
             Console.Error.WriteLine(warning);
         }
 
-        var json = isJson ? text : JsonText.Of(text);
-        return new NewEvent(parsed.GetValue(Type) ?? "", parsed.GetValue(Key) ?? "", json)
-        {
-            MessageId = parsed.GetValue(Id) is not { Length: > 0 } id ? null : _count == 1 ? id : $"{id}#{_count}",
-            Headers = _headers.Count > 0 ? _headers : null,
-        };
+        return WithOptions(isJson ? text : JsonText.Of(text));
     }
+
+    private NewEvent WithOptions(string json) => new(parsed.GetValue(Type) ?? "", parsed.GetValue(Key) ?? "", json)
+    {
+        MessageId = parsed.GetValue(Id) is not { Length: > 0 } id ? null : _count == 1 ? id : $"{id}#{_count}",
+        Headers = _headers.Count > 0 ? _headers : null,
+    };
 
     private async Task PublishAsync(IReadOnlyList<NewEvent> events)
     {
@@ -115,12 +147,13 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         var objects = string.Join(',', events.Select(each =>
             $"{EventOptions.Json(new { each.Type, each.Key, each.MessageId, each.Headers })[..^1]},\"data\":{each.Data}}}"));
         var path = _expected is null ? _path : $"{_path}&expectedLastOffset={_expected}";
+        var haveIds = events.All(each => each.MessageId is not null);
         try
         {
-            Print(await PostAsync(path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}"));
+            Print(await PostAsync(path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}", haveIds));
             _expected += events.Count;
         }
-        catch (Exception e) when (events.Count > 1 && MayPassOneByOne(e))
+        catch (Exception e) when (events.Count > 1 && MayPassOneByOne(e, haveIds))
         {
             // None of them is published. Those before the one that is refused have to be.
             foreach (var each in events)
@@ -131,22 +164,21 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     }
 
     /// <summary>A repeated command may have a batch of known and new IDs, which together do not fit the expected offset.</summary>
-    private bool MayPassOneByOne(Exception refusal) => refusal switch
+    private bool MayPassOneByOne(Exception refusal, bool haveIds) => refusal switch
     {
         GrpcException { Code: GrpcStatusCode.InvalidArgument } or ActorClusterException { Code: ErrorCodes.Invalid } => true,
-        ActorClusterException { Code: ErrorCodes.Conflict } => _expected is not null && parsed.GetValue(Id) is { Length: > 0 },
+        ActorClusterException { Code: ErrorCodes.Conflict } => _expected is not null && haveIds,
         _ => false,
     };
 
     /// <summary>Events with IDs are stored once however often they are sent, so those can go to another node after any failure.</summary>
-    private async Task<JsonElement> PostAsync(string path, string json)
+    private async Task<JsonElement> PostAsync(string path, string json, bool haveIds)
     {
         try
         {
             return await client.CallAsync(HttpMethod.Post, path, json, cancellation);
         }
-        catch (Exception e) when (
-            parsed.GetValue(Id) is { Length: > 0 } && (IsLost(e) || e is GrpcException { Code: GrpcStatusCode.Unknown }))
+        catch (Exception e) when (haveIds && (IsLost(e) || e is GrpcException { Code: GrpcStatusCode.Unknown }))
         {
             var mayBeDone = IsLost(e) || e is ApiFailureException { MayBeDone: true };
             return await RepeatAsync(new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json)), mayBeDone);
@@ -169,7 +201,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         }
         catch (OutcomeUnknownException e)
         {
-            throw InDoubt(e, "repeat the command with the same --id");
+            throw InDoubt(e, parsed.GetValue(Id) is null ? "publish them again with their IDs" : "repeat the command with the same --id");
         }
     }
 

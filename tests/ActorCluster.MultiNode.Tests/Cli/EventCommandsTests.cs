@@ -31,6 +31,22 @@ public sealed class EventCommandsTests
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
     }
 
+    [Theory]
+    [InlineData("""{"key": "b"}""", "must be an object with \"data\"")]
+    [InlineData("""{"kye": "b", "data": 2}""", "\"kye\" is not known")]
+    [InlineData("""{"data": "aGk=", "headers": {"ce-datacontenttype": "text/plain"}}""", "is a CloudEvent")]
+    [InlineData("""{"data": 1, "data": 2}""", "twice")]
+    [InlineData("// the end", "it is not JSON")]
+    public async Task Publish_sends_the_envelopes_before_a_wrong_one_with_their_own_keys(string wrong, string cause)
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
+        var publish = OwnProcess.Command($"publish t --envelope --type placed --header a=1 -e {node.Address}".Split(' '));
+        var run = await Tool.RunAsync(publish, """{"offset": 9, "key": 7, "headers": {"b": "2"}, "data": 1.50}""" + $"\r\n\r\n{wrong}");
+
+        Assert.EndsWith("""{"type":"placed","key":"7","headers":{"a":"1","b":"2"},"data":1.50}""", Assert.Single(node.Calls));
+        Assert.True(run.ExitCode == 2 && run.Error.Contains("event 2") && run.Error.Contains(cause), run.ToString());
+    }
+
     [Fact]
     public async Task A_subscriber_without_a_group_ends_before_its_output_is_read()
     {

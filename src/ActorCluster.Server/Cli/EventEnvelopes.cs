@@ -1,0 +1,93 @@
+using System.Text;
+using System.Text.Json;
+using ActorCluster.Client;
+using CloudEventJson = ActorCluster.Events.CloudEventJson;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary>The input of <c>publish --envelope</c>: events with their own keys and types, as <c>subscribe</c> prints them.</summary>
+internal static class EventEnvelopes
+{
+    private static readonly string[] Fields = ["data", "key", "type", "messageId", "headers"];
+    private static readonly string[] OfStoredEvents = ["offset", "at", "delivery", "traceparent", "tracestate"];
+
+    /// <param name="text">The envelope.</param>
+    /// <param name="number">Which event of the input it is, from 1.</param>
+    /// <param name="defaults">Has the fields that the envelope lacks.</param>
+    /// <exception cref="FormatException">The text is no envelope.</exception>
+    public static NewEvent Read(string text, long number, NewEvent defaults)
+    {
+        try
+        {
+            return Read(JsonElement.Parse(text, new() { MaxDepth = JsonText.MaxDepth }), defaults);
+        }
+        catch (Exception cause) when (cause is JsonException or FormatException or InvalidOperationException)
+        {
+            var syntax = JsonText.ProblemIn(Encoding.UTF8.GetBytes(text), JsonText.MaxDepth);
+            var why = syntax is null ? cause.Message : $"it is not JSON: {syntax}";
+            throw new FormatException($"--envelope: event {number} is refused: {why}", cause);
+        }
+    }
+
+    private static NewEvent Read(JsonElement json, NewEvent defaults)
+    {
+        if (json.ValueKind != JsonValueKind.Object || !json.TryGetProperty("data", out var data))
+        {
+            var hint = json.ValueKind == JsonValueKind.Array ? "; jq -c '.[]' makes an event of each item of an array" : ", in lower case";
+            throw new FormatException($"it must be an object with \"data\"{hint}");
+        }
+
+        if (json.EnumerateObject().CountBy(each => each.Name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
+        {
+            throw new FormatException($"it has \"{PlainText.OneLine(twice)}\" twice");
+        }
+
+        if (json.EnumerateObject().Select(each => each.Name).Except([.. Fields, .. OfStoredEvents]).FirstOrDefault() is { } unknown)
+        {
+            throw new FormatException($"\"{PlainText.OneLine(unknown)}\" is not known; there are {string.Join(", ", Fields)}");
+        }
+
+        var read = new NewEvent(TextAt(json, "type") ?? defaults.Type, TextAt(json, "key") ?? defaults.Key, data.GetRawText())
+        {
+            MessageId = TextAt(json, "messageId") ?? defaults.MessageId,
+            Headers = json.TryGetProperty("headers", out var headers) && headers.ValueKind != JsonValueKind.Null
+                ? HeadersOf(headers, defaults.Headers)
+                : defaults.Headers,
+        };
+
+        // Its data was printed as base64, and the copy would take that text for the content.
+        return CloudEventJson.IsJson(read.Headers?.GetValueOrDefault(CloudEventJson.ContentTypeHeader))
+            ? read
+            : throw new FormatException("it is a CloudEvent whose data is not JSON: read and post it as a CloudEvent over HTTP");
+    }
+
+    private static Dictionary<string, string> HeadersOf(JsonElement json, IReadOnlyDictionary<string, string>? defaults)
+    {
+        if (json.ValueKind != JsonValueKind.Object)
+        {
+            throw new FormatException("\"headers\" must be an object of strings");
+        }
+
+        var headers = defaults?.ToDictionary() ?? [];
+        foreach (var header in json.EnumerateObject())
+        {
+            if (TextOf(header.Value, header.Name) is { } value)
+            {
+                headers[header.Name] = value;
+            }
+        }
+
+        return headers;
+    }
+
+    private static string? TextAt(JsonElement json, string name) =>
+        json.TryGetProperty(name, out var value) && TextOf(value, name) is { Length: > 0 } text ? text : null;
+
+    /// <summary>Exports of databases often have numbers as keys.</summary>
+    private static string? TextOf(JsonElement value, string name) => value.ValueKind switch
+    {
+        JsonValueKind.String or JsonValueKind.Null => value.GetString(),
+        JsonValueKind.Number => value.GetRawText(),
+        _ => throw new FormatException($"\"{PlainText.OneLine(name)}\" must be a string"),
+    };
+}
