@@ -42,6 +42,13 @@ internal static class EventBodies
 
     private static string[] Warnings(HttpRequest request, JsonElement body, IReadOnlyList<NewEvent> read)
     {
+        if (IsEnvelope(request))
+        {
+            return read.Any(each => each is { Key: "", Type: "", MessageId: "" }) && EventsIn(body).Any(LacksData)
+                ? ["an object with key, type, messageId or headers has no \"data\", so it was stored whole, without a key or an ID"]
+                : [];
+        }
+
         // The search spares nearly all requests a second walk through their JSON.
         var mayHaveOne = read.Any(each => each.Data.Span.IndexOf("\"data\""u8) >= 0 || each.Data.Span.IndexOf("\"events\""u8) >= 0);
         return mayHaveOne && QueryParameters.Flag(request, Envelope) is null && HasEnvelope(body)
@@ -59,6 +66,13 @@ internal static class EventBodies
     private static bool HasEnvelope(JsonElement body) => Is(body, "events", PlainListFields, isEnvelope: false)
         ? body.GetProperty("events").EnumerateArray().Any(NeedsEnvelope)
         : Is(body, "events", ListFields, isEnvelope: false) || NeedsEnvelope(body);
+
+    private static IEnumerable<JsonElement> EventsIn(JsonElement body) =>
+        Is(body, "events", ListFields, isEnvelope: false) ? body.GetProperty("events").EnumerateArray() : new[] { body };
+
+    private static bool LacksData(JsonElement json) => json.ValueKind == JsonValueKind.Object
+        && !json.EnumerateObject().Any(each => NameOf(each) == "data")
+        && json.EnumerateObject().Any(each => NameOf(each) is { } name && EventFields.Contains(name));
 
     private static bool NeedsEnvelope(JsonElement json) =>
         Is(json, "data", SingleFields, isEnvelope: false) && !Is(json, "data", PlainFields, isEnvelope: false);

@@ -33,9 +33,14 @@ internal sealed class GroupsApi(ClusterNode node)
     {
         var configure = new ConfigureGroup(context.Topic(), context.Group(), await OptionsAsync(context), context.From());
         EventRequests.Addressable(configure.Options.DeadLetterTopic ?? "");
-        var warnings = configure.Options.Webhook is null && await HasWebhookAsync(configure, context.RequestAborted)
-            ? new[] { "the group's web hook is removed, because the new options have none" }
-            : null;
+        string[]? warnings = configure.Options.Webhook switch
+        {
+            null when await HasWebhookAsync(configure, context.RequestAborted) =>
+                ["the group's web hook is removed, because the new options have none"],
+            { Secret: { } secret } when secret.IndexOf(Webhook.SecretPrefix, StringComparison.Ordinal) > 0 && !secret.StartsWith('{') =>
+                [$"the secret is used as plain text: if it is base64, leave out what stands before {Webhook.SecretPrefix}"],
+            _ => null,
+        };
         var reply = new ConfiguredReply((await ChangeAsync(context, configure)).IsNew, warnings);
         await HttpReplies.WriteAsync(context, reply, reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }

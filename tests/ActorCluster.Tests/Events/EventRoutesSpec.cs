@@ -19,6 +19,13 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
             "\"data\":1,\"messageId\":\"a\",\"headers\":{\"Größe\":\"ä\\n\"}}", $"{Assert.Single(await PageAsync("ids/events"))}");
     }
 
+    [Theory]
+    [InlineData("POST bare/events?envelope=true", """{"events": [{"data": 1}, {"key": "a", "value": 2}]}""", "was stored whole")]
+    [InlineData("POST bare/events?envelope=true", """{"key": "a"}""", "was stored whole")]
+    [InlineData("PUT pasted/groups/g", """{"webhook": {"url": "http://127.0.0.1:1", "secret": "v1,whsec_c2Vj"}}""", "as plain text")]
+    public async Task The_answer_warns_of_input_that_is_probably_meant_otherwise(string request, string body, string warning) =>
+        Assert.Contains(warning, $"{await node.CallAsync(201, request, body)}");
+
     [Fact]
     public async Task A_long_back_off_raises_the_longest_one_unless_that_is_given()
     {
