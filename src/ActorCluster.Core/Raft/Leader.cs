@@ -66,6 +66,13 @@ public sealed partial class Leader : Role
     public IEnumerable<(NodeId Name, LogIndex Match)> Followers => _peers.Select(peer => (peer.Peer, peer.Match));
 
     /// <summary>
+    /// Like <see cref="Followers"/>, for estimates of lag: a member that has not replied in this term is taken to have the entries of
+    /// earlier terms. Safe to read from any thread.
+    /// </summary>
+    public IEnumerable<(NodeId Name, LogIndex Last)> EstimatedFollowers =>
+        _peers.Select(peer => (peer.Peer, peer.HasBeenHeard ? peer.Match : new LogIndex(_termStart.Value - 1)));
+
+    /// <summary>
     /// Whether an entry of this term is committed. Only then does the commit index cover every entry that earlier leaders acknowledged
     /// (thesis §6.4).
     /// </summary>

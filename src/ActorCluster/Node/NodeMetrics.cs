@@ -146,8 +146,8 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> FollowerLags()
     {
         var member = _view.Member;
-        return member.LeaderRules?.Followers
-            .Select(peer => new Sample(Lag(member.Last.Value, peer.Match.Value), new Tag("follower", peer.Name.Name))) ?? [];
+        return member.LeaderRules?.EstimatedFollowers
+            .Select(peer => new Sample(Lag(member.Last.Value, peer.Last.Value), new Tag("follower", peer.Name.Name))) ?? [];
     }
 
     private IEnumerable<Sample> JournalSize() => _node.Settings.Journal.IsFile ? [new Sample(_node.JournalBytes)] : [];

@@ -67,6 +67,19 @@ public sealed partial class NodeMetricsSpec
     }
 
     [Fact]
+    public async Task The_lag_of_a_dead_leader_is_not_the_whole_log()
+    {
+        await using var cluster = await StartAsync();
+        var dead = await cluster.LeaderAsync();
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(key => dead.Keys.PutAsync($"{key}", "")));
+        await cluster.KillAsync(dead);
+
+        var next = await Eventually.GetAsync(
+            "another leads", () => Task.FromResult(cluster.Nodes.FirstOrDefault(node => node.View.Member.LeaderRules is not null)));
+        Assert.InRange(Read(next)[Series(next, "raft_follower_lag", $"follower=\"{dead.Name}\"")]!.Value, 0, 10);
+    }
+
+    [Fact]
     public async Task Work_is_shown_and_the_page_of_the_documentation_names_all_metrics()
     {
         await using var cluster = await StartAsync();
