@@ -1,4 +1,5 @@
 using ActorCluster.Settings;
+using ActorCluster.Snapshots;
 using ActorCluster.Tls;
 using Akka.Event;
 
@@ -16,6 +17,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
     private readonly HashSet<string> _seenFiles = [];
+    private bool _hasSeenSnapshot;
     private long _refusalWarningUntil;
     private volatile Findings _last = new([], null, []);
 
@@ -62,6 +64,13 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
                 + "make a backup now, then stop and repair one such member at a time");
         }
 
+        if (AreSnapshotsGone())
+        {
+            warnings.Add("the snapshots are gone from the node's folder, and it may not start again without them: "
+                + "make a backup at another member now, then stop and repair one such member at a time. "
+                + "If there is no other member and a backup fails, read out the data before you stop this one");
+        }
+
         warnings.AddRange(MissingFiles().Select(file => $"{Path.GetFileName(file)} is gone from the node's folder: restart the node"));
         if (OpenFiles.Limit < OpenFiles.Enough)
         {
@@ -101,6 +110,21 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
     {
         _seenFiles.UnionWith(new[] { DataDirectory.SharedFile(settings), DataDirectory.ReadModelsFile(settings) }.Where(File.Exists));
         return _seenFiles.Where(file => !File.Exists(file));
+    }
+
+    /// <summary>Whether there was a snapshot earlier, and none can be found now.</summary>
+    private bool AreSnapshotsGone()
+    {
+        try
+        {
+            var hasOne = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(settings))).List().Count > 0;
+            _hasSeenSnapshot |= hasOne;
+            return _hasSeenSnapshot && !hasOne;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            return false; // The folder may be whole. If it stays unreadable, the next snapshot fails with a warning of its own.
+        }
     }
 
     /// <summary>The free disk space; null if the folder is gone, or is on a network share that has no drive.</summary>

@@ -72,17 +72,20 @@ public sealed class DataDirectorySpec : IDisposable
         Assert.Equal(isWarned, checkup.Last.Warnings.Contains($"less than {limitMiB} MiB are free on the disk of the data directory"));
     }
 
-    [Fact]
-    public async Task A_file_of_shared_data_that_has_vanished_is_warned_of()
+    [Theory]
+    [InlineData("shared.db", "shared.db is gone")]
+    [InlineData("snapshots/7-1.snapshot", "the snapshots are gone")]
+    public async Task A_file_that_has_vanished_is_warned_of(string name, string warning)
     {
         var settings = Settings();
-        Directory.CreateDirectory(settings.DataDirectory);
-        var checkup = new NodeCheckup(settings, NoLogger.Instance);
-        await File.WriteAllTextAsync(DataDirectory.SharedFile(settings), "");
+        Directory.CreateDirectory(DataDirectory.SnapshotsFolder(settings));
+        var (checkup, file) = (new NodeCheckup(settings, NoLogger.Instance), Path.Combine(settings.DataDirectory, name));
+        await File.WriteAllTextAsync(file, "");
         await checkup.RunAsync(ended: Task.CompletedTask);
-        File.Delete(DataDirectory.SharedFile(settings));
+        var before = checkup.Last.Warnings;
+        File.Delete(file);
         await checkup.RunAsync(ended: Task.CompletedTask);
-        Assert.Single(checkup.Last.Warnings, warning => warning.StartsWith("shared.db is gone", StringComparison.Ordinal));
+        Assert.StartsWith(warning, Assert.Single(checkup.Last.Warnings.Except(before)));
     }
 
     private static string JournalMode(NodeSettings settings)
