@@ -25,16 +25,7 @@ internal class ClusterConnection : IDisposable
     {
         (_endpoints, _open, _patience) = (endpoints, open, new Patience(answersWithin));
         Credentials = credentials ?? Credentials.None;
-        var handler = Patience.Watch(GrpcClient.HandlerOf(open));
-        if (Credentials.HasTls || endpoints.Any(endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase)))
-        {
-            // The kernel accepts a plain connection for a busy node, but a handshake waits for the node itself. The limit ends a little
-            // before that of the request, so that the failure says that nothing was sent.
-            handler.ConnectTimeout = TimeSpan.FromMilliseconds(
-                Math.Clamp(RetryFor.TotalMilliseconds - HandshakeMarginMs, handler.ConnectTimeout.TotalMilliseconds, int.MaxValue));
-        }
-
-        _http = new HttpMessageInvoker(Credentials.Apply(handler));
+        _http = Connect(endpoints, open);
         _choice = new EndpointChoice(endpoints.Count, ProbeAsync);
         Channels = [.. endpoints.Select(endpoint => new GrpcClient(endpoint, _patience, _http))];
     }
@@ -72,7 +63,7 @@ internal class ClusterConnection : IDisposable
     }
 
     /// <summary>A channel to one more endpoint, with the patience and the credentials of this client.</summary>
-    public GrpcClient ChannelTo(string endpoint) => new(endpoint, _patience, null, Credentials);
+    public GrpcClient ChannelTo(string endpoint) => new(endpoint, _patience, Connect([endpoint], open: null));
 
     /// <summary>Sends an HTTP request; the answer's headers are read, its body is not.</summary>
     /// <param name="path">Path and query, with a leading slash.</param>
@@ -175,5 +166,19 @@ internal class ClusterConnection : IDisposable
             cancellation.ThrowIfCancellationRequested();
             throw new HttpRequestException(HttpRequestError.Unknown, $"{endpoint}: {Endpoints.Explain(e)}", null);
         }
+    }
+
+    private HttpMessageInvoker Connect(IEnumerable<string> endpoints, Func<Socket>? open)
+    {
+        var handler = Patience.Watch(GrpcClient.HandlerOf(open));
+        if (Credentials.HasTls || endpoints.Any(endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase)))
+        {
+            // The kernel accepts a plain connection for a busy node, but a handshake waits for the node itself. The limit ends a little
+            // before that of the request, so that the failure says that nothing was sent.
+            handler.ConnectTimeout = TimeSpan.FromMilliseconds(
+                Math.Clamp(RetryFor.TotalMilliseconds - HandshakeMarginMs, handler.ConnectTimeout.TotalMilliseconds, int.MaxValue));
+        }
+
+        return new HttpMessageInvoker(Credentials.Apply(handler));
     }
 }

@@ -25,15 +25,6 @@ internal sealed class GrpcClient : IDisposable
         _http = new HttpMessageInvoker((credentials ?? Credentials.None).Apply(HandlerOf(open)));
     }
 
-    /// <summary>A client that gives up an endpoint that does not answer.</summary>
-    internal GrpcClient(string endpoint, Patience patience, Func<Socket>? open = null, Credentials? credentials = null)
-    {
-        Endpoint = endpoint;
-        _address = Endpoints.ToUri(endpoint);
-        _http = new HttpMessageInvoker((credentials ?? Credentials.None).Apply(Patience.Watch(HandlerOf(open))));
-        _patience = patience;
-    }
-
     /// <summary>A client that shares its connections with others, and disposes of them.</summary>
     internal GrpcClient(string endpoint, Patience patience, HttpMessageInvoker http)
     {

@@ -38,13 +38,18 @@ public sealed class FrozenEndpointTests : IDisposable
         while (_frozen.Pending());
     }
 
-    [Fact]
-    public async Task A_TLS_handshake_waits_as_long_as_the_timeout_allows()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_TLS_handshake_waits_as_long_as_the_timeout_allows(bool isToOneMember)
     {
         using var stop = new CancellationTokenSource();
         using var patient = new ClusterClient([$"https://{Frozen}"], TimeSpan.FromHours(1));
         using var hasty = new ClusterClient([$"https://{Frozen}"]);
-        var waiting = patient.StatusAsync(stop.Token);
+        using var member = patient.ChannelTo($"https://{Frozen}");
+        Task waiting = isToOneMember
+            ? member.CallAsync("/etcdserverpb.KV/Range", new Kv.Wire.RangeRequest(), Kv.Wire.RangeResponse.Parser, stop.Token)
+            : patient.StatusAsync(stop.Token);
         using var accepted = await _frozen.AcceptTcpClientAsync().WaitAsync(ServedNode.Patience);
 
         var failure = await Assert.ThrowsAsync<UnreachableException>(() => hasty.StatusAsync(default));
