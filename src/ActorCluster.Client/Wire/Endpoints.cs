@@ -54,8 +54,8 @@ internal static class Endpoints
 
         return error is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse
             || $"{failure.Message} {cause}".Contains("handshake", StringComparison.Ordinal)
-            ? "what answers there is no client address of a node: give the address that a node calls 'client', 127.0.0.1:2379 by default. "
-                + "Or the node wants TLS (--cacert), or a client certificate that it trusts (--cert)"
+            ? "either the node wants TLS (--cacert) or a client certificate that it trusts (--cert), or this is no client address of a "
+                + "node: that is the one called 'client', 127.0.0.1:2379 by default"
             : cause;
     }
 

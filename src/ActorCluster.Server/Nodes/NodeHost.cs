@@ -31,7 +31,11 @@ internal static class NodeHost
             node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
             stop.Line += new NodeLinks(node, settings).Take;
             await using var clients = await ClientListener.StartAsync(node);
-            Log.Information("{Node} serves clients at {Client} and HTTP at {Http}", name, settings.Self.Client, settings.Self.Http);
+            if (node.Failed is null)
+            {
+                Log.Information("{Node} serves clients at {Client} and HTTP at {Http}", name, settings.Self.Client, settings.Self.Http);
+            }
+
             using var telemetry = TelemetryExport.Start(name);
             var ended = await Task.WhenAny(stop.WhenSignalled, node.WhenTerminated);
             var failed = ended == node.WhenTerminated;

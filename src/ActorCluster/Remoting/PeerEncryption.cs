@@ -42,9 +42,13 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
             if (!stopping.IsCancellationRequested && Stopwatch.GetElapsedTime(Volatile.Read(ref _warnedAt)) > WarnEvery)
             {
                 Volatile.Write(ref _warnedAt, Stopwatch.GetTimestamp());
-                var reason = cause is OperationCanceledException
-                    ? $"it has not answered within {timeout.TotalSeconds} s"
-                    : $"compare actorcluster.tls.peers of both nodes: {cause.Message}";
+                var reason = cause switch
+                {
+                    OperationCanceledException => $"it has not answered within {timeout.TotalSeconds} s",
+                    IOException => "it has closed the connection, as a busy or stopping node may. "
+                        + $"If this goes on, read its log, and compare actorcluster.tls.peers of both nodes: {cause.Message}",
+                    _ => $"compare actorcluster.tls.peers of both nodes: {cause.Message}",
+                };
                 log.Warning("TLS with {0} has failed; {1} (at {2})", host, reason, place);
             }
 

@@ -63,7 +63,8 @@ internal sealed class ClusterClock(TimeProvider machine)
         if (AheadMs is var ahead and not 0)
         {
             yield return $"the clock of this machine is more than {ToleranceMs / 1000} s {(ahead > 0 ? "ahead of" : "behind")} "
-                + "the cluster's time, which the node goes by instead: check the clocks of all members";
+                + "the cluster's time, which the node goes by instead: check the clocks of all members"
+                + (ahead > 0 ? ". If they are right, messages take that long to reach this node" : "");
         }
 
         if (logUnixMs - Now.ToUnixTimeMilliseconds() > 2 * ToleranceMs)

@@ -18,6 +18,7 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
     private const string Remoting = "remoting";
     private const string Transport = "TcpTransport";
     private const string Terminator = "remoting-terminator";
+    private const string Shutdown = "CoordinatedShutdown";
     private const string ConnectionActors = "/system/endpointManager/";
     private const string ProtocolActors = "/system/transports/";
 
@@ -29,6 +30,13 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
 
     public override LogFilterDecision ShouldKeepMessage(LogEvent content, string? expandedMessage = null)
     {
+        // This line names the exit code 0, whichever one the process then ends with.
+        if (content.LogLevel() == LogLevel.InfoLevel && content.LogSource.Contains(Shutdown, StringComparison.Ordinal)
+            && TextOf(content.Message).Contains("Exiting with [ExitCode:0]", StringComparison.Ordinal))
+        {
+            return LogFilterDecision.Drop;
+        }
+
         // This error does not say which peer is silent. Gossip's warning does, and so does that of the next attempt to connect.
         if (content.LogSource.Contains(ProtocolActors, StringComparison.Ordinal)
             && TextOf(content.Message).StartsWith("No response from remote", StringComparison.Ordinal))

@@ -20,6 +20,13 @@ public sealed class LostPeerLogFilterTests
     }
 
     [Fact]
+    public void The_exit_code_that_Akka_assumes_is_dropped()
+    {
+        const string Text = "CoordinatedShutdown invoked due to [Reason:ActorSystemTerminateReason]. Exiting with [ExitCode:0].";
+        Assert.False(_filter.ShouldTryKeepMessage(new Info("CoordinatedShutdown (akka://c)", typeof(LostPeerLogFilterTests), Text), out _));
+    }
+
+    [Fact]
     public void The_reason_why_a_peer_is_not_reached_is_kept_once_for_each_peer()
     {
         Assert.True(IsKept(Remoting, "Tried to associate with unreachable remote address [akka.tcp://c@host:1]. Reason: [Connection refused]"));
