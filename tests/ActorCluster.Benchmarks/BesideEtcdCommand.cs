@@ -18,6 +18,7 @@ internal static class BesideEtcdCommand
         ["many-keys"] = loads => loads.WatchAsync(keys: 1000, puts: 20_000),
         ["leases"] = loads => loads.KeepAliveAsync(),
         ["million"] = loads => loads.MillionAsync(),
+        ["list"] = loads => loads.ListAsync(),
         ["put-wide"] = loads => loads.KeysAsync("put", keys: 1_000_000),
         ["compact"] = loads => loads.CompactAsync(),
     };

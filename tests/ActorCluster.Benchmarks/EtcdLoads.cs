@@ -113,7 +113,7 @@ internal sealed class EtcdLoads(IReadOnlyList<string> endpoints, IReadOnlyList<P
         }
     }
 
-    /// <summary>Writes a million keys and lists them in pages of 5,000.</summary>
+    /// <summary>Writes a million keys and lists them at once.</summary>
     public async Task<string> MillionAsync()
     {
         await EachAsync(10_000, (calls, i) =>
@@ -121,12 +121,19 @@ internal sealed class EtcdLoads(IReadOnlyList<string> endpoints, IReadOnlyList<P
             var puts = Enumerable.Range(i * 100, 100).Select(key => new RequestOp { RequestPut = new() { Key = Bytes(KeyOf(key)) } });
             return calls.Kv.TxnAsync(new() { Success = { puts } }).ResponseAsync;
         });
+        return await ListAsync();
+    }
+
+    /// <summary>Lists the keys of the earlier loads in pages of 5,000.</summary>
+    public async Task<string> ListAsync()
+    {
         var (listed, began) = (0, Stopwatch.GetTimestamp());
         var request = new RangeRequest { Key = Bytes("key/"), RangeEnd = Bytes("key0"), Limit = 5000 };
         for (var more = true; more;)
         {
             var page = await _calls[0].Kv.RangeAsync(request);
-            (listed, more, request.Key) = (listed + page.Kvs.Count, page.More, Bytes(page.Kvs[^1].Key.ToStringUtf8() + '\0'));
+            (listed, more) = (listed + page.Kvs.Count, page.More);
+            request.Key = more ? Bytes(page.Kvs[^1].Key.ToStringUtf8() + '\0') : request.Key;
         }
 
         return $"{listed:N0} keys listed in {Stopwatch.GetElapsedTime(began).TotalSeconds:N1} s";
