@@ -268,6 +268,7 @@ public sealed partial class ClusterNode : IReplica
         var featureWarnings = ReadModels.Status().Where(model => model.Problem is not null)
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(Sagas.Stranded.Warnings(withCauses))
+            .Concat(Sagas.Warnings?.Current(withCauses) ?? [])
             .Concat(_features.Warnings());
         var checkupWarnings = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
         return status with

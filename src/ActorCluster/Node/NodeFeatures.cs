@@ -82,8 +82,8 @@ internal sealed class NodeFeatures
         var time = new SchedulerTime(system.Scheduler);
         _topics = new Topics(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
-        var warnings = new SagaWarnings(time);
         var log = Akka.Event.Logging.GetLogger(system, typeof(CodeCalls));
+        var warnings = new SagaWarnings(time, log);
         var calls = new CodeCalls(log)
         {
             Fatal = CallsFolder is null ? null : new FatalCalls(CallsFolder, warnings, time, log),
@@ -147,7 +147,6 @@ internal sealed class NodeFeatures
     /// <summary>Returns warnings for the node's regular checkup.</summary>
     public IEnumerable<string> Check() => (_blocked?.Check() ?? [])
         .Concat(_topics?.Calls.WebhookTroubles.Warnings() ?? [])
-        .Concat(_sagas?.Warnings?.Current() ?? [])
         .Concat(_sagas?.Connections is { IsAwaited: true }
             ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
             : []);

@@ -183,8 +183,9 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         new(null, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome) { Seen = saga.History.Count });
 
     private Answer? Unfit(SagaState saga, int step, ReadOnlyMemory<byte> output) =>
-        registry.For(saga).Definition is { } definition && definition.ProblemWithOutput(saga, step, output) is { } problem
-            ? Failures.Invalid(StoredState.Of(saga, definition).Problem ?? problem)
+        registry.For(saga).Definition is { } definition
+        && (StoredState.Of(saga, definition).Problem ?? definition.ProblemWithOutput(saga, step, output)) is { } problem
+            ? Failures.Invalid(problem)
             : null;
 
     private Decision Mend(SagaState saga, SagaMend mend)

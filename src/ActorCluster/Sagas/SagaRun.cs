@@ -249,13 +249,9 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 
     private string? CheckState(SagaDefinition definition)
     {
-        var (problem, warning) = StoredState.Of(Saga, definition);
-        if (warning is not null)
-        {
-            leader.Warnings?.Show(PlainText.OneLine(warning), StoredState.WarnFor);
-        }
-
-        return problem;
+        var stored = StoredState.Of(Saga, definition);
+        stored.Warn(leader.Warnings, definition);
+        return stored.Problem;
     }
 
     private long EarlierCallOverAt(OpenStep step) =>

@@ -1,37 +1,42 @@
+using Akka.Event;
+
 namespace ActorCluster.Sagas;
 
-/// <summary>
-/// What the leader has noticed of sagas in C#, for the node's status. The texts are shown without a login, so they quote neither IDs nor
-/// data. Safe for use by many threads at once.
-/// </summary>
-internal sealed class SagaWarnings(TimeProvider time)
+/// <summary>What the leader has noticed of sagas in C#, for the node's status and log. Safe for use by many threads at once.</summary>
+internal sealed class SagaWarnings(TimeProvider time, ILoggingAdapter log)
 {
     private const int MaxShown = 10;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, DateTimeOffset> _shownUntil = [];
+    private readonly Dictionary<string, (DateTimeOffset Until, string Detail)> _warnings = [];
 
-    public void Show(string text, TimeSpan duration)
+    /// <param name="text">It is shown without a login, so it quotes only what a definition says.</param>
+    /// <param name="duration">How long it is shown.</param>
+    /// <param name="detail">Follows the text, and may quote a saga.</param>
+    public void Show(string text, TimeSpan duration, string detail = "")
     {
+        var now = time.GetUtcNow();
         lock (_gate)
         {
-            if (time.GetUtcNow() + duration is var until && until > _shownUntil.GetValueOrDefault(text))
+            var shownUntil = _warnings.GetValueOrDefault(text).Until;
+            if (shownUntil <= now)
             {
-                _shownUntil[text] = until;
+                log.Warning("{0}{1}", text, detail);
+            }
+
+            if (shownUntil < now + duration)
+            {
+                _warnings[text] = (now + duration, detail);
             }
         }
     }
 
-    public string[] Current()
+    public string[] Current(bool withCauses)
     {
         lock (_gate)
         {
-            foreach (var over in _shownUntil.Where(each => each.Value <= time.GetUtcNow()))
-            {
-                _shownUntil.Remove(over.Key);
-            }
-
-            return [.. _shownUntil.Keys.Take(MaxShown)];
+            var shown = _warnings.Where(each => each.Value.Until > time.GetUtcNow()).Take(MaxShown);
+            return [.. shown.Select(each => withCauses ? each.Key + each.Value.Detail : each.Key)];
         }
     }
 }

@@ -82,6 +82,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     }
 
     /// <summary>The path of a property that a step's output has set, and that the type does not have; null if there is none.</summary>
+    /// <exception cref="JsonException">A value does not fit its property.</exception>
     public string? UnknownIn(string output) => output.Length == 0 ? null : UnknownIn(Parse(output), typeof(TState));
 
     private string? UnknownIn(JsonNode? stored, Type type)
@@ -106,12 +107,31 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
         string? PathOf(string name, JsonNode? value)
         {
             var comparison = contract.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-            return contract.Properties.FirstOrDefault(each => each.Name.Equals(name, comparison)) switch
+            if (contract.Properties.FirstOrDefault(each => each.Name.Equals(name, comparison)) is not { } known)
             {
-                null => name,
-                { CustomConverter: null } known when UnknownIn(value, known.PropertyType) is { } inner => $"{name}.{inner}",
-                _ => null,
-            };
+                return name;
+            }
+
+            if (options is null && value is JsonValue && contract.NumberHandling is null
+                && known is { Set: not null, CustomConverter: null, NumberHandling: null })
+            {
+                EnsureFits(value, known);
+            }
+
+            return known.CustomConverter is null && UnknownIn(value, known.PropertyType) is { } inner ? $"{name}.{inner}" : null;
+        }
+    }
+
+    /// <summary>Reading the whole state would not fail for a field or a private setter: it would leave all of those out.</summary>
+    private void EnsureFits(JsonNode value, JsonPropertyInfo property)
+    {
+        try
+        {
+            value.Deserialize(property.PropertyType, ForState);
+        }
+        catch (JsonException cause)
+        {
+            throw new JsonException($"'{property.Name}' is no {property.PropertyType.Name}", cause);
         }
     }
 

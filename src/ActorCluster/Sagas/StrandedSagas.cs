@@ -60,7 +60,7 @@ internal sealed class StrandedSagas
 
             var (id, (problem, _)) = _problems.First();
             var example = withCauses ? PlainText.OneLine($"; saga '{id}': {problem}") : "";
-            return [$"the leader lacks the definition of {_problems.Count} of the running sagas{example}"];
+            return [$"the leader lacks the definition of {_problems.Count} of the running sagas, or has a changed one{example}"];
         }
     }
 }

@@ -191,7 +191,9 @@ public sealed class SagaDefinition<TState>
     /// <summary>An output with a note is left out: a person has given it, or the history names its loss already.</summary>
     private string? LostProperty(SagaStepContext context)
     {
-        Fold(context);
+        // The output of an untyped action was never checked, so it says nothing of an earlier type.
+        var untyped = _definition.Steps.Where(step => step.IsCall).Select(step => step.Name).Except(_actions);
+        Fold(context with { Outputs = context.Outputs.ExceptBy(untyped, output => output.Key).ToDictionary() });
         return context.Saga!.History.Where(entry => entry is { Outcome: "succeeded", Compensating: false, Error: "" })
             .Select(entry => context.Saga.Steps[entry.Step]).Intersect(_actions)
             .Select(step => _json.UnknownIn(context.Outputs.GetValueOrDefault(step, ""))).FirstOrDefault(path => path is not null);

@@ -21,6 +21,16 @@ public sealed class CodeStepTests(SagaHost host)
     }
 
     [Fact]
+    public async Task An_untyped_output_that_does_not_fit_the_state_is_not_taken_for_a_changed_type()
+    {
+        var definition = SagaDefinition.Named<Payment>(_name)
+            .With(saga => saga.Step("quote", (_, _) => Task.FromResult("[]"))).Receiving<Guid>((payment, id) => payment with { Id = id })
+            .Step("pay", (payment, _, _) => Task.FromResult(payment)).Build();
+        var saga = await RunAsync(definition);
+        Assert.Equal((SagaStatus.Compensated, null), (saga.Status, StoredState.Of(saga, definition).Problem));
+    }
+
+    [Fact]
     public async Task A_failure_for_good_is_not_repeated_if_the_step_has_blocked_for_it()
     {
         var saga = await RunAsync(Once((_, _) => throw new AggregateException(new SagaStepFailedException("no"))).WithMaxAttempts(2));

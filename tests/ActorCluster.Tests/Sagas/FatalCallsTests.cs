@@ -12,7 +12,7 @@ public sealed class FatalCallsTests : IDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly SagaWarnings _warnings;
 
-    public FatalCallsTests() => _warnings = new(_time);
+    public FatalCallsTests() => _warnings = new(_time, NoLogger.Instance);
 
     public void Dispose()
     {
@@ -29,12 +29,12 @@ public sealed class FatalCallsTests : IDisposable
 
         var refusal = await Assert.ThrowsAsync<BreakerOpenException>(() => CallAsync(calls, "s"));
         Assert.InRange((refusal.RetryAt - _time.GetUtcNow()).TotalSeconds, 15, 30);
-        Assert.Contains("keeps ending during step 'pay'", Assert.Single(_warnings.Current()));
+        Assert.Contains("keeps ending during step 'pay'", Assert.Single(_warnings.Current(withCauses: false)));
         Assert.Equal("done", await CallAsync(calls, "other"));
 
         _time.Now = refusal.RetryAt;
         Assert.Equal("done", await CallAsync(calls, "s"));
-        Assert.Empty(_warnings.Current());
+        Assert.Empty(_warnings.Current(withCauses: false));
         Assert.Empty(Directory.GetFiles(_folder));
     }
 

@@ -20,6 +20,13 @@ public sealed class StateJsonTests
     }
 
     [Fact]
+    public void A_stored_value_that_a_private_setter_cannot_take_is_found()
+    {
+        Assert.Null(_json.UnknownIn("""{"isApproved": true, "rates": {"EUR": 2}}"""));
+        Assert.Contains("'isApproved'", Assert.Throws<JsonException>(() => _json.UnknownIn("""{"isApproved": "by Ada"}""")).Message);
+    }
+
+    [Fact]
     public void A_false_that_the_options_would_leave_out_stays_false()
     {
         var options = new JsonSerializerOptions { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
