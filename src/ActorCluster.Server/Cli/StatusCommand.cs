@@ -100,6 +100,14 @@ internal static class StatusCommand
             Console.WriteLine($"{row.Name} is not reached: {PlainText.OneLine(row.Error!)}");
         }
 
+        if (rows.Any(row => row.Role == "leader"))
+        {
+            foreach (var row in rows.Where(row => row is { Error: null, Leader: "" }))
+            {
+                Console.WriteLine($"{row.Name} does not hear the leader: if that lasts, look at the logs of both");
+            }
+        }
+
         if (rows.All(row => row.Leader.Length == 0) && 2 * rows.Count(row => row.Role == "unreachable") >= Math.Max(1, rows.Length))
         {
             Console.WriteLine("A leader needs a majority: start the missing members. If their data is lost for good, make a backup of a "

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -11,10 +12,13 @@ namespace ActorCluster.Remoting;
 /// <summary>The TLS handshakes between nodes. One that fails closes its socket, is logged, and gives null.</summary>
 internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggingAdapter log)
 {
+    private const int UnansweredToWarn = 3;
+
     // A refused node tries again several times a second.
     private static readonly TimeSpan WarnEvery = TimeSpan.FromSeconds(10);
 
     private readonly TlsHandshakes _handshakes = settings.Handshakes(problem => log.Warning("TLS between nodes: {0}", problem));
+    private readonly ConcurrentDictionary<string, long> _unanswered = [];
     private long _warnedAt;
 
     public Task<SslStream?> ConnectAsync(Socket socket, string host, CancellationToken stopping) => ShakeHandsAsync(
@@ -22,6 +26,22 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
 
     public Task<SslStream?> AcceptAsync(Socket socket, string host, CancellationToken stopping) => ShakeHandsAsync(
         socket, host, (tls, limit) => tls.AuthenticateAsServerAsync(_handshakes.AsServer(ClientCertificates.Required), limit), stopping);
+
+    /// <summary>
+    /// Notes whether a dialled node has sent anything after the handshake. A server checks a certificate only after the client has finished
+    /// its part, so a refused node sees nothing but connections that end.
+    /// </summary>
+    public void NoteAnswer(string peer, bool hasAnswered)
+    {
+        if (hasAnswered)
+        {
+            _unanswered.TryRemove(peer, out _);
+        }
+        else if (_unanswered.AddOrUpdate(peer, 1, (_, count) => count + 1) == UnansweredToWarn)
+        {
+            log.Warning("{0} ends each connection after the TLS handshake. It may refuse this node's certificate: its log says why", peer);
+        }
+    }
 
     private async Task<SslStream?> ShakeHandsAsync(
         Socket socket, string host, Func<SslStream, CancellationToken, Task> handshake, CancellationToken stopping)

@@ -54,6 +54,9 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     /// <summary>Where this side has connected to; null if it has accepted the connection.</summary>
     public IPEndPoint? Dialled { get; init; }
 
+    /// <summary>Whether any byte has arrived.</summary>
+    public bool HasReceived { get; private set; }
+
     /// <summary>Called when the first message has arrived.</summary>
     public Action? OnGreeted { get; init; }
 
@@ -238,6 +241,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         while (await ReadAsync(buffer.AsMemory(filled)) is > 0 and var received)
         {
             var listener = await ReadHandlerSource.Task;
+            HasReceived = true;
             filled += received;
             var taken = 0;
             while (filled - taken >= HeaderBytes)

@@ -208,6 +208,10 @@ internal sealed class TcpTransport : Transport
     {
         await association.WhenClosed;
         _associations.TryRemove(association, out _);
+        if (association is { Dialled: not null, RemoteAddress: var peer })
+        {
+            _encryption?.NoteAnswer($"{peer.Host}:{peer.Port}", association.HasReceived);
+        }
     }
 
     private async Task<IPAddress> ResolveAsync(string host)

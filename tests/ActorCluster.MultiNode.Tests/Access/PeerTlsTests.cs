@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -30,6 +31,24 @@ public sealed class PeerTlsTests : IDisposable
         Assert.False(await IsAcceptedAsync(_authority.Issue("n2", TestAuthority.ClientAuth)));
         Assert.False(await IsAcceptedAsync(_authority.Issue("n2", days: -1)));
         Assert.False(await IsAcceptedAsync(other.Issue("n2") with { Authorities = _authority.CaFile }));
+    }
+
+    [Fact]
+    public async Task A_node_whose_certificate_is_refused_logs_that_as_the_likely_cause()
+    {
+        using var other = new TestAuthority();
+        using var refusing = Start("n1");
+        using var refused = Start(other.Issue("n2") with { Authorities = _authority.CaFile });
+        var warnings = new ConcurrentQueue<string>();
+        var reader = refused.ActorOf(actor => actor.Receive<Warning>((warning, _) => warnings.Enqueue($"{warning}")));
+        refused.EventStream.Subscribe(reader, typeof(Warning));
+        var target = refused.ActorSelection($"{((ExtendedActorSystem)refusing).Provider.DefaultAddress}/user/any");
+
+        await Eventually.HoldsAsync("the log names the certificate", () =>
+        {
+            target.Tell("hello");
+            return Task.FromResult(warnings.Any(text => text.Contains("may refuse this node's certificate")));
+        });
     }
 
     [Fact]
@@ -128,13 +147,15 @@ public sealed class PeerTlsTests : IDisposable
         return accepted is not null && connected is not null;
     }
 
-    private ActorSystem Start(string name)
+    private ActorSystem Start(string name) => Start(_authority.Issue(name));
+
+    private static ActorSystem Start(PemFiles files)
     {
         var config = ConfigurationFactory.ParseString("""
             akka.actor.provider = remote
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
             """).WithFallback(NodeSettingsReader.Reference());
-        var tls = new PeerTls(_authority.Issue(name), []);
+        var tls = new PeerTls(files, []);
         return ActorSystem.Create("spec", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), tls));
     }
 }
