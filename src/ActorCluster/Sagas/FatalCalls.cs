@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using ActorCluster.Core;
+using ActorCluster.Core.Sagas;
 using Akka.Event;
 
 namespace ActorCluster.Sagas;
@@ -8,7 +9,7 @@ namespace ActorCluster.Sagas;
 /// <summary>
 /// Holds back steps in C# during which this process keeps ending, by a stack overflow for example. Such a call leaves no trace in the log,
 /// so each leader would repeat it at once, and no node would live long enough for a person to step in. A repeated call has a file while it
-/// runs, with one byte for each time that it has begun. Safe for use by many threads at once.
+/// runs, with one byte for each process that has begun it. Safe for use by many threads at once.
 /// </summary>
 /// <remarks>
 /// The calls beside a fatal one cannot be told from it. So none of them fails: each gets a pause of another length, and the harmless ones
@@ -31,35 +32,38 @@ internal sealed class FatalCalls(string folder, SagaWarnings warnings, TimeProvi
 
     /// <summary>Notes a call that was taken over, until the result is disposed of or the call is canceled.</summary>
     /// <exception cref="BreakerOpenException">The call must wait, which uses no attempt.</exception>
-    public IDisposable? Begin(SagaStepContext step, CancellationToken cancellation)
+    public IDisposable? Begin(SagaStepContext step, CancellationToken cancellation) =>
+        step.IsTakenOver ? Begin(step.Saga!, step.IdempotencyKey, cancellation) : null;
+
+    /// <summary>Notes a look at a saga that was taken over. It runs the conditions of a definition, and reads its state.</summary>
+    /// <exception cref="BreakerOpenException">The saga must wait.</exception>
+    public IDisposable BeginDecision(SagaState saga, CancellationToken cancellation) =>
+        Begin(saga, $"{saga.Id}/{saga.History.Count}/decision", cancellation);
+
+    private Mark Begin(SagaState saga, string key, CancellationToken cancellation)
     {
-        if (!step.IsTakenOver)
-        {
-            return null;
-        }
-
-        var id = StableId.Of(Encoding.UTF8.GetBytes($"{step.IdempotencyKey}@{step.Saga?.StartedUnixMs}"));
+        var id = StableId.Of(Encoding.UTF8.GetBytes($"{key}@{saga.StartedUnixMs}"));
         var file = Path.Combine(folder, $"{id:x16}");
-        if (EndsDuring(file) is >= EndsToPause and var ends
-            && _pausedUntil.GetOrAdd(file, _ => Pause(step, ends)) is var until && until > time.GetUtcNow())
+        var ends = EndsDuring(file);
+        if (ends >= EndsToPause && _pausedUntil.GetOrAdd(file, _ => Pause(saga, ends)) is var until && until > time.GetUtcNow())
         {
-            throw new BreakerOpenException($"step {step.IdempotencyKey}", until);
+            throw new BreakerOpenException($"step {key}", until);
         }
 
-        Use(() => File.AppendAllBytes(file, [0]));
+        Use(() => File.WriteAllBytes(file, new byte[ends + 1]));
         return new Mark(() => Use(() => File.Delete(file)), cancellation);
     }
 
-    private DateTimeOffset Pause(SagaStepContext step, long ends)
+    private DateTimeOffset Pause(SagaState saga, long ends)
     {
         var longest = Math.Min(FirstPauseSeconds * Math.Pow(4, ends - EndsToPause), LongestPauseSeconds);
         var pause = TimeSpan.FromSeconds(longest * (1 - (Random.Shared.NextDouble() / 2)));
         log.Warning(
             "Saga {0}: this process has ended {1} times while it repeated step '{2}', so the step waits {3} s. "
                 + "If it is the cause, deploy a mended one, or cancel the saga or skip the step",
-            step.SagaId, ends, step.Step, (int)pause.TotalSeconds);
+            saga.Id, ends, saga.Steps[saga.Step], (int)pause.TotalSeconds);
         warnings.Show(
-            $"this process keeps ending during step '{step.Step}' of saga definition '{step.Definition?.Name}', "
+            $"this process keeps ending during step '{saga.Steps[saga.Step]}' of saga definition '{saga.Definition}', "
                 + "so the step is held back: the node's log names the sagas",
             pause);
         return time.GetUtcNow() + pause;

@@ -121,6 +121,21 @@ internal sealed class SagaActor(
 
     private void Take(SagaQueryResult? found)
     {
+        try
+        {
+            using var mark = found?.Saga is { DefinitionJson.IsEmpty: true } saga && saga.ChangedUnixMs < leader.SinceUnixMs
+                ? leader.Calls?.Fatal?.BeginDecision(saga, _stopping.Token)
+                : null;
+            Decide(found);
+        }
+        catch (BreakerOpenException heldBack)
+        {
+            Rest(heldBack.RetryAt.ToUnixTimeMilliseconds());
+        }
+    }
+
+    private void Decide(SagaQueryResult? found)
+    {
         if (found is null || found.Saga.StartedUnixMs != first.Saga.StartedUnixMs)
         {
             Rest(null);

@@ -15,6 +15,9 @@ internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, 
     /// <summary>Null in simulations, where steps run on the actor's thread.</summary>
     public CodeCalls? Calls { get; init; }
 
+    /// <summary>When it began to lead.</summary>
+    public long SinceUnixMs { get; init; }
+
     public StrandedSagas? Stranded { get; init; }
 
     public SagaWarnings? Warnings { get; init; }

@@ -104,7 +104,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
             Context.Stop(Context.Unwatch(child));
         }
 
-        var (replica, leader) = (_replica, _leader = _leader with { Term = term });
+        var (replica, leader) = (_replica, _leader = _leader with { Term = term, SinceUnixMs = _leader.NowUnixMs });
         _running = term == 0 ? null : Context.Watch(Context.ActorOf(Akka.Actor.Props.Create(() => new SagaTermActor(replica, leader))));
         if (term > 0 && leader.Settings.KeepEnded > TimeSpan.Zero)
         {

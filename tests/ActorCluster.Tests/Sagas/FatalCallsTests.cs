@@ -39,6 +39,27 @@ public sealed class FatalCallsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_holds_back_a_saga_during_whose_condition_it_has_ended_twice()
+    {
+        var definition = SagaDefinition.Named("order").WithStepTimeout(Timeout.InfiniteTimeSpan)
+            .Step("pay", (_, token) => new TaskCompletionSource<string>().Task.WaitAsync(token)).When(_ => true);
+        await using var cluster = await LocalCluster.OpenAsync(Path.Combine(_folder, "data"), [new("n1")], "", definition);
+        var node = cluster.Nodes[0];
+        (await node.Sagas.StartAsync("s", "order", "{}")).EnsureSuccess();
+        var saga = await node.Sagas.FindAsync("s", Consistency.Linearizable);
+        await cluster.KillAsync(node);
+        for (var ends = 0; ends < 2; ends++)
+        {
+            new FatalCalls(Path.Combine(node.Settings.DataDirectory, "saga-calls"), _warnings, _time, NoLogger.Instance)
+                .BeginDecision(saga!, _stop.Token);
+        }
+
+        await cluster.StartNodesAsync([node.Name]);
+        await Eventually.HoldsAsync("it warns", () => cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("during step 'pay'")));
+        Assert.Empty(cluster.Nodes[0].Sagas.Calls.Running);
+    }
+
+    [Fact]
     public async Task A_node_notes_only_the_calls_that_it_has_taken_over()
     {
         var calls = 0;
@@ -56,7 +77,8 @@ public sealed class FatalCallsTests : IDisposable
 
         (await cluster.Nodes[0].Sagas.StartAsync("new", "order", "{}")).EnsureSuccess();
         await Eventually.HoldsAsync("both steps run", () => Volatile.Read(ref calls) == 3);
-        Assert.Single(Directory.GetFiles(Path.Combine(cluster.Nodes[0].Settings.DataDirectory, "saga-calls")));
+        var notes = Path.Combine(cluster.Nodes[0].Settings.DataDirectory, "saga-calls");
+        await Eventually.HoldsAsync("one call is noted", () => Directory.GetFiles(notes).Length == 1);
     }
 
     [Fact]
@@ -73,7 +95,11 @@ public sealed class FatalCallsTests : IDisposable
     }
 
     private static SagaStepContext Repeated(string saga) =>
-        new(saga, "pay", 1, $"{saga}/0/action", "{}", new Dictionary<string, string>()) { IsTakenOver = true };
+        new(saga, "pay", 1, $"{saga}/0/action", "{}", new Dictionary<string, string>())
+        {
+            IsTakenOver = true,
+            Saga = new(saga, "order", default, default, ["pay"], default, 0, 1, 0, [], [], 0, 0),
+        };
 
     private CodeCalls StartProcess() => new(NoLogger.Instance) { Fatal = new(_folder, _warnings, _time, NoLogger.Instance) };
 
