@@ -23,7 +23,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     /// <summary>The properties that differ, with their later values.</summary>
     public static JsonObject Changes(JsonObject before, JsonObject after) => new(
         from name in after.Concat(before).Select(property => property.Key).Distinct()
-        where !JsonNode.DeepEquals(before[name], after[name])
+        where !JsonNode.DeepEquals(before[name], after[name]) || !before.ContainsKey(name)
         select KeyValuePair.Create(name, after[name]?.DeepClone()));
 
     public JsonObject Write(TState state) => Parse(Writing(json => JsonSerializer.Serialize(state, json)))
@@ -43,7 +43,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
 
         // A null that the options leave out of the JSON has got the value of its initializer again.
         var cleared = new JsonObject(
-            from property in Properties()
+            from property in Contract().Properties
             where !fields.ContainsKey(property.Name) && property is { Get: { } get, IsExtensionData: false }
                 && get(state) is null && get(merged) is not null
             select KeyValuePair.Create(property.Name, (JsonNode?)null));
@@ -55,9 +55,15 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     {
         try
         {
-            var again = Write(StateOf(Overlay(after.DeepClone().AsObject(), changes)));
-            return changes.FirstOrDefault(change => !JsonNode.DeepEquals(change.Value, again[change.Key])).Key is { } name
-                ? $"the change of '{name}' is lost: {typeof(TState).Name} does not read it back from JSON"
+            var read = StateOf(Overlay(after.DeepClone().AsObject(), changes));
+            var again = Write(read);
+
+            // A property that is written differently each time, such as an encrypted one, cannot be compared.
+            JsonObject? twice = null;
+            var lost = changes.Where(change => !JsonNode.DeepEquals(change.Value, again[change.Key])).Select(change => change.Key)
+                .Where(name => JsonNode.DeepEquals(again[name], (twice ??= Write(read))[name])).ToList();
+            return lost.Count > 0
+                ? $"the change of '{string.Join("', '", lost)}' is lost: {typeof(TState).Name} does not read it back from JSON"
                 : null;
         }
         catch (Exception cause)
@@ -106,8 +112,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
 
         string? PathOf(string name, JsonNode? value)
         {
-            var comparison = contract.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-            if (contract.Properties.FirstOrDefault(each => each.Name.Equals(name, comparison)) is not { } known)
+            if (StateOverlay.PropertyOf(contract, name) is not { } known)
             {
                 return name;
             }
@@ -118,7 +123,8 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
                 EnsureFits(value, known);
             }
 
-            return known.CustomConverter is null && UnknownIn(value, known.PropertyType) is { } inner ? $"{name}.{inner}" : null;
+            var isRead = known is { CustomConverter: null } and not { Set: null, AssociatedParameter: null };
+            return isRead && UnknownIn(value, known.PropertyType) is { } inner ? $"{name}.{inner}" : null;
         }
     }
 
@@ -145,27 +151,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
 
     private T Writing<T>(Func<JsonSerializerOptions, T> write) => Convert(ForWriting, write);
 
-    private JsonObject Overlay(JsonObject fields, JsonObject changes)
-    {
-        foreach (var (name, value) in changes)
-        {
-            // A property that is left out for having its default value cannot always be null.
-            if (value is null && IsValueType(name))
-            {
-                fields.Remove(name);
-            }
-            else
-            {
-                fields[name] = value?.DeepClone();
-            }
-        }
+    private JsonObject Overlay(JsonObject fields, JsonObject changes) => StateOverlay.Apply(fields, changes, Contract());
 
-        return fields;
-    }
-
-    private IList<JsonPropertyInfo> Properties() => Writing(json => json.GetTypeInfo(typeof(TState))).Properties;
-
-    private bool IsValueType(string property) =>
-        Properties().FirstOrDefault(each => each.Name == property)?.PropertyType is { IsValueType: true } type
-        && Nullable.GetUnderlyingType(type) is null;
+    private JsonTypeInfo Contract() => Writing(json => json.GetTypeInfo(typeof(TState)));
 }

@@ -67,7 +67,8 @@ public sealed class SagaDefinition<TState>
             var next = await action(state, context, cancellationToken);
             var after = _json.Write(next);
             var changes = StateJson<TState>.Changes(before, after);
-            if (changes.Count > 0 && (_json.LossOf(changes, after) ?? _json.SubclassIn(next)) is { } loss)
+            if ((changes.Count > 0 || next.GetType() != state.GetType())
+                && (_json.LossOf(changes, after) ?? _json.SubclassIn(next)) is { } loss)
             {
                 context.Report?.Add(SagaText.Short(loss, SagaAttempt.MaxErrorText));
             }

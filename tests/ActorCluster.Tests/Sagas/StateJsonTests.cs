@@ -20,6 +20,34 @@ public sealed class StateJsonTests
     }
 
     [Fact]
+    public void A_null_stays_in_a_dictionary_that_can_hold_it()
+    {
+        var state = new StateJson<Dictionary<string, JsonElement>>("any", null).Merge([], """{"coupon": null}""");
+        Assert.Equal(JsonValueKind.Null, state["coupon"].ValueKind);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_step_can_return_any_class_of_a_polymorphic_state(bool isStrict)
+    {
+        var json = new StateJson<Phase>("phase", isStrict ? JsonSerializerOptions.Strict : null);
+        Phase[] phases = [new(), new Fresh("tea"), new Fresh(null), new Paid(0)];
+        Assert.All(phases, before => Assert.All(phases, after => Assert.Equal(after, AfterStep(json, before, after))));
+    }
+
+    [Fact]
+    public void A_step_can_remove_a_key_from_a_state_of_numbers() =>
+        Assert.Empty(AfterStep<Dictionary<string, int>>(new("stock", null), new() { ["tea"] = 1 }, []));
+
+    [Fact]
+    public void A_property_that_is_written_differently_each_time_is_not_called_lost()
+    {
+        var json = new StateJson<Salted>("salted", null);
+        Assert.Null(json.LossOf(json.Write(new("a")), json.Write(new("a"))));
+    }
+
+    [Fact]
     public void A_stored_value_that_a_private_setter_cannot_take_is_found()
     {
         Assert.Null(_json.UnknownIn("""{"isApproved": true, "rates": {"EUR": 2}}"""));
@@ -82,6 +110,22 @@ public sealed class StateJsonTests
     [Fact]
     public void Members_that_earlier_releases_ignored_stop_no_saga() =>
         Assert.Equal(3, new StateJson<Auction>("auction", null).Merge(new Auction(), """{"bids": 3}""").Bids);
+
+    private static T AfterStep<T>(StateJson<T> json, T before, T after)
+        where T : class => json.Merge(before, $"{StateJson<T>.Changes(json.Write(before), json.Write(after))}");
+
+    [JsonDerivedType(typeof(Fresh), "fresh")]
+    [JsonDerivedType(typeof(Paid), 2)]
+    private record Phase;
+
+    private sealed record Fresh(string? Sku) : Phase;
+
+    private sealed record Paid(int Receipt) : Phase;
+
+    private sealed record Salted(string Text)
+    {
+        public string Hash => $"{Guid.NewGuid()}{Text}";
+    }
 
     private sealed record Cart(string? Coupon = "welcome", int Items = 0);
 
