@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 using ActorCluster.Core.Events;
 using ActorCluster.Hosting;
 using Xunit;
@@ -6,7 +7,7 @@ using Xunit;
 namespace ActorCluster.Tests.Formats;
 
 /// <summary>Event files and shared groups that earlier releases have written: see README.md.</summary>
-public sealed class EarlierEventsTests
+public sealed partial class EarlierEventsTests
 {
     [Theory]
     [InlineData("3")]
@@ -22,7 +23,8 @@ public sealed class EarlierEventsTests
         http.DefaultRequestHeaders.Accept.ParseAdd("application/json");
         foreach (var recorded in File.ReadLines(Path.Combine(folder, "answers")).Select(line => line.Split(' ', 2)))
         {
-            Assert.StartsWith(recorded[1], await http.GetStringAsync($"http://{node.Settings.Self.Http}/v1/topics/{recorded[0]}"));
+            var answer = await http.GetStringAsync($"http://{node.Settings.Self.Http}/v1/topics/{recorded[0]}");
+            Assert.StartsWith(recorded[1], LaterField().Replace(answer, ""));
         }
 
         foreach (var topic in new[] { "snapshot", "log" })
@@ -32,4 +34,8 @@ public sealed class EarlierEventsTests
             Assert.Equal(["a2", "a3", "c5"], received.Events.Select(each => each.Event.MessageId));
         }
     }
+
+    /// <summary>A field of a group that those releases did not show.</summary>
+    [GeneratedRegex(",\"failing\":[{][^}]*[}]")]
+    private static partial Regex LaterField();
 }
