@@ -64,7 +64,7 @@ public sealed partial class ClusterNode
         IReadOnlyList<Setup> setups)
     {
         var settings = NodeSettings.Read(config, name);
-        var features = new NodeFeatures(settings, sagas, projections) { CallsFolder = DataDirectory.SagaCallsFolder(settings) };
+        var features = new NodeFeatures(settings, sagas, projections) { CallsFile = DataDirectory.SagaCallsFile(settings) };
         var claim = DataDirectory.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.

@@ -56,8 +56,8 @@ internal sealed class NodeFeatures
         _registry.AddFiles(settings.Sagas);
     }
 
-    /// <summary>The folder of <see cref="FatalCalls"/>; null in simulations.</summary>
-    public string? CallsFolder { get; init; }
+    /// <summary>The file of <see cref="FatalCalls"/>; null in simulations.</summary>
+    public string? CallsFile { get; init; }
 
     public Topics Topics => _topics ?? throw NotStarted();
 
@@ -86,7 +86,7 @@ internal sealed class NodeFeatures
         var warnings = new SagaWarnings(time, log);
         var calls = new CodeCalls(log)
         {
-            Fatal = CallsFolder is null ? null : new FatalCalls(CallsFolder, warnings, time, log),
+            Fatal = CallsFile is null ? null : new FatalCalls(CallsFile, warnings, time, log),
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };
@@ -102,6 +102,7 @@ internal sealed class NodeFeatures
         _shared?.HeapProblem = Registers.HeapProblem;
         system.RegisterOnTermination(_topicSignals.Close);
         system.RegisterOnTermination(_sagaSignals.Close);
+        system.RegisterOnTermination(() => calls.Fatal?.Close());
         system.RegisterOnTermination(_http.Dispose);
         Breakers.Start(system, _settings.Breakers);
         Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(_topicSignals), EventsActor.Name));

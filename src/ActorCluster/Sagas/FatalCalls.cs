@@ -8,26 +8,22 @@ namespace ActorCluster.Sagas;
 
 /// <summary>
 /// Holds back steps in C# during which this process keeps ending, by a stack overflow for example. Such a call leaves no trace in the log,
-/// so each leader would repeat it at once, and no node would live long enough for a person to step in. A repeated call has a file while it
-/// runs, with one byte for each process that has begun it. Safe for use by many threads at once.
+/// so each leader would repeat it at once, and no node would live long enough for a person to step in. A repeated call is in the
+/// <see cref="CallNotes"/> while it runs. Safe for use by many threads at once.
 /// </summary>
 /// <remarks>
 /// The calls beside a fatal one cannot be told from it. So none of them fails: each gets a pause of another length, and the harmless ones
 /// end in between.
 /// </remarks>
-internal sealed class FatalCalls(string folder, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
+internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
 {
     private const int EndsToPause = 2;
     private const double FirstPauseSeconds = 30;
     private const double LongestPauseSeconds = 600;
 
-    private static readonly TimeSpan ForgetAfter = TimeSpan.FromDays(1);
-
-    private readonly Lock _gate = new();
-    private readonly ConcurrentDictionary<string, DateTimeOffset> _pausedUntil = [];
-
-    /// <summary>How often earlier processes have ended during each call; null before the folder is read.</summary>
-    private Dictionary<string, long>? _ends;
+    private readonly ConcurrentDictionary<ulong, DateTimeOffset> _pausedUntil = [];
+    private object? _opening;
+    private CallNotes? _notes;
     private bool _hasWarned;
 
     /// <summary>Notes a call that was taken over, until the result is disposed of or the call is canceled.</summary>
@@ -40,18 +36,20 @@ internal sealed class FatalCalls(string folder, SagaWarnings warnings, TimeProvi
     public IDisposable BeginDecision(SagaState saga, CancellationToken cancellation) =>
         Begin(saga, $"{saga.Id}/{saga.History.Count}/decision", cancellation);
 
+    public void Close() => _notes?.Close();
+
     private Mark Begin(SagaState saga, string key, CancellationToken cancellation)
     {
         var id = StableId.Of(Encoding.UTF8.GetBytes($"{key}@{saga.StartedUnixMs}"));
-        var file = Path.Combine(folder, $"{id:x16}");
-        var ends = EndsDuring(file);
-        if (ends >= EndsToPause && _pausedUntil.GetOrAdd(file, _ => Pause(saga, ends)) is var until && until > time.GetUtcNow())
+        var notes = LazyInitializer.EnsureInitialized(ref _notes, ref _opening, () => new CallNotes(file, time, WarnOnce));
+        var ends = notes.EndsDuring(id);
+        if (ends >= EndsToPause && _pausedUntil.GetOrAdd(id, _ => Pause(saga, ends)) is var until && until > time.GetUtcNow())
         {
             throw new BreakerOpenException($"step {key}", until);
         }
 
-        Use(() => File.WriteAllBytes(file, new byte[ends + 1]));
-        return new Mark(() => Use(() => File.Delete(file)), cancellation);
+        var slot = notes.Add(id);
+        return new Mark(() => notes.Remove(slot), cancellation);
     }
 
     private DateTimeOffset Pause(SagaState saga, long ends)
@@ -69,52 +67,15 @@ internal sealed class FatalCalls(string folder, SagaWarnings warnings, TimeProvi
         return time.GetUtcNow() + pause;
     }
 
-    private long EndsDuring(string file)
+    private void WarnOnce(Exception cause)
     {
-        lock (_gate)
+        if (!Interlocked.Exchange(ref _hasWarned, true))
         {
-            if (_ends is null)
-            {
-                _ends = [];
-                Use(ReadFolder);
-            }
-
-            return _ends.GetValueOrDefault(file);
+            log.Warning("A saga step that ends this process may go unnoticed: {0}", cause.Message);
         }
     }
 
-    /// <summary>A file stays behind if another leader has finished its call.</summary>
-    private void ReadFolder()
-    {
-        foreach (var file in Directory.CreateDirectory(folder).GetFiles())
-        {
-            if (DateTime.UtcNow - file.LastWriteTimeUtc > ForgetAfter)
-            {
-                file.Delete();
-            }
-            else
-            {
-                _ends![Path.Combine(folder, file.Name)] = file.Length;
-            }
-        }
-    }
-
-    private void Use(Action files)
-    {
-        try
-        {
-            files();
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
-        {
-            if (!Interlocked.Exchange(ref _hasWarned, true))
-            {
-                log.Warning("A saga step that ends this process may go unnoticed: {0}", cause.Message);
-            }
-        }
-    }
-
-    /// <summary>It is removed once: a canceled call that runs on must not remove the file of the next attempt.</summary>
+    /// <summary>It is removed once: a canceled call that runs on must not remove the note of another call.</summary>
     private sealed class Mark : IDisposable
     {
         private readonly CancellationTokenRegistration _cancellation;

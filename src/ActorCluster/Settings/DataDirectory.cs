@@ -105,7 +105,7 @@ internal static class DataDirectory
     public static string ReadModelsFile(NodeSettings settings) => Path.Combine(settings.DataDirectory, "read-models.db");
 
     /// <summary>Where repeated calls of saga steps in C# are noted while they run.</summary>
-    public static string SagaCallsFolder(NodeSettings settings) => Path.Combine(settings.DataDirectory, "saga-calls");
+    public static string SagaCallsFile(NodeSettings settings) => Path.Combine(settings.DataDirectory, "saga-calls");
 
     /// <summary>Where this node's copy of the shared data is kept.</summary>
     public static string SharedFile(NodeSettings settings) => Path.Combine(settings.DataDirectory, "shared.db");

@@ -14,6 +14,8 @@ public sealed class FatalCallsTests : IDisposable
 
     public FatalCallsTests() => _warnings = new(_time, NoLogger.Instance);
 
+    private string Notes => Path.Combine(_folder, "notes");
+
     public void Dispose()
     {
         _stop.Dispose();
@@ -35,7 +37,7 @@ public sealed class FatalCallsTests : IDisposable
         _time.Now = refusal.RetryAt;
         Assert.Equal("done", await CallAsync(calls, "s"));
         Assert.Empty(_warnings.Current(withCauses: false));
-        Assert.Empty(Directory.GetFiles(_folder));
+        Assert.Equal(0, CallNotesTests.Open(Notes, _time).Inherited);
     }
 
     [Fact]
@@ -50,7 +52,7 @@ public sealed class FatalCallsTests : IDisposable
         await cluster.KillAsync(node);
         for (var ends = 0; ends < 2; ends++)
         {
-            new FatalCalls(Path.Combine(node.Settings.DataDirectory, "saga-calls"), _warnings, _time, NoLogger.Instance)
+            new FatalCalls(Path.Combine(node.Settings.DataDirectory, "saga-calls"), _warnings, TimeProvider.System, NoLogger.Instance)
                 .BeginDecision(saga!, _stop.Token);
         }
 
@@ -78,7 +80,7 @@ public sealed class FatalCallsTests : IDisposable
         (await cluster.Nodes[0].Sagas.StartAsync("new", "order", "{}")).EnsureSuccess();
         await Eventually.HoldsAsync("both steps run", () => Volatile.Read(ref calls) == 3);
         var notes = Path.Combine(cluster.Nodes[0].Settings.DataDirectory, "saga-calls");
-        await Eventually.HoldsAsync("one call is noted", () => Directory.GetFiles(notes).Length == 1);
+        await Eventually.HoldsAsync("one call is noted", () => CallNotesTests.Open(notes, TimeProvider.System).Inherited == 1);
     }
 
     [Fact]
@@ -101,7 +103,7 @@ public sealed class FatalCallsTests : IDisposable
             Saga = new(saga, "order", default, default, ["pay"], default, 0, 1, 0, [], [], 0, 0),
         };
 
-    private CodeCalls StartProcess() => new(NoLogger.Instance) { Fatal = new(_folder, _warnings, _time, NoLogger.Instance) };
+    private CodeCalls StartProcess() => new(NoLogger.Instance) { Fatal = new(Notes, _warnings, _time, NoLogger.Instance) };
 
     private Task<string> CallAsync(CodeCalls calls, string saga) =>
         calls.RunAsync((_, _) => Task.FromResult("done"), Repeated(saga), _stop.Token);

@@ -1,0 +1,108 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>
+/// A file that tells the next process which calls were running when this one ended. Each call has a slot in it, because a file for each
+/// makes a takeover three times slower. Nothing is flushed: a note only has to outlast the process. Thread-safe.
+/// </summary>
+internal sealed class CallNotes
+{
+    private const uint ForgetAfterSeconds = 24 * 60 * 60;
+
+    private readonly string _file;
+    private readonly TimeProvider _time;
+    private readonly Action<Exception> _failed;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<ulong, uint> _ends = [];
+    private readonly Dictionary<ulong, int> _inheritedSlots = [];
+    private readonly Stack<int> _freeSlots = [];
+    private SafeFileHandle? _handle;
+    private int _slots;
+
+    /// <param name="file">It is read or created now.</param>
+    /// <param name="time">A note stays behind if another leader finishes its call, so notes expire.</param>
+    /// <param name="failed">Is told of a file that cannot be read or written. Calls go on without it.</param>
+    public CallNotes(string file, TimeProvider time, Action<Exception> failed)
+    {
+        (_file, _time, _failed) = (file, time, failed);
+        Use(Read);
+    }
+
+    /// <summary>How many calls were noted when the file was read.</summary>
+    public int Inherited => _ends.Count;
+
+    private uint NowUnixSeconds => (uint)_time.GetUtcNow().ToUnixTimeSeconds();
+
+    /// <summary>How many earlier processes have ended during this call.</summary>
+    public uint EndsDuring(ulong call) => _ends.GetValueOrDefault(call);
+
+    /// <returns>The slot, for one call of <see cref="Remove"/>.</returns>
+    public int Add(ulong call)
+    {
+        lock (_gate)
+        {
+            var slot = _inheritedSlots.Remove(call, out var known) || _freeSlots.TryPop(out known) ? known : _slots++;
+            Write(slot, new(call, EndsDuring(call) + 1, NowUnixSeconds));
+            return slot;
+        }
+    }
+
+    public void Remove(int slot)
+    {
+        lock (_gate)
+        {
+            Write(slot, default);
+            _freeSlots.Push(slot);
+        }
+    }
+
+    /// <summary>A call that ends later opens the file again.</summary>
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _handle?.Dispose();
+            _handle = null;
+        }
+    }
+
+    private void Read(SafeFileHandle file)
+    {
+        var bytes = new byte[RandomAccess.GetLength(file)].AsSpan();
+        foreach (var note in MemoryMarshal.Cast<byte, Note>(bytes[..RandomAccess.Read(file, bytes, 0)]))
+        {
+            var isRecent = Math.Abs((long)NowUnixSeconds - note.AtUnixSeconds) <= ForgetAfterSeconds;
+            if (note.Processes > 0 && isRecent && _ends.TryAdd(note.Call, note.Processes))
+            {
+                _inheritedSlots[note.Call] = _slots++;
+            }
+            else
+            {
+                _freeSlots.Push(_slots++);
+            }
+        }
+    }
+
+    private void Write(int slot, Note note) => Use(file =>
+    {
+        var bytes = MemoryMarshal.AsBytes<Note>([note]);
+        RandomAccess.Write(file, bytes, (long)slot * bytes.Length);
+    });
+
+    private void Use(Action<SafeFileHandle> access)
+    {
+        try
+        {
+            access(_handle ??= File.OpenHandle(_file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            _failed(cause);
+        }
+    }
+
+    /// <summary>A slot of 16 bytes, with the number of processes that have begun the call. Zeros are a free slot.</summary>
+    private readonly record struct Note(ulong Call, uint Processes, uint AtUnixSeconds);
+}
