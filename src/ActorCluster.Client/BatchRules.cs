@@ -25,6 +25,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     private readonly List<long> _skipped = [];
     private readonly long _began = time.GetTimestamp();
     private readonly Dictionary<long, double> _extendedUntilMs = [];
+    private Task _extensions = Task.CompletedTask;
     private volatile bool _isLost;
 
     /// <summary>The offsets that <see cref="Offer"/> has left out. The member gives them back to the group.</summary>
@@ -69,6 +70,30 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
             long[] extended = [own, .. later.Where(each => _extendedUntilMs.GetValueOrDefault(each, holdMs) <= untilMs)];
             Array.ForEach(extended, each => _extendedUntilMs[each] = untilMs);
             return extended;
+        }
+    }
+
+    /// <summary>Sends the offsets of <see cref="Extend"/> after earlier extensions have ended: the group keeps the last time.</summary>
+    public async Task<T> ExtendAsync<T>(
+        IEnumerable<long> offsets, long own, TimeSpan? hold, Func<long[], Task<T>> send, CancellationToken cancellation)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        long[] extended;
+        Task earlier;
+        lock (_extendedUntilMs)
+        {
+            (extended, earlier) = (Extend(offsets, own, hold), _extensions);
+            _extensions = Task.WhenAll(earlier, ended.Task);
+        }
+
+        try
+        {
+            await earlier.WaitAsync(cancellation).ConfigureAwait(false);
+            return await send(extended).ConfigureAwait(false);
+        }
+        finally
+        {
+            ended.SetResult();
         }
     }
 

@@ -121,8 +121,10 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
 
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)
         {
-            var offsets = _rules.Extend(All.Select(json => json.GetProperty("offset").GetInt64()), offset, hold);
-            var settled = await SettleAsync("extend", offsets, null, hold, cancellation).ConfigureAwait(false);
+            var all = All.Select(json => json.GetProperty("offset").GetInt64());
+            var settled = await _rules
+                .ExtendAsync(all, offset, hold, offsets => SettleAsync("extend", offsets, null, hold, cancellation), cancellation)
+                .ConfigureAwait(false);
             if (settled.GetProperty("notHeld").EnumerateArray().Any(each => each.GetInt64() == offset))
             {
                 throw new ActorClusterException(ErrorCodes.Conflict, BatchRules.NotHeld(member, offset));

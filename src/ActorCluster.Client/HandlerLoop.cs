@@ -95,7 +95,8 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
         {
             try
             {
-                await each.ExtendAsync(null, cancellation).ConfigureAwait(false);
+                var (left, whole) = each.Hold; // The handler may have asked for a longer time since the last try.
+                await each.ExtendAsync(left > whole ? left : null, cancellation).ConfigureAwait(false);
                 return true;
             }
             catch (Exception lost) when (each.IsLostBy(lost))

@@ -69,8 +69,10 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
 
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellationToken)
         {
-            var offsets = _rules.Extend(received.Events.Select(each => each.Event.Offset.Value), offset, hold);
-            if ((await SettleAsync(Settlement.Extend, offsets, "", hold, cancellationToken)).NotHeld.Contains(offset))
+            var all = received.Events.Select(each => each.Event.Offset.Value);
+            var settled = await _rules.ExtendAsync(
+                all, offset, hold, offsets => SettleAsync(Settlement.Extend, offsets, "", hold, cancellationToken), cancellationToken);
+            if (settled.NotHeld.Contains(offset))
             {
                 throw new CommandFailedException(new() { Code = Code.Conflict, Message = BatchRules.NotHeld(request.Member, offset) });
             }

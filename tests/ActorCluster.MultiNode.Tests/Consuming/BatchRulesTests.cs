@@ -19,6 +19,19 @@ public sealed class BatchRulesTests
     }
 
     [Fact]
+    public async Task An_extension_does_not_overtake_an_earlier_one_and_is_sent_if_that_fails()
+    {
+        var answer = new TaskCompletionSource<int>();
+        var automatic = _rules.ExtendAsync([1], 1, null, _ => answer.Task, default);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _rules.ExtendAsync([1], 1, null, Task.FromResult, new(true)));
+        var own = _rules.ExtendAsync([1], 1, TimeSpan.FromHours(1), _ => Task.FromResult(answer.Task.IsCompleted), default);
+
+        answer.SetException(new IOException());
+        await Assert.ThrowsAsync<IOException>(() => automatic);
+        Assert.True(await own);
+    }
+
+    [Fact]
     public void The_rest_is_skipped_once_half_of_the_time_is_over()
     {
         Offer(["a", "b", "c", "d"], () => _clock.NowMs += 250);
