@@ -80,8 +80,10 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         long[] extended;
         Task earlier;
+        Dictionary<long, double> before;
         lock (_extendedUntilMs)
         {
+            before = new(_extendedUntilMs);
             (extended, earlier) = (Extend(offsets, own, hold), _extensions);
             _extensions = Task.WhenAll(earlier, ended.Task);
         }
@@ -90,6 +92,19 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         {
             await earlier.WaitAsync(cancellation).ConfigureAwait(false);
             return await send(extended).ConfigureAwait(false);
+        }
+        catch when (hold is not null)
+        {
+            // The group may have either time, so the shorter one counts. The group's own time stays: it paces the handler's loop.
+            lock (_extendedUntilMs)
+            {
+                foreach (var each in extended)
+                {
+                    _extendedUntilMs[each] = Math.Min(_extendedUntilMs[each], before.GetValueOrDefault(each, holdMs));
+                }
+            }
+
+            throw;
         }
         finally
         {

@@ -74,11 +74,12 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     {
         for (var began = Stopwatch.GetTimestamp(); !handled.IsCancellationRequested;)
         {
-            // The handler may have extended the event itself during a wait.
+            // The handler may have extended the event itself during a wait, or its extension may have failed.
             var ((left, whole), mayExtend) = (each.Hold, Stopwatch.GetElapsedTime(began) < ExtendFor);
             if ((mayExtend ? left - (whole / 2) : left) is { TotalMilliseconds: >= 1 } wait)
             {
-                await Task.Delay(wait, handled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var lookAgain = (whole / 4) + TimeSpan.FromMilliseconds(1);
+                await Task.Delay(wait < lookAgain ? wait : lookAgain, handled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             else if (!mayExtend || !(await TryExtendAsync(each, handled).ConfigureAwait(false) || each.IsSettled))
             {

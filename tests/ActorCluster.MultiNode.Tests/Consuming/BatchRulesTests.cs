@@ -18,6 +18,16 @@ public sealed class BatchRulesTests
         Assert.Equal([3, 6], _rules.Skipped);
     }
 
+    [Theory]
+    [InlineData(60_000, 1000)]
+    [InlineData(300, 300)]
+    public async Task After_a_failed_extension_the_shorter_time_counts(int askedMs, int leftMs)
+    {
+        var failing = _rules.ExtendAsync<int>([1], 1, TimeSpan.FromMilliseconds(askedMs), _ => throw new IOException(), default);
+        await Assert.ThrowsAsync<IOException>(() => failing);
+        Assert.Equal(leftMs, _rules.HoldOf(1).Left.TotalMilliseconds);
+    }
+
     [Fact]
     public async Task An_extension_does_not_overtake_an_earlier_one_and_is_sent_if_that_fails()
     {

@@ -31,6 +31,21 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
         Assert.Equal("TaskCanceledException: no bank", dead.Headers["dead-letter-reason"]);
     }
 
+    [Fact]
+    public async Task An_event_is_still_extended_after_the_extension_of_its_handler_has_failed()
+    {
+        await PublishAsync(ShortHoldMs);
+        var member = Topics.ReceiveAsync(_topic, "g").HandleAsync(
+            async (each, token) =>
+            {
+                await Assert.ThrowsAsync<CommandFailedException>(() => each.ExtendAsync(TimeSpan.FromDays(2), token));
+                await UntilExtendedAsync();
+                await _stop.CancelAsync();
+            },
+            cancellationToken: _stop.Token);
+        Assert.Equal(0, (await EndAsync(member)).DeadLetters);
+    }
+
     [Theory]
     [MemberData(nameof(Libraries))]
     public async Task The_member_goes_on_after_the_group_has_taken_its_event_back(bool isEmbedded)
