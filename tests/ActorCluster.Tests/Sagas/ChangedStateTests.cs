@@ -20,7 +20,7 @@ public sealed class ChangedStateTests : IAsyncLifetime
         (await _old.Sagas.StartAsync("s", "order", "{}")).EnsureSuccess();
         await Eventually.HoldsAsync("the saga waits", async () =>
             await _old.Sagas.FindAsync("s", Consistency.Local) is { Flow.Open: [{ Wait: SagaWait.Signal }] });
-        await _old.TransferLeadershipAsync(_changed.Name);
+        await LeadAsync(_changed);
     }
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
@@ -33,7 +33,7 @@ public sealed class ChangedStateTests : IAsyncLifetime
 
         (await _old.Sagas.SignalAsync("s", "go")).EnsureSuccess();
         await WarnsAsync("$.charges[0]");
-        await _changed.TransferLeadershipAsync(_old.Name);
+        await LeadAsync(_old);
         Assert.Equal(SagaStatus.Completed, await EndAsync());
     }
 
@@ -49,6 +49,13 @@ public sealed class ChangedStateTests : IAsyncLifetime
 
     private static SagaDefinition Paying<T>(Order<T> paid) =>
         SagaDefinition.Named<Order<T>>("order").Step("pay", (_, _, _) => Task.FromResult(paid)).WaitForSignal("go").Build();
+
+    private Task LeadAsync(ClusterNode node) => Eventually.HoldsAsync($"{node.Name} leads", async () =>
+    {
+        var leader = await _cluster.LeaderAsync();
+        await (leader == node ? Task.CompletedTask : leader.TransferLeadershipAsync(node.Name));
+        return leader == node;
+    });
 
     private Task WarnsAsync(string text) =>
         Eventually.HoldsAsync("the leader warns", () => _changed.Status().Warnings.Any(warning => warning.Contains(text)));

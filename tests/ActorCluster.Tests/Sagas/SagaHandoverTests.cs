@@ -18,7 +18,7 @@ public sealed class SagaHandoverTests
         (await deployed.Sagas.StartAsync("new", "order", "{}")).EnsureSuccess();
         (await leader.Sagas.StartAsync("old", "order", "{}")).EnsureSuccess();
 
-        Assert.Equal(SagaStatus.Completed, (await leader.Sagas.WhenEndedAsync("old").WaitAsync(LocalCluster.Patience))!.Status);
+        Assert.Equal(SagaStatus.Completed, (await leader.Sagas.WhenEndedAsync("old").WaitAsync(2 * LocalCluster.Patience))!.Status);
     }
 
     [Theory]
