@@ -10,6 +10,9 @@ internal interface IHeldEvent
     /// <summary>How long the member still holds the event, and the group's time for that.</summary>
     (TimeSpan Left, TimeSpan Whole) Hold { get; }
 
+    /// <summary>An extension by less gets this time.</summary>
+    TimeSpan ShortestExtension { set; }
+
     Task AcknowledgeAsync(CancellationToken cancellationToken);
 
     Task RefuseAsync(string reason, TimeSpan? delay, CancellationToken cancellationToken);
@@ -50,6 +53,7 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     {
         using var handled = new CancellationTokenSource();
         using var useless = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        each.ShortestExtension = each.Hold.Whole; // A shorter time could end before this loop extends it.
         var keeping = KeepAsync(each, useless, handled.Token);
         try
         {

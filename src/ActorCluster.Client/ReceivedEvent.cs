@@ -11,6 +11,7 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     private const string Complete = "complete";
 
     private readonly GroupReceiver.Batch _batch;
+    private TimeSpan _shortestExtension;
     private string? _outcome;
 
     internal ReceivedEvent(JsonElement json, GroupReceiver.Batch batch)
@@ -30,6 +31,8 @@ public sealed class ReceivedEvent : Event, IHeldEvent
 
     (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset);
 
+    TimeSpan IHeldEvent.ShortestExtension { set => _shortestExtension = value; }
+
     bool IHeldEvent.IsLostBy(Exception failure) => failure is ActorClusterException { Code: ErrorCodes.Conflict };
 
     /// <summary>This event, and no other, is done.</summary>
@@ -44,8 +47,9 @@ public sealed class ReceivedEvent : Event, IHeldEvent
         SettleAsync("dead-letter", BatchRules.Shorten(reason), null, cancellationToken);
 
     /// <summary>Keeps the event for so long from now, and those behind it at least as long; null: the group's time.</summary>
+    /// <remarks>In a handler, the time is at least the group's.</remarks>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
-        _batch.ExtendAsync(Offset, time, cancellationToken);
+        _batch.ExtendAsync(Offset, time < _shortestExtension ? _shortestExtension : time, cancellationToken);
 
     private async Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
     {

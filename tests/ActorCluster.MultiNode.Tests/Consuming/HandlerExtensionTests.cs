@@ -40,6 +40,8 @@ public sealed class HandlerExtensionTests
 
         public (TimeSpan Left, TimeSpan Whole) Hold => (_left, TimeSpan.FromSeconds(30));
 
+        public TimeSpan ShortestExtension { get; set; }
+
         public Task AcknowledgeAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         public Task RefuseAsync(string reason, TimeSpan? delay, CancellationToken cancellationToken) => Task.CompletedTask;
@@ -67,6 +69,8 @@ public sealed class HandlerExtensionTests
         public bool IsSettled { get; private set; }
 
         public (TimeSpan Left, TimeSpan Whole) Hold => (TimeSpan.Zero, TimeSpan.FromSeconds(30));
+
+        public TimeSpan ShortestExtension { get; set; }
 
         public Task AcknowledgeAsync(CancellationToken cancellationToken) => throw new InvalidOperationException("it is not done");
 

@@ -31,6 +31,28 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
         Assert.Equal("TaskCanceledException: no bank", dead.Headers["dead-letter-reason"]);
     }
 
+    [Theory]
+    [MemberData(nameof(Libraries))]
+    public async Task A_short_extension_does_not_cost_a_handler_its_event(bool isEmbedded)
+    {
+        await PublishAsync(holdMs: 600_000);
+        await Topics.SeekAsync(_topic, "g", StartAt.Last);
+        var (instant, leftMs) = (TimeSpan.FromMilliseconds(1), 0L);
+        var member = isEmbedded
+            ? Topics.ReceiveAsync(_topic, "g").HandleAsync((each, token) => WorkAsync(each.ExtendAsync(instant, token)), null, _stop.Token)
+            : node.Client.Topics.ReceiveAsync(_topic, "g")
+                .HandleAsync((each, token) => WorkAsync(each.ExtendAsync(instant, token)), null, _stop.Token);
+        var group = await EndAsync(member);
+        Assert.Equal((2, 0, true), (group.Position, group.DeadLetters, leftMs > 0));
+
+        async Task WorkAsync(Task extension)
+        {
+            await extension;
+            leftMs = (await GroupAsync()).Delivery?.UntilUnixMs - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() ?? 0;
+            await _stop.CancelAsync();
+        }
+    }
+
     [Fact]
     public async Task An_event_is_still_extended_after_the_extension_of_its_handler_has_failed()
     {
