@@ -60,6 +60,10 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
             await handle(each, useless.Token).ConfigureAwait(false);
             return null;
         }
+        catch (OperationCanceledException cause) when (useless.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            return new TaskCanceledException("the handler's time is over, or the group has taken its event back", cause, useless.Token);
+        }
         catch (Exception cause) when (!(cause is OperationCanceledException && stop.IsCancellationRequested))
         {
             return cause;

@@ -124,9 +124,14 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
                 await Topics.SeekAsync(_topic, "g", StartAt.Last, CancellationToken.None);
                 await new TaskCompletionSource().Task.WaitAsync(token);
             },
-            failed: (_, _) => _stop.Cancel(),
+            failed: (_, cause) =>
+            {
+                _failures.Add(cause);
+                _stop.Cancel();
+            },
             _stop.Token);
         Assert.Equal(1, (await EndAsync(member)).Position);
+        Assert.Contains("has taken its event back", _failures[0].Message);
     }
 
     private async Task UntilExtendedAsync()
