@@ -48,7 +48,9 @@ internal sealed class TlsHandshakes
         };
     }
 
-    public SslServerAuthenticationOptions AsServer(ClientCertificates clients)
+    /// <param name="clients">Whether they must show a certificate.</param>
+    /// <param name="refused">Told why a certificate is refused. The client learns only that its connection ends.</param>
+    public SslServerAuthenticationOptions AsServer(ClientCertificates clients, Action<string>? refused = null)
     {
         var content = Reload();
         return new SslServerAuthenticationOptions
@@ -59,7 +61,18 @@ internal sealed class TlsHandshakes
             ClientCertificateRequired = clients != ClientCertificates.None,
             CertificateChainPolicy = PolicyOf(content),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                (certificate is null && clients != ClientCertificates.Required) || Accept(content, certificate, chain, errors, "a client"),
+            {
+                try
+                {
+                    return (certificate is null && clients != ClientCertificates.Required)
+                        || Accept(content, certificate, chain, errors, "a client");
+                }
+                catch (AuthenticationException refusal)
+                {
+                    refused?.Invoke(refusal.Message);
+                    throw;
+                }
+            },
         };
     }
 

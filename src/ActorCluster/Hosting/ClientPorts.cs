@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using ActorCluster.Client.Tls;
 using ActorCluster.Settings;
+using ActorCluster.Tls;
 using Akka.Event;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -31,6 +32,7 @@ internal static class ClientPorts
     {
         var tls = settings.Tls.Clients?.Handshakes(problem => log.Warning("TLS for clients: {0}", problem));
         var certificates = settings.Tls.Clients?.Certificates ?? ClientCertificates.None;
+        var warnings = new HandshakeWarnings(log);
         var http1 = new TaskCompletionSource<ConnectionDelegate>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Clients that encrypt below their HTTP library, and proxies that end TLS, name another scheme than the connection has.
@@ -39,7 +41,7 @@ internal static class ClientPorts
         {
             listen.Protocols = HttpProtocols.Http2;
             listen.Use(ProbeWhenSilent);
-            Encrypt(listen, tls, certificates, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]);
+            Encrypt(listen, tls, certificates, warnings, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]);
             listen.Use(http2 => connection => ServeAsync(connection, http1.Task, http2));
             listen.Use(LingeringClose.Under);
         });
@@ -47,7 +49,7 @@ internal static class ClientPorts
         {
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(ProbeWhenSilent);
-            Encrypt(listen, tls, certificates, [SslApplicationProtocol.Http11]);
+            Encrypt(listen, tls, certificates, warnings, [SslApplicationProtocol.Http11]);
             listen.Use(server =>
             {
                 http1.SetResult(server);
@@ -75,7 +77,11 @@ internal static class ClientPorts
     };
 
     private static void Encrypt(
-        ListenOptions listen, TlsHandshakes? tls, ClientCertificates certificates, List<SslApplicationProtocol> protocols)
+        ListenOptions listen,
+        TlsHandshakes? tls,
+        ClientCertificates certificates,
+        HandshakeWarnings warnings,
+        List<SslApplicationProtocol> protocols)
     {
         if (tls is null)
         {
@@ -84,9 +90,9 @@ internal static class ClientPorts
 
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {
-            OnConnection = _ =>
+            OnConnection = context =>
             {
-                var options = tls.AsServer(certificates);
+                var options = tls.AsServer(certificates, reason => warnings.Add("a client", reason, context.Connection.RemoteEndPoint));
                 options.ApplicationProtocols = protocols;
                 return ValueTask.FromResult(options);
             },

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -14,12 +13,9 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
 {
     private const int UnansweredToWarn = 3;
 
-    // A refused node tries again several times a second.
-    private static readonly TimeSpan WarnEvery = TimeSpan.FromSeconds(10);
-
     private readonly TlsHandshakes _handshakes = settings.Handshakes(problem => log.Warning("TLS between nodes: {0}", problem));
     private readonly ConcurrentDictionary<string, long> _unanswered = [];
-    private long _warnedAt;
+    private readonly HandshakeWarnings _warnings = new(log);
 
     public Task<SslStream?> ConnectAsync(Socket socket, string host, CancellationToken stopping) => ShakeHandsAsync(
         socket, host, (tls, limit) => tls.AuthenticateAsClientAsync(_handshakes.AsClientOf(host), limit), stopping);
@@ -59,9 +55,8 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
         catch (Exception cause) when (cause is AuthenticationException or IOException or OperationCanceledException)
         {
             await tls.DisposeAsync();
-            if (!stopping.IsCancellationRequested && Stopwatch.GetElapsedTime(Volatile.Read(ref _warnedAt)) > WarnEvery)
+            if (!stopping.IsCancellationRequested)
             {
-                Volatile.Write(ref _warnedAt, Stopwatch.GetTimestamp());
                 var reason = cause switch
                 {
                     OperationCanceledException => $"it has not answered within {timeout.TotalSeconds} s",
@@ -69,7 +64,7 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
                         + $"If this goes on, read its log, and compare actorcluster.tls.peers of both nodes: {cause.Message}",
                     _ => $"compare actorcluster.tls.peers of both nodes: {cause.Message}",
                 };
-                log.Warning("TLS with {0} has failed; {1} (at {2})", host, reason, place);
+                _warnings.Add(host, reason, place);
             }
 
             return null;

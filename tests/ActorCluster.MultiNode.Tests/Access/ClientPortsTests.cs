@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
@@ -5,6 +6,8 @@ using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Processes;
+using Akka.Actor.Dsl;
+using Akka.Event;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Access;
@@ -36,6 +39,21 @@ public sealed class ClientPortsTests : IDisposable
         }
 
         Assert.Null(await FailureAsync(node, trust));
+    }
+
+    [Theory]
+    [InlineData(false, "has shown no certificate")]
+    [InlineData(true, "expired")]
+    public async Task A_node_logs_why_it_refuses_a_client(bool hasCertificate, string cause)
+    {
+        await using var node = await StartAsync("required");
+        var warnings = new ConcurrentQueue<string>();
+        var reader = node.Node.System.ActorOf(actor => actor.Receive<Warning>((warning, _) => warnings.Enqueue($"{warning}")));
+        node.Node.System.EventStream.Subscribe(reader, typeof(Warning));
+        var files = hasCertificate ? _authority.Issue("app", days: -1) : _authority.Trust;
+
+        await Eventually.HoldsAsync("the log names the cause", async () =>
+            await FailureAsync(node, files) is not null && warnings.Any(text => Regex.IsMatch(text, $"TLS with a client.*{cause}")));
     }
 
     [FactNeeding("ip")] // Its package has ss too.
