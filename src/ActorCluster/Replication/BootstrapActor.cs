@@ -189,7 +189,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         }
 
         var waiting = $"{_parts.Settings.Name} has no cluster yet: it founds one once it has met {string.Join(", ", _bootstrap.Missing)}, "
-            + "whom its settings name too";
+            + "whom its settings name too. If they run, look for warnings in the logs of both sides, about addresses or TLS";
         _log.Info("{0}", waiting);
         _parts.ShowObstacle(disagreement ?? waiting);
     }

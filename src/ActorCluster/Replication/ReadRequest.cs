@@ -66,7 +66,9 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
             { MinRevision: > 0 } when WaitsForState || level.Consistency is Consistency.Local or Consistency.Bounded =>
                 $"revision {level.MinRevision} was not applied at this node within {seconds}: "
                 + "the node is behind, or there is no such revision yet",
-            _ => $"no leader confirmed the read within {seconds}; repeat it once a majority of the members runs, or read locally",
+
+            // Some writes begin with a read, and pass this text on.
+            _ => $"no leader answered within {seconds}; repeat the request once a majority of the members runs (local reads need none)",
         });
     }
 

@@ -69,6 +69,7 @@ public sealed class FailureCausesTests
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("n1 has no cluster yet: it founds one once it has met n2", run.Error);
+        Assert.Contains("logs of both sides", run.Error);
 
         var second = ClusterNode.Start(config, new("n2"));
         await first.WhenServing.WaitAsync(ServedNode.Patience);
