@@ -22,8 +22,7 @@ internal static class GroupCommand
     public static Command Create() => new("group", "Shows and moves consumer groups, and sets how they treat failures")
     {
         Configure(),
-        new Command("list", "Lists groups with their lag") { AnyTopic }
-            .Reading(ListAsync, answer => PrintTable(answer.GetProperty("groups"), ["topic", .. Fields, "members"])),
+        new Command("list", "Lists groups with their lag") { AnyTopic }.Reading(ListAsync, PrintList),
         new Command("show", "Shows a group, its options and its members") { Topic, Group }.Reading(ShowAsync, Print),
         new Command("seek", "Moves a group, forwards or back") { Topic, Group, To }.Calling(
             HttpMethod.Post,
@@ -133,11 +132,26 @@ internal static class GroupCommand
             : throw new GrpcException(GrpcStatusCode.NotFound, $"topic '{parsed.GetValue(Topic)}' has no group '{parsed.GetValue(Group)}'");
     }
 
+    private static void PrintList(JsonElement answer)
+    {
+        PrintTable(answer.GetProperty("groups"), ["topic", .. Fields, "members"]);
+        foreach (var group in answer.GetProperty("groups").EnumerateArray())
+        {
+            if (group.TryGetProperty("failing", out var failing))
+            {
+                Console.Error.WriteLine(PlainText.OneLine(
+                    $"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' "
+                    + $"has failed at offset {failing.GetProperty("offset")}: see 'group show'"));
+            }
+        }
+    }
+
     private static void Print(JsonElement group)
     {
         PrintFields(group, Fields);
         if (group.TryGetProperty("failing", out var failing))
         {
+            Console.WriteLine("\nThe next event has failed:");
             PrintTable(JsonSerializer.SerializeToElement(new[] { failing }), "offset", "failures", "retryAt", "reason");
         }
 

@@ -31,6 +31,17 @@ public sealed class EventCommandsTests
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
     }
 
+    [Fact]
+    public async Task The_list_of_groups_warns_of_one_that_fails()
+    {
+        const string Counts = """ "position": 6, "lag": 1, "deadLetters": 0, "missed": 0, "members": [] """;
+        var answer = $$"""{"groups": [{"group": "well", {{Counts}} }, {"group": "ill", "failing": {"offset": 7}, {{Counts}} }]}""";
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, answer));
+        var run = await Tool.RunAsync(OwnProcess.Command("group", "list", "t", "-e", node.Address));
+        Assert.Contains("group 'ill' of topic 't' has failed at offset 7", run.Error);
+        Assert.DoesNotContain("well", run.Error);
+    }
+
     [Theory]
     [InlineData("""{"key": "b"}""", "must be an object with \"data\"")]
     [InlineData("""{"kye": "b", "data": 2}""", "\"kye\" is not known")]
