@@ -54,8 +54,8 @@ internal static class Endpoints
 
         return error is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse
             || $"{failure.Message} {cause}".Contains("handshake", StringComparison.Ordinal)
-            ? "the node wants TLS (--cacert) or, if you use that already, a client certificate that it trusts (--cert); or this is "
-                + "no client address of a node: that is the one called 'client', 127.0.0.1:2379 by default"
+            ? "the node wants TLS (--cacert) or, if you use that already, a client certificate that it trusts (--cert; its log says "
+                + "why not); or this is no client address of a node: that is the one called 'client', 127.0.0.1:2379 by default"
             : cause;
     }
 

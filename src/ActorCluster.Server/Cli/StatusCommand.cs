@@ -49,7 +49,8 @@ internal static class StatusCommand
             if (rows.Length == 0)
             {
                 var reasons = (await client.StatusAsync(cancellation)).Errors.Where(error => error != GrpcException.NoLeaderText);
-                Console.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty("the node knows no members yet")));
+                const string Starting = "the node knows no members yet: it reads its log, or waits to meet them";
+                Console.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty(Starting)));
             }
 
             return rows.Any(row => row.Leader.Length > 0) ? ExitCodes.Ok : ExitCodes.Failed;

@@ -68,7 +68,8 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
                 + "the node is behind, or there is no such revision yet",
 
             // Some writes begin with a read, and pass this text on.
-            _ => $"no leader answered within {seconds}; repeat the request once a majority of the members runs (local reads need none)",
+            _ => $"no leader answered within {seconds}; repeat the request once a majority of the members runs "
+                + "(the first start needs all of them; local reads need no leader)",
         });
     }
 
