@@ -13,6 +13,7 @@ internal sealed partial class NodeService(
     : IHostedLifecycleService, IAsyncDisposable
 {
     private static readonly TimeSpan StepsEndWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HostStartsWithin = TimeSpan.FromSeconds(30);
 
     private ClientListener? _clients;
 
@@ -80,6 +81,10 @@ internal sealed partial class NodeService(
             {
                 // A full disk can fail both the node and its logger.
                 Environment.ExitCode = 1;
+
+                // A stop would cancel a start under way, and that aborts the process. But the start may also wait for the node.
+                await Task.Delay(HostStartsWithin, host.ApplicationStarted)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
                 host.StopApplication();
             }
         }

@@ -79,9 +79,9 @@ public sealed class ShopSpec : IAsyncLifetime
         StartProcess();
         await _shop.WaitForExitAsync().WaitAsync(LocalCluster.Patience);
 
-        Assert.Equal(1, _shop.ExitCode);
         lock (_output)
         {
+            Assert.True(_shop.ExitCode == 1, $"exit code {_shop.ExitCode}\n{_output}");
             Assert.Contains("shop has failed, and its host stops", _output.ToString());
         }
     }
