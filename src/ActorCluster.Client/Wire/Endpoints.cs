@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Authentication;
+using ActorCluster.Client.Tls;
 
 namespace ActorCluster.Client.Wire;
 
@@ -47,6 +48,11 @@ internal static class Endpoints
         var error = (failure as HttpRequestException)?.HttpRequestError;
         if (error == HttpRequestError.SecureConnectionError || failure.InnerException is AuthenticationException)
         {
+            if (cause.Contains(TlsHandshakes.SystemAuthorities, StringComparison.Ordinal))
+            {
+                return $"TLS has failed: {cause}. To trust an authority of your own, give its file (--cacert, or CaFile in C#)";
+            }
+
             return cause.Contains("certificate", StringComparison.Ordinal)
                 ? $"TLS has failed: {cause}"
                 : $"TLS has failed; for a node without it give http:// instead of https://, and no certificates ({cause})";

@@ -19,6 +19,7 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
     private const string Transport = "TcpTransport";
     private const string Terminator = "remoting-terminator";
     private const string Shutdown = "CoordinatedShutdown";
+    private const string NotJoined = "Couldn't join seed nodes";
     private const string ConnectionActors = "/system/endpointManager/";
     private const string ProtocolActors = "/system/transports/";
 
@@ -42,6 +43,12 @@ internal sealed partial class LostPeerLogFilter : LogFilterBase
             && TextOf(content.Message).StartsWith("No response from remote", StringComparison.Ordinal))
         {
             return LogFilterDecision.Drop;
+        }
+
+        // It comes every five seconds and has no cause, so it would bury the lines that have one.
+        if (content.Message is LogMessage line && line.Format.StartsWith(NotJoined, StringComparison.Ordinal))
+        {
+            return Thin(NotJoined, content.Timestamp);
         }
 
         var isOfConnection = content.LogSource.Contains(ConnectionActors, StringComparison.Ordinal);

@@ -100,6 +100,7 @@ public sealed class ClientPortsTests : IDisposable
         _authority.Issue("n1");
         Assert.Null(await FailureAsync(node, _authority.Trust));
         Assert.Contains($"is not trusted by {_other.CaFile}", await FailureAsync(node, _other.Trust));
+        Assert.Contains("give its file (--cacert", await FailureAsync(node, _authority.Issue("app") with { Authorities = null }));
         _authority.Issue("n1", address: "127.0.0.2");
         Assert.Contains("is not issued for 127.0.0.1", await FailureAsync(node, _authority.Trust));
     }

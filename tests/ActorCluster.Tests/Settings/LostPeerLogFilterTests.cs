@@ -20,6 +20,13 @@ public sealed class LostPeerLogFilterTests
     }
 
     [Fact]
+    public void Failed_attempts_to_join_are_named_once()
+    {
+        var attempts = Enumerable.Range(2, 3).Select(count => new Association("Couldn't join seed nodes after [{0}] attempts", count));
+        Assert.Single(attempts, line => _filter.ShouldTryKeepMessage(new Warning("cluster", GetType(), line), out _));
+    }
+
+    [Fact]
     public void The_exit_code_that_Akka_assumes_is_dropped()
     {
         const string Text = "CoordinatedShutdown invoked due to [Reason:ActorSystemTerminateReason]. Exiting with [ExitCode:0].";
