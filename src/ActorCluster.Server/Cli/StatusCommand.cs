@@ -64,7 +64,8 @@ internal static class StatusCommand
         var endpoint = member.ClientURLs[0];
         using var channel = client.ChannelTo(endpoint);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(Patience);
+        var limit = client.AnswersWithin ?? Patience;
+        patience.CancelAfter(limit);
         try
         {
             var status = await channel.CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, patience.Token);
@@ -79,13 +80,13 @@ internal static class StatusCommand
                 status.RaftIndex, status.RaftAppliedIndex, status.Header.Revision, status.LogBase, status.Snapshot, null)
             { Warnings = [.. status.Errors.Where(error => error != GrpcException.NoLeaderText)], Release = status.Release };
         }
-        catch (GrpcException e)
+        catch (GrpcException e) when (e.Code != GrpcStatusCode.DeadlineExceeded)
         {
             return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, e.Message);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or GrpcException && !cancellation.IsCancellationRequested)
         {
-            return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, $"no answer within {Patience.TotalSeconds} s");
+            return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, $"no answer within {limit.TotalSeconds} s (--timeout)");
         }
     }
 

@@ -1,9 +1,14 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
+using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Operating;
 using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Cli;
@@ -38,6 +43,24 @@ public sealed class CommonOptionsTests
             Assert.True(run.ExitCode == exitCode, run.ToString());
             return JsonElement.Parse(run.Output);
         }
+    }
+
+    [Fact]
+    public async Task Status_waits_for_a_silent_member_as_long_as_the_timeout_says()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        var members = new MemberListResponse { Members = { new Member { Name = "n2", ClientURLs = { $"{silent.LocalEndpoint}" } } } };
+        await using var node = await ScriptedNode.StartAsync(async context =>
+        {
+            context.Response.ContentType = "application/grpc";
+            await context.Response.Body.WriteAsync((byte[])[0, 0, 0, 0, (byte)members.CalculateSize(), .. members.ToByteArray()]);
+            context.Response.AppendTrailer("grpc-status", "0");
+        });
+
+        var run = await Tool.RunAsync(OwnProcess.Command("status", "--timeout", "6s", "-e", node.Address));
+
+        Assert.Contains("n2 is not reached: no answer within 6 s", run.Output);
     }
 
     [Theory]
