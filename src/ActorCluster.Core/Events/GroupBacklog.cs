@@ -19,6 +19,7 @@ internal sealed class GroupBacklog(long position, long scanned)
     private readonly SortedSet<long> _afterPosition = [];
     private readonly SortedSet<long> _readyForAll = [];
     private readonly SortedSet<(long DueUnixMs, long Offset)> _timers = [];
+    private readonly SortedSet<(long DueUnixMs, long Offset)> _askedPauses = [];
 
     public GroupMembers Members { get; } = new();
 
@@ -40,8 +41,8 @@ internal sealed class GroupBacklog(long position, long scanned)
     /// <summary>The event whose time ends first.</summary>
     public OpenEvent? NextDue => _timers.Count > 0 ? _open[_timers.Min.Offset] : null;
 
-    /// <summary>The event whose back-off ends last.</summary>
-    public OpenEvent? LongestPaused => _timers.Reverse().Select(timer => _open[timer.Offset]).FirstOrDefault(open => open.Holder is null);
+    /// <summary>Of the events with an <see cref="TopicDuties.AskedPause"/>, the one that comes again last.</summary>
+    public OpenEvent? LongestPaused => _askedPauses.Count > 0 ? _open[_askedPauses.Max.Offset] : null;
 
     public OpenEvent this[long offset] => _open[offset];
 
@@ -181,6 +182,10 @@ internal sealed class GroupBacklog(long position, long scanned)
         if (open.DueUnixMs != 0)
         {
             _timers.Add((open.DueUnixMs, open.Offset));
+            if (open is { Holder: null, History: [.., var last] } && last.Reason.Contains(TopicDuties.AskedPause, StringComparison.Ordinal))
+            {
+                _askedPauses.Add((open.DueUnixMs, open.Offset));
+            }
         }
 
         IndexReady(open);
@@ -205,6 +210,7 @@ internal sealed class GroupBacklog(long position, long scanned)
         if (open.DueUnixMs != 0)
         {
             _timers.Remove((open.DueUnixMs, open.Offset));
+            _askedPauses.Remove((open.DueUnixMs, open.Offset));
         }
 
         open.ReadyIn?.Remove(open.Offset);

@@ -125,7 +125,10 @@ public sealed record TopicDutiesQuery : EventQuery;
 public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Maintenance, IReadOnlyList<WebhookGroup> Webhooks)
     : QueryResult
 {
-    /// <summary>For each web hook with failed events that pause: the one whose pause ends last.</summary>
+    /// <summary>In the reason of a failed attempt, marks a long pause that a web hook has asked for.</summary>
+    public const string AskedPause = ", Retry-After ";
+
+    /// <summary>For each web hook with events in an <see cref="AskedPause"/>: the one whose pause ends last.</summary>
     public IReadOnlyList<(string Topic, string Group, FailingEvent Event)> Pauses { get; init; } = [];
 }
 

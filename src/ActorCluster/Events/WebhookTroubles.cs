@@ -9,7 +9,6 @@ internal sealed class WebhookTroubles(TimeProvider time)
 {
     private const int RefusalsToWarn = 3;
     private const int MaxWarnings = 10;
-    private const string AskedPause = ", Retry-After ";
 
     private static readonly TimeSpan RefusalShownFor = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LongPause = TimeSpan.FromMinutes(1);
@@ -22,7 +21,7 @@ internal sealed class WebhookTroubles(TimeProvider time)
 
     /// <summary>The reason to store for a failed request. It marks a long pause that the service has asked for.</summary>
     public static string ReasonOf(string failure, TimeSpan pause) =>
-        pause > LongPause ? $"{failure}{AskedPause}{(long)pause.TotalSeconds} s" : failure;
+        pause > LongPause ? $"{failure}{TopicDuties.AskedPause}{(long)pause.TotalSeconds} s" : failure;
 
     /// <param name="group">The web hook's group.</param>
     /// <param name="refusal">The HTTP status; null if the web hook has taken the event.</param>
@@ -57,7 +56,7 @@ internal sealed class WebhookTroubles(TimeProvider time)
                 .Select(each => $"{HookOf(each.Key)} keeps refusing events: {each.Value.Status}");
             var pausing =
                 from each in Pauses
-                where each.Event.RetryAt > now && each.Event.Reason.Contains(AskedPause, StringComparison.Ordinal)
+                where each.Event.RetryAt > now
                 select $"{HookOf((each.Topic, each.Group))} has postponed events by Retry-After, the last until {each.Event.RetryAt:u}";
             return [.. refusing.Concat(pausing).Take(MaxWarnings)];
         }

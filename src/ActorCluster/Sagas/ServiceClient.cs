@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Net;
+using System.Net.Http.Headers;
 using System.Text;
 using ActorCluster.Client.Wire;
 
@@ -39,12 +41,24 @@ internal sealed class ServiceClient : DelegatingHandler
     {
         try
         {
-            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            CapRetryAfter(response.Headers);
+            return response;
         }
         catch (HttpRequestException cause) when (cause is { HttpRequestError: HttpRequestError.ProxyTunnelError, StatusCode: { } status })
         {
             // .NET's own message has the proxy's URL with its password, and would go into histories and dead letters.
             throw new HttpRequestException(HttpRequestError.ProxyTunnelError, $"the proxy answered {(int)status} {status}");
+        }
+    }
+
+    /// <summary>.NET ignores seconds that exceed 32 bits, so the longest pauses would be none.</summary>
+    private static void CapRetryAfter(HttpResponseHeaders headers)
+    {
+        if (headers.RetryAfter is null && headers.TryGetValues("Retry-After", out var values)
+            && double.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && seconds > int.MaxValue)
+        {
+            headers.RetryAfter = new(TimeSpan.FromSeconds(int.MaxValue));
         }
     }
 

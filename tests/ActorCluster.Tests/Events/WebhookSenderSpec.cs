@@ -37,6 +37,27 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         Assert.Equal((0, 1, 1), ((await DoneAsync()).DeadLetters, old.Calls.Count, next.Calls.Count));
     }
 
+    [Theory]
+    [InlineData("600")]
+    [InlineData("99999999999")]
+    public async Task The_status_names_an_asked_pause_of_any_length_beside_a_long_back_off(string retryAfter)
+    {
+        var calls = 0;
+        await using var hook = await HookAsync(context =>
+        {
+            (context.Response.StatusCode, context.Response.Headers.RetryAfter) = (++calls == 1 ? 400 : 429, retryAfter);
+            return Task.CompletedTask;
+        });
+        var webhook = new Webhook($"http://{hook.Address}", "s");
+        await Topics.ConfigureGroupAsync("t", "g", new() { BackoffMs = 3_600_000, MaxBackoffMs = 3_600_000, Webhook = webhook });
+        await PublishAsync("a");
+        await Eventually.HoldsAsync("the first event is refused", () => calls == 1);
+
+        await PublishAsync("b");
+
+        await Eventually.HoldsAsync("the status warns", () => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("postponed")));
+    }
+
     [Fact]
     public async Task The_next_leader_warns_of_a_pause_too()
     {
