@@ -31,6 +31,9 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     /// <summary>The offsets that <see cref="Offer"/> has left out. The member gives them back to the group.</summary>
     public IReadOnlyList<long> Skipped => _skipped;
 
+    /// <summary>Whether a <see cref="HandlerLoop{T}"/> extends the events too.</summary>
+    public bool IsExtendedByLoop { get; set; }
+
     /// <summary>A reason may quote a large event. Sent whole, it could exceed a request, and the attempt would not count.</summary>
     public static string Shorten(string reason) => reason is { Length: > SentReasonLength } ? reason[..SentReasonLength] : reason;
 
@@ -75,7 +78,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
 
     /// <summary>Sends the offsets of <see cref="Extend"/> after earlier extensions have ended: the group keeps the last time.</summary>
     public async Task<T> ExtendAsync<T>(
-        IEnumerable<long> offsets, long own, TimeSpan? hold, Func<long[], Task<T>> send, CancellationToken cancellation)
+        IEnumerable<long> offsets, long own, TimeSpan? hold, Func<long[], TimeSpan?, Task<T>> send, CancellationToken cancellation)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         long[] extended;
@@ -83,6 +86,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         Dictionary<long, double> before;
         lock (_extendedUntilMs)
         {
+            hold = IsExtendedByLoop ? HoldInLoop(own, hold) : hold;
             before = new(_extendedUntilMs);
             (extended, earlier) = (Extend(offsets, own, hold), _extensions);
             _extensions = Task.WhenAll(earlier, ended.Task);
@@ -91,7 +95,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         try
         {
             await earlier.WaitAsync(cancellation).ConfigureAwait(false);
-            return await send(extended).ConfigureAwait(false);
+            return await send(extended, hold).ConfigureAwait(false);
         }
         catch when (hold is not null)
         {
@@ -128,4 +132,11 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
 
     /// <summary>A settlement has failed, so the member may have lost the batch: no further event is offered.</summary>
     public void Lose() => _isLost = true;
+
+    /// <summary>The loop must not shorten a time of its handler, and that time must not end before the loop extends it.</summary>
+    private TimeSpan? HoldInLoop(long offset, TimeSpan? asked)
+    {
+        var (left, whole) = HoldOf(offset);
+        return asked is null && left > whole ? left : asked < whole ? whole : asked;
+    }
 }

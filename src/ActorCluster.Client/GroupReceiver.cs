@@ -119,11 +119,13 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
 
         public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
 
+        public void EnterLoop() => _rules.IsExtendedByLoop = true;
+
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)
         {
             var all = All.Select(json => json.GetProperty("offset").GetInt64());
             var settled = await _rules
-                .ExtendAsync(all, offset, hold, offsets => SettleAsync("extend", offsets, null, hold, cancellation), cancellation)
+                .ExtendAsync(all, offset, hold, (offsets, time) => SettleAsync("extend", offsets, null, time, cancellation), cancellation)
                 .ConfigureAwait(false);
             if (settled.GetProperty("notHeld").EnumerateArray().Any(each => each.GetInt64() == offset))
             {

@@ -10,8 +10,8 @@ internal interface IHeldEvent
     /// <summary>How long the member still holds the event, and the group's time for that.</summary>
     (TimeSpan Left, TimeSpan Whole) Hold { get; }
 
-    /// <summary>An extension by less gets this time.</summary>
-    TimeSpan ShortestExtension { set; }
+    /// <summary>Sets <see cref="BatchRules.IsExtendedByLoop"/>.</summary>
+    void EnterLoop();
 
     Task AcknowledgeAsync(CancellationToken cancellationToken);
 
@@ -53,7 +53,7 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     {
         using var handled = new CancellationTokenSource();
         using var useless = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        each.ShortestExtension = each.Hold.Whole; // A shorter time could end before this loop extends it.
+        each.EnterLoop();
         var keeping = KeepAsync(each, useless, handled.Token);
         try
         {
@@ -104,8 +104,7 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
         {
             try
             {
-                var (left, whole) = each.Hold; // The handler may have asked for a longer time since the last try.
-                await each.ExtendAsync(left > whole ? left : null, cancellation).ConfigureAwait(false);
+                await each.ExtendAsync(null, cancellation).ConfigureAwait(false);
                 return true;
             }
             catch (Exception lost) when (each.IsLostBy(lost))

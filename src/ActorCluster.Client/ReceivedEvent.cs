@@ -11,7 +11,6 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     private const string Complete = "complete";
 
     private readonly GroupReceiver.Batch _batch;
-    private TimeSpan _shortestExtension;
     private string? _outcome;
 
     internal ReceivedEvent(JsonElement json, GroupReceiver.Batch batch)
@@ -31,7 +30,7 @@ public sealed class ReceivedEvent : Event, IHeldEvent
 
     (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset);
 
-    TimeSpan IHeldEvent.ShortestExtension { set => _shortestExtension = value; }
+    void IHeldEvent.EnterLoop() => _batch.EnterLoop();
 
     bool IHeldEvent.IsLostBy(Exception failure) => failure is ActorClusterException { Code: ErrorCodes.Conflict };
 
@@ -47,9 +46,9 @@ public sealed class ReceivedEvent : Event, IHeldEvent
         SettleAsync("dead-letter", BatchRules.Shorten(reason), null, cancellationToken);
 
     /// <summary>Keeps the event for so long from now, and those behind it at least as long; null: the group's time.</summary>
-    /// <remarks>In a handler, the time is at least the group's.</remarks>
+    /// <remarks>In a handler, the time is at least the group's, and null does not shorten it.</remarks>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
-        _batch.ExtendAsync(Offset, time < _shortestExtension ? _shortestExtension : time, cancellationToken);
+        _batch.ExtendAsync(Offset, time, cancellationToken);
 
     private async Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
     {

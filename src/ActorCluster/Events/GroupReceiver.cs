@@ -67,11 +67,13 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
 
         public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
 
+        public void EnterLoop() => _rules.IsExtendedByLoop = true;
+
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellationToken)
         {
             var all = received.Events.Select(each => each.Event.Offset.Value);
             var settled = await _rules.ExtendAsync(
-                all, offset, hold, offsets => SettleAsync(Settlement.Extend, offsets, "", hold, cancellationToken), cancellationToken);
+                all, offset, hold, (named, time) => SettleAsync(Settlement.Extend, named, "", time, cancellationToken), cancellationToken);
             if (settled.NotHeld.Contains(offset))
             {
                 throw new CommandFailedException(new() { Code = Code.Conflict, Message = BatchRules.NotHeld(request.Member, offset) });

@@ -16,7 +16,6 @@ public sealed class ReceivedEvent : IHeldEvent
 
     private readonly Event _event;
     private readonly GroupReceiver.Batch _batch;
-    private TimeSpan _shortestExtension;
 
     internal ReceivedEvent(DeliveredEvent delivered, GroupReceiver.Batch batch) =>
         (_event, Delivery, _batch) = (delivered.Event, delivered.Delivery, batch);
@@ -58,7 +57,7 @@ public sealed class ReceivedEvent : IHeldEvent
 
     (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset.Value);
 
-    TimeSpan IHeldEvent.ShortestExtension { set => _shortestExtension = value; }
+    void IHeldEvent.EnterLoop() => _batch.EnterLoop();
 
     bool IHeldEvent.IsLostBy(Exception failure) => failure is CommandFailedException { Code: Code.Conflict };
 
@@ -78,9 +77,9 @@ public sealed class ReceivedEvent : IHeldEvent
         SettleAsync(Settlement.DeadLetter, reason, null, cancellationToken);
 
     /// <summary>Keeps the event for so long from now, and those behind it at least as long; null: the group's time.</summary>
-    /// <remarks>In a handler, the time is at least the group's.</remarks>
+    /// <remarks>In a handler, the time is at least the group's, and null does not shorten it.</remarks>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
-        _batch.ExtendAsync(Offset.Value, time < _shortestExtension ? _shortestExtension : time, cancellationToken);
+        _batch.ExtendAsync(Offset.Value, time, cancellationToken);
 
     private async Task SettleAsync(Settlement outcome, string reason, TimeSpan? delay, CancellationToken cancellationToken)
     {

@@ -23,7 +23,7 @@ public sealed class BatchRulesTests
     [InlineData(300, 300)]
     public async Task After_a_failed_extension_the_shorter_time_counts(int askedMs, int leftMs)
     {
-        var failing = _rules.ExtendAsync<int>([1], 1, TimeSpan.FromMilliseconds(askedMs), _ => throw new IOException(), default);
+        var failing = _rules.ExtendAsync<int>([1], 1, TimeSpan.FromMilliseconds(askedMs), (_, _) => throw new IOException(), default);
         await Assert.ThrowsAsync<IOException>(() => failing);
         Assert.Equal(leftMs, _rules.HoldOf(1).Left.TotalMilliseconds);
     }
@@ -32,9 +32,9 @@ public sealed class BatchRulesTests
     public async Task An_extension_does_not_overtake_an_earlier_one_and_is_sent_if_that_fails()
     {
         var answer = new TaskCompletionSource<int>();
-        var automatic = _rules.ExtendAsync([1], 1, null, _ => answer.Task, default);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _rules.ExtendAsync([1], 1, null, Task.FromResult, new(true)));
-        var own = _rules.ExtendAsync([1], 1, TimeSpan.FromHours(1), _ => Task.FromResult(answer.Task.IsCompleted), default);
+        var automatic = _rules.ExtendAsync([1], 1, null, (_, _) => answer.Task, default);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _rules.ExtendAsync([1], 1, null, EchoAsync, new(true)));
+        var own = _rules.ExtendAsync([1], 1, TimeSpan.FromHours(1), (_, _) => Task.FromResult(answer.Task.IsCompleted), default);
 
         answer.SetException(new IOException());
         await Assert.ThrowsAsync<IOException>(() => automatic);
@@ -66,6 +66,8 @@ public sealed class BatchRulesTests
         Offer(["a", "b", "c"], _rules.Lose);
         Assert.Equal([1, 2], _rules.Skipped);
     }
+
+    private static Task<TimeSpan?> EchoAsync(long[] offsets, TimeSpan? hold) => Task.FromResult(hold);
 
     private void Offer(string[] keys, Action handle)
     {

@@ -33,6 +33,26 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
 
     [Theory]
     [MemberData(nameof(Libraries))]
+    public async Task An_extension_without_a_time_keeps_the_longer_time_of_a_handler(bool isEmbedded)
+    {
+        await PublishAsync(holdMs: 600_000);
+        await Topics.SeekAsync(_topic, "g", StartAt.Last);
+        long? untilUnixMs = null;
+        await EndAsync(isEmbedded
+            ? Topics.ReceiveAsync(_topic, "g").HandleAsync((each, _) => WorkAsync(each.ExtendAsync), null, _stop.Token)
+            : node.Client.Topics.ReceiveAsync(_topic, "g").HandleAsync((each, _) => WorkAsync(each.ExtendAsync), null, _stop.Token));
+        Assert.True(untilUnixMs > DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds());
+
+        async Task WorkAsync(Func<TimeSpan?, CancellationToken, Task> extend)
+        {
+            await Task.WhenAll(extend(TimeSpan.FromHours(2), default), extend(null, default));
+            untilUnixMs = (await GroupAsync()).Delivery?.UntilUnixMs;
+            await _stop.CancelAsync();
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Libraries))]
     public async Task A_short_extension_does_not_cost_a_handler_its_event(bool isEmbedded)
     {
         await PublishAsync(holdMs: 600_000);
