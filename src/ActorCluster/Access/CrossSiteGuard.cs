@@ -1,4 +1,6 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
+using ActorCluster.Grpc;
 using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -16,8 +18,13 @@ internal sealed class CrossSiteGuard(IReadOnlyList<string> trustedOrigins)
         IsCrossSite(context.Request)
         && MayChange(context.Request)
         && !trustedOrigins.Contains(context.Request.Headers.Origin.ToString(), StringComparer.OrdinalIgnoreCase)
-            ? HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, Reason)
+            ? RefuseAsync(context)
             : next(context);
+
+    /// <summary>An application's own prefix may be /v3 too. Its requests have been routed by now, and the gateway's have not.</summary>
+    private static Task RefuseAsync(HttpContext context) => context.GetEndpoint() is null && JsonGateway.RouteOf(context.Request) != null
+        ? JsonGateway.FailAsync(context.Response, new GrpcException(GrpcStatusCode.PermissionDenied, Reason))
+        : HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, Reason);
 
     /// <summary>A WebSocket begins as a GET, and then carries any request.</summary>
     private static bool MayChange(HttpRequest request) =>

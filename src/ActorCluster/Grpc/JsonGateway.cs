@@ -10,9 +10,11 @@ namespace ActorCluster.Grpc;
 internal static class JsonGateway
 {
     public static Task AnswerAsync(HttpContext context, RequestDelegate next) =>
-        context.Request.Path.Value is ['/', 'v', '3', ..] path && path.Split('/', 3) is [_, "v3" or "v3beta" or "v3alpha", var rest]
-            ? AnswerAsync(context, rest, next)
-            : next(context);
+        RouteOf(context.Request) is { } route ? AnswerAsync(context, route, next) : next(context);
+
+    /// <summary>The path after the version; null if the request is not for the gateway.</summary>
+    public static string? RouteOf(HttpRequest request) =>
+        request.Path.Value is ['/', 'v', '3', ..] path && path.Split('/', 3) is [_, "v3" or "v3beta" or "v3alpha", var rest] ? rest : null;
 
     private static async Task AnswerAsync(HttpContext context, string path, RequestDelegate next)
     {
@@ -50,7 +52,7 @@ internal static class JsonGateway
         return response.Body.WriteAsync(line, cancellationToken).AsTask();
     }
 
-    private static Task FailAsync(HttpResponse response, GrpcException failure)
+    public static Task FailAsync(HttpResponse response, GrpcException failure)
     {
         if (response.HasStarted)
         {
@@ -62,6 +64,7 @@ internal static class JsonGateway
             response.Headers[GrpcException.DetailHeader] = GrpcEndpoint.Escaped(detail);
         }
 
+        response.ContentType = "application/json";
         response.StatusCode = GatewayResponses.StatusOf(failure);
         return response.WriteAsync(GatewayResponses.OfRefusal(failure));
     }

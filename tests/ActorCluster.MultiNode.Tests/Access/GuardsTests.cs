@@ -319,6 +319,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
             using var read = await guarded.SendAsync("GET", $"{guarded.Http}/status", "", headers);
 
             Assert.Equal(isRefused ? HttpStatusCode.Forbidden : HttpStatusCode.BadRequest, change.StatusCode);
+            Assert.Equal(isRefused && url.Contains("/v3/"), (await change.Content.ReadAsStringAsync()).Contains("\"code\":7"));
             Assert.Equal(HttpStatusCode.OK, read.StatusCode);
         }
     }
