@@ -7,9 +7,6 @@ namespace ActorCluster.Client.Tls;
 /// <summary>Makes the options of each TLS handshake from what the PEM files hold at that moment.</summary>
 internal sealed class TlsHandshakes
 {
-    /// <summary>How refusals name the trusted authorities if no file has them.</summary>
-    public const string SystemAuthorities = "the operating system";
-
     private readonly CertificatesInUse _certificates;
     private readonly Action<string>? _warn;
     private string? _problem;
@@ -127,7 +124,9 @@ internal sealed class TlsHandshakes
         {
             SslPolicyErrors.None => Check?.Invoke(certificate),
             SslPolicyErrors.RemoteCertificateNameMismatch => $"is not issued for {host}",
-            _ => $"is not trusted by {_certificates.Files.Authorities ?? SystemAuthorities}: "
+            _ when chain?.ChainStatus is [{ Status: X509ChainStatusFlags.NotValidForUsage }] =>
+                "or its issuer lacks an extended key usage: a client needs clientAuth, a server serverAuth, a peer both",
+            _ => $"is not trusted by {_certificates.Files.Authorities ?? "the operating system"}: "
                 + string.Join(", ", (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim())),
         };
         return problem is null ? true : throw new AuthenticationException($"the certificate of '{certificate.Subject}' {problem}");

@@ -1,12 +1,14 @@
 using System.Globalization;
 using System.Security.Authentication;
-using ActorCluster.Client.Tls;
 
 namespace ActorCluster.Client.Wire;
 
 /// <summary>Where a cluster is reached.</summary>
 internal static class Endpoints
 {
+    /// <summary>The first text is ours. The others are .NET's, which checks the node for a client that has no files.</summary>
+    private static readonly string[] SignsOfNoAuthority = ["by the operating system", "PartialChain", "UntrustedRoot", "ChainErrors"];
+
     /// <summary>Endpoints, comma-separated.</summary>
     /// <exception cref="FormatException">There is none, or one is neither host:port nor a URL.</exception>
     public static IReadOnlyList<string> Parse(string list)
@@ -48,7 +50,7 @@ internal static class Endpoints
         var error = (failure as HttpRequestException)?.HttpRequestError;
         if (error == HttpRequestError.SecureConnectionError || failure.InnerException is AuthenticationException)
         {
-            if (cause.Contains(TlsHandshakes.SystemAuthorities, StringComparison.Ordinal))
+            if (Array.Exists(SignsOfNoAuthority, cause.Contains))
             {
                 return $"TLS has failed: {cause}. To trust an authority of your own, give its file (--cacert, or CaFile in C#)";
             }

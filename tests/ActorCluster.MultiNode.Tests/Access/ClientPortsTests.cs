@@ -44,13 +44,14 @@ public sealed class ClientPortsTests : IDisposable
     [Theory]
     [InlineData(false, "has shown no certificate")]
     [InlineData(true, "expired")]
-    public async Task A_node_logs_why_it_refuses_a_client(bool hasCertificate, string cause)
+    [InlineData(true, "needs clientAuth", TestAuthority.ServerAuth)]
+    public async Task A_node_logs_why_it_refuses_a_client(bool hasCertificate, string cause, string? onlyFor = null)
     {
         await using var node = await StartAsync("required");
         var warnings = new ConcurrentQueue<string>();
         var reader = node.Node.System.ActorOf(actor => actor.Receive<Warning>((warning, _) => warnings.Enqueue($"{warning}")));
         node.Node.System.EventStream.Subscribe(reader, typeof(Warning));
-        var files = hasCertificate ? _authority.Issue("app", days: -1) : _authority.Trust;
+        var files = hasCertificate ? _authority.Issue("app", onlyFor, days: onlyFor is null ? -1 : 1) : _authority.Trust;
 
         await Eventually.HoldsAsync("the log names the cause", async () =>
             await FailureAsync(node, files) is not null && warnings.Any(text => Regex.IsMatch(text, $"TLS with a client.*{cause}")));
@@ -101,6 +102,7 @@ public sealed class ClientPortsTests : IDisposable
         Assert.Null(await FailureAsync(node, _authority.Trust));
         Assert.Contains($"is not trusted by {_other.CaFile}", await FailureAsync(node, _other.Trust));
         Assert.Contains("give its file (--cacert", await FailureAsync(node, _authority.Issue("app") with { Authorities = null }));
+        Assert.Contains("give its file (--cacert", await FailureAsync(node, new(null, null, null), "https://"));
         _authority.Issue("n1", address: "127.0.0.2");
         Assert.Contains("is not issued for 127.0.0.1", await FailureAsync(node, _authority.Trust));
     }
@@ -137,11 +139,11 @@ public sealed class ClientPortsTests : IDisposable
     }
 
     /// <summary>Why a put over a new connection fails; null if it works.</summary>
-    private static async Task<string?> FailureAsync(ServedNode node, PemFiles files)
+    private static async Task<string?> FailureAsync(ServedNode node, PemFiles files, string scheme = "")
     {
         using var client = new ActorClusterClient(new ActorClusterClientOptions
         {
-            Endpoints = node.Client,
+            Endpoints = scheme + node.Client,
             RetryFor = TimeSpan.Zero,
             CaFile = files.Authorities,
             CertFile = files.Certificate,
