@@ -37,6 +37,10 @@ public sealed class PersistedState
     /// </summary>
     public EntryId Applied { get; set; }
 
+    /// <summary>The member that the log's last configuration lists with this journal's data ID; null if there is none.</summary>
+    public NodeId? Owner =>
+        Log.Configuration.Members.FirstOrDefault(member => member.DataId != Guid.Empty && member.DataId == KnownPeers.DataId)?.Name;
+
     /// <summary>The member's ID in the configuration.</summary>
     public ulong IdOf(NodeId self) => MemberId ?? MemberInfo.FounderId(self);
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core;
 using ActorCluster.Settings;
 
 namespace ActorCluster;
@@ -24,11 +25,17 @@ internal static class DataErrorMessages
         $"{settings.Name} must not take part with its data in {settings.DataDirectory}: they {what}. {AfterRestore}. "
         + $"Otherwise bring back its own last data; where they are lost: {Repair(settings)}";
 
+    /// <summary>The message for another member's data that do not know this node at all.</summary>
+    public static string OfOtherName(NodeSettings settings, NodeId owner) =>
+        $"{settings.Name} must not take part with the data in {settings.DataDirectory}: they are those of {owner}. "
+        + $"A member cannot be renamed: call the node and its folder {owner} again. A new member starts with an empty folder";
+
     /// <summary>The message for data that are unreadable or incomplete.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="what">A full sentence that describes the damage and its location.</param>
     public static string Damaged(NodeSettings settings, string what) =>
-        $"{what} This member's data is damaged and must not be used; the other members go on without it as long as they are a majority. "
+        $"{what.TrimEnd('.')}. This member's data is damaged and must not be used; "
+        + "the other members go on without it as long as they are a majority. "
         + $"It gets everything from them again with: {Repair(settings)}. "
         + "If it is the only member, or the majority is lost, restore a backup; 'actorcluster snapshot salvage' may still make one";
 

@@ -76,6 +76,9 @@ internal sealed class JournalActor(
             case RecoveryCompleted when _recovered!.Log.Last != EntryId.Zero && BackupRestore.ConflictWithJournal(settings) is { } conflict:
                 fault.Report(conflict, null, NodeFailureKind.NotAdmitted);
                 break;
+            case RecoveryCompleted when _recovered!.Owner is { } owner && _recovered.Log.Configuration.Find(settings.Name) is null:
+                fault.Report(DataErrorMessages.OfOtherName(settings, owner), null, NodeFailureKind.Refused);
+                break;
             case RecoveryCompleted when _recovered!.KnownPeers.Boot.Nonce != start.Nonce:
                 Write([Started], Begin);
                 break;

@@ -21,6 +21,25 @@ public sealed class LostFilesTests
         await Eventually.HoldsAsync("it stops", () => node.Node.Failed?.Kind == NodeFailureKind.Damaged);
     }
 
+    [Fact]
+    public async Task A_renamed_node_names_the_owner_of_its_data_and_leaves_them_usable()
+    {
+        await using var owner = await ServedNode.AloneAsync();
+        await owner.StopAsync();
+        await using var renamed = new ServedNode("n2", ServedNode.Member("n2"));
+        var (own, moved) = (owner.Node.Settings.DataDirectory, Path.Combine(renamed.Folder, "n2"));
+        Directory.Move(own, moved);
+
+        await renamed.StartAsync();
+
+        await Eventually.HoldsAsync("it stops", () => renamed.Node.Failed?.Kind == NodeFailureKind.Refused);
+        Assert.Contains("they are those of n1", renamed.Node.Failed!.What);
+        await renamed.StopAsync();
+        Directory.Move(moved, own);
+        await owner.StartAsync();
+        await owner.Node.WhenServing.WaitAsync(ServedNode.Patience);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("actorcluster.join = [\"127.0.0.1:1\"]")]
