@@ -71,7 +71,7 @@ internal static class StatusCommand
             var status = await channel.CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, patience.Token);
             if (status.Header.MemberId != member.ID && names.TryGetValue(status.Header.MemberId, out var other))
             {
-                return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, $"{other} answers at its address");
+                return Unreachable($"{other} answers at its address");
             }
 
             var role = Readiness.RoleOf(status);
@@ -82,12 +82,14 @@ internal static class StatusCommand
         }
         catch (GrpcException e) when (e.Code != GrpcStatusCode.DeadlineExceeded)
         {
-            return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, e.Message);
+            return Unreachable(e.Message);
         }
         catch (Exception e) when (e is OperationCanceledException or GrpcException && !cancellation.IsCancellationRequested)
         {
-            return new Row(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, $"no answer within {limit.TotalSeconds} s (--timeout)");
+            return Unreachable($"no answer within {limit.TotalSeconds} s (--timeout)");
         }
+
+        Row Unreachable(string cause) => new(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, cause);
     }
 
     private static void PrintNotes(Row[] rows)
