@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
-using Akka.TestKit.Xunit2;
 using Microsoft.Data.Sqlite;
 using Xunit;
 using static ActorCluster.Tests.Journal.JournalDriver;
@@ -10,21 +9,15 @@ using static ActorCluster.Tests.Journal.JournalDriver;
 namespace ActorCluster.Tests.Journal;
 
 /// <summary>What Akka.Persistence asks of a journal, of ActorCluster's own plugin and of Akka.Persistence.Sql alike.</summary>
-public abstract class JournalProtocolSpec : TestKit
+public abstract class JournalProtocolSpec : FolderTestKit
 {
-    private readonly string _folder;
     private readonly JournalPlugin _plugin;
     private readonly JournalDriver _journal;
 
     protected JournalProtocolSpec(JournalPlugin plugin)
-        : this(plugin, Directory.CreateTempSubdirectory("actorcluster-").FullName)
+        : base(folder => Config(plugin, folder))
     {
-    }
-
-    private JournalProtocolSpec(JournalPlugin plugin, string folder)
-        : base(Config(plugin, folder))
-    {
-        (_plugin, _folder) = (plugin, folder);
+        _plugin = plugin;
         _journal = Driver(JournalPlugins.Path);
     }
 
@@ -167,9 +160,8 @@ public abstract class JournalProtocolSpec : TestKit
 
     protected override void AfterAll()
     {
-        base.AfterAll();
         SqliteConnection.ClearAllPools();
-        Directory.Delete(_folder, recursive: true);
+        base.AfterAll();
     }
 
     private static Config Config(JournalPlugin plugin, string folder)
@@ -191,7 +183,7 @@ public abstract class JournalProtocolSpec : TestKit
 
     private string Query(string sql)
     {
-        using var connection = new SqliteConnection($"Data Source={_folder}/journal.db;Pooling=False");
+        using var connection = new SqliteConnection($"Data Source={Folder}/journal.db;Pooling=False");
         connection.Open();
         using var command = connection.CreateCommand();
         command.CommandText = sql;

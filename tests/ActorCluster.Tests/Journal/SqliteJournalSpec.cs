@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Serialization;
-using Akka.TestKit.Xunit2;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using Xunit;
@@ -11,24 +10,14 @@ using static ActorCluster.Tests.Journal.JournalDriver;
 namespace ActorCluster.Tests.Journal;
 
 /// <summary>What ActorCluster's own journal plugin does with its file.</summary>
-public sealed class SqliteJournalSpec : TestKit
+public sealed class SqliteJournalSpec : FolderTestKit
 {
-    private readonly string _folder;
     private readonly JournalDriver _journal;
 
     public SqliteJournalSpec()
-        : this(Directory.CreateTempSubdirectory("actorcluster-").FullName)
-    {
-    }
+        : base(Config) => _journal = Driver();
 
-    private SqliteJournalSpec(string folder)
-        : base(Config(folder))
-    {
-        _folder = folder;
-        _journal = Driver();
-    }
-
-    private string File => Path.Combine(_folder, "journal.db");
+    private string File => Path.Combine(Folder, "journal.db");
 
     /// <summary>Earlier ones can damage a write-ahead log that one connection moves into the database while another one commits.</summary>
     [Fact]
@@ -133,12 +122,6 @@ public sealed class SqliteJournalSpec : TestKit
         _journal.Write(Apart(Id, 1, new Somewhere()));
 
         Assert.StartsWith("journal-thread", Somewhere.Thread);
-    }
-
-    protected override void AfterAll()
-    {
-        base.AfterAll();
-        Directory.Delete(_folder, recursive: true);
     }
 
     private static Config Config(string folder) => JournalPlugins.Config(JournalPlugin.BuiltIn, $"{folder}/journal.db", more: """

@@ -5,23 +5,20 @@ using ActorCluster.Events;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;
 
 /// <summary>A node adopts tables from members that two actors of this system play. The first five of ten events are gone.</summary>
-public sealed class FailingDonorSpec : TestKit
+public sealed class FailingDonorSpec : FolderTestKit
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
-
-    private string DatabaseFile => Path.Combine(_folder, "read-models.db");
+    private string DatabaseFile => Path.Combine(Folder, "read-models.db");
 
     [Fact]
     public async Task A_copy_that_breaks_off_is_begun_anew()
     {
         await AdoptAsync(unanswered: 0, Report("n2", position: 10));
-        Assert.Equal([DatabaseFile], Directory.GetFiles(_folder));
+        Assert.Equal([DatabaseFile], Directory.GetFiles(Folder));
         Assert.Equal([2, 2], await File.ReadAllBytesAsync(DatabaseFile));
     }
 
@@ -54,7 +51,7 @@ public sealed class FailingDonorSpec : TestKit
     {
         await using (var sparse = File.Create(DatabaseFile))
         {
-            sparse.SetLength(2 * new DriveInfo(_folder).AvailableFreeSpace);
+            sparse.SetLength(2 * new DriveInfo(Folder).AvailableFreeSpace);
         }
 
         var donor = Sys.ActorOf(TableDonorActor.Props(DatabaseFile, () => 1).WithDispatcher("akka.actor.default-dispatcher"));
@@ -64,12 +61,6 @@ public sealed class FailingDonorSpec : TestKit
 
         File.Delete(DatabaseFile);
         Assert.Equal(refusal, await donor.Ask<string>(request, LocalCluster.Patience));
-    }
-
-    protected override void AfterAll()
-    {
-        base.AfterAll();
-        Directory.Delete(_folder, recursive: true);
     }
 
     private static ReadModelReport Report(string node, long position) =>

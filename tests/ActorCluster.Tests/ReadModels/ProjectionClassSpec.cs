@@ -4,20 +4,18 @@ using ActorCluster.Events;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;
 
 /// <summary>Read models that are classes of an application's.</summary>
-public sealed class ProjectionClassSpec : TestKit
+public sealed class ProjectionClassSpec : FolderTestKit
 {
     private const string Totals = "select group_concat(item || ' ' || total, ', ') from (select * from sales order by item)";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly ProjectionAttribute Declared = new("sales", "orders") { EventType = "sold" };
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("projection-class-").FullName;
     private readonly FakeReplica _replica;
     private readonly Topics _topics;
     private readonly Shelf _shelf = new();
@@ -151,20 +149,14 @@ public sealed class ProjectionClassSpec : TestKit
         Assert.Equal("1", await AskAsync("select count(*) from sales"));
     }
 
-    protected override void AfterAll()
-    {
-        base.AfterAll();
-        Directory.Delete(_folder, recursive: true);
-    }
-
     private ProjectionClass Sales(int version = 1) =>
         new(new ProjectionAttribute(Declared.Name, Declared.Topic) { EventType = Declared.EventType, Version = version }, work => work(new SalesPerItem(_shelf)));
 
     private void Start(params IReadModel[] models)
     {
         _progress = new ProjectionProgress(models, Patience, TimeProvider.System);
-        _parts = SteppedNode.PartsOf(_replica, Path.Combine(_folder, "read-models.db"), _progress);
-        _running = Watch(Sys.ActorOf(ReadModelsActor.Props(_parts, Path.Combine(_folder, "read-models.db"))));
+        _parts = SteppedNode.PartsOf(_replica, Path.Combine(Folder, "read-models.db"), _progress);
+        _running = Watch(Sys.ActorOf(ReadModelsActor.Props(_parts, Path.Combine(Folder, "read-models.db"))));
     }
 
     private async Task StopAsync()
@@ -180,7 +172,7 @@ public sealed class ProjectionClassSpec : TestKit
 
     private async Task<string> AskAsync(string sql)
     {
-        var queries = new ReadModelQueries(Path.Combine(_folder, "read-models.db"), Patience, _parts, Sys);
+        var queries = new ReadModelQueries(Path.Combine(Folder, "read-models.db"), Patience, _parts, Sys);
         var (table, rejection) = await queries.QueryAsync(sql, null, 1, default);
         return rejection?.Message ?? $"{table!.Rows[0][0]}";
     }

@@ -4,21 +4,19 @@ using ActorCluster.Events;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Microsoft.Data.Sqlite;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;
 
 /// <summary>A projection that follows a topic.</summary>
-public sealed class ProjectionSpec : TestKit
+public sealed class ProjectionSpec : FolderTestKit
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private static readonly ReadModelSettings Orders =
         new("orders", "orders", "orders", "id", [new("id", "$.id", "TEXT"), new("state", "@type", "TEXT")]);
 
-    private readonly string folder = Directory.CreateTempSubdirectory("projection-").FullName;
     private readonly FakeReplica replica;
     private readonly Topics topics;
     private readonly ProjectionProgress progress = new([Orders], Patience, TimeProvider.System);
@@ -30,7 +28,7 @@ public sealed class ProjectionSpec : TestKit
         topics = new Topics(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System);
     }
 
-    private string Database => Path.Combine(folder, "read-models.db");
+    private string Database => Path.Combine(Folder, "read-models.db");
 
     [Fact]
     public async Task It_catches_up_goes_on_live_and_after_a_restart_misses_nothing()
@@ -152,12 +150,6 @@ public sealed class ProjectionSpec : TestKit
     {
         await PublishAsync(1, 3);
         Assert.Equal("3", await AskAsync("select count(*) from orders", Orders with { Name = name }));
-    }
-
-    protected override void AfterAll()
-    {
-        base.AfterAll();
-        Directory.Delete(folder, recursive: true);
     }
 
     /// <summary>Runs a node's read models until they have answered a query.</summary>

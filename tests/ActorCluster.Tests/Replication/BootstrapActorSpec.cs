@@ -5,14 +5,13 @@ using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Replication;
 
 /// <summary>How n1 comes to its first events, n2 and n3 being probes.</summary>
-public sealed class BootstrapActorSpec : TestKit
+public sealed class BootstrapActorSpec : FolderTestKit
 {
     private static readonly Guid Data = new(1, 2, 3, new byte[8]);
 
@@ -69,32 +68,30 @@ public sealed class BootstrapActorSpec : TestKit
     [Fact]
     public async Task A_founder_that_hears_of_a_founding_from_its_backup_begins_as_a_voter()
     {
-        var folder = await FolderWithBackupAsync();
-        var settings = Given.Settings(N1, N2) with { DataDirectory = Path.Combine(folder, "n1") };
+        await WriteBackupAsync();
+        var settings = Given.Settings(N1, N2) with { DataDirectory = Path.Combine(Folder, "n1") };
         var members = new Configuration([settings.Self.Info with { DataId = Data }, GreetingOf(N2).Self]);
         var id = Bootstrap.ClusterId(BackupRestore.Find(settings)!.ClusterName, members);
 
         Start(settings).Tell(new BootstrapMessage.Founded(N2, id, members, IsFirst: false));
 
         var greeting = (BootstrapMessage.Greeting)(await _n2.ExpectMsgAsync<FounderMessage>(TimeSpan.FromSeconds(30))).Message;
-        Assert.Equal(new BackupFile(Path.Combine(folder, BackupFile.RestoreName)).Checksum, greeting.Backup);
+        Assert.Equal(new BackupFile(Path.Combine(Folder, BackupFile.RestoreName)).Checksum, greeting.Backup);
         var begun = await _journal.ExpectMsgAsync<JournalBegun>(TimeSpan.FromSeconds(30));
         Assert.Equal([N1, N2], PersistedState.Of(begun.Events).Log.Configuration.Voters);
-        Directory.Delete(folder, recursive: true);
     }
 
     [Fact]
     public async Task A_restored_founder_that_meets_the_old_cluster_names_its_backup_before_any_repair()
     {
-        var folder = await FolderWithBackupAsync();
+        await WriteBackupAsync();
         _answer = new KnownCluster(new Configuration([N1, N2]), 5);
-        var founding = Start(Given.Settings(N1, N2) with { DataDirectory = Path.Combine(folder, "n1") });
+        var founding = Start(Given.Settings(N1, N2) with { DataDirectory = Path.Combine(Folder, "n1") });
 
         founding.Tell(new BootstrapMessage.Founded(N2, 5, _answer.Members, IsFirst: true));
 
         await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Matches("^n1 has a backup to restore.*do not repair.*member repair n1", _fault.Failure!.What);
-        Directory.Delete(folder, recursive: true);
     }
 
     [Fact]
@@ -171,27 +168,24 @@ public sealed class BootstrapActorSpec : TestKit
     [Fact]
     public async Task A_node_that_joins_says_that_it_does_not_restore_its_backup()
     {
-        var folder = await FolderWithBackupAsync();
+        await WriteBackupAsync();
 
-        Start(Given.Settings(N1) with { DataDirectory = Path.Combine(folder, "n1"), Join = [new HostPort("gone", 1)] });
+        Start(Given.Settings(N1) with { DataDirectory = Path.Combine(Folder, "n1"), Join = [new HostPort("gone", 1)] });
 
         await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Matches("^n1 has a backup to restore.*actorcluster.join", _fault.Failure!.What);
-        Directory.Delete(folder, recursive: true);
     }
 
     [Fact]
     public async Task A_node_that_restores_alone_warns_that_other_machines_would_be_other_clusters()
     {
-        var folder = await FolderWithBackupAsync();
+        await WriteBackupAsync();
 
         await EventFilter.Warning(contains: "a cluster of its own").ExpectOneAsync(async () =>
         {
-            Start(Given.Settings(N1) with { DataDirectory = Path.Combine(folder, "n1") });
+            Start(Given.Settings(N1) with { DataDirectory = Path.Combine(Folder, "n1") });
             await _journal.ExpectMsgAsync<JournalBegun>(TimeSpan.FromSeconds(30));
         });
-
-        Directory.Delete(folder, recursive: true);
     }
 
     [Fact]
@@ -208,14 +202,12 @@ public sealed class BootstrapActorSpec : TestKit
 
     private static BootstrapMessage.Greeting GreetingOf(NodeId founder) => new(MemberInfo.Founder(founder) with { DataId = DataOf(founder) }, [N1, N2, N3]);
 
-    private async Task<string> FolderWithBackupAsync()
+    private async Task WriteBackupAsync()
     {
-        var folder = Directory.CreateTempSubdirectory("actorcluster-restore-").FullName;
         var replica = new FakeReplica(Sys);
         await replica.ExecuteAsync(Command(), CancellationToken.None);
         await replica.ExecuteAsync(Command(), CancellationToken.None);
-        await BackupWriter.WriteAsync(replica, bytes => File.AppendAllBytesAsync(Path.Combine(folder, BackupFile.RestoreName), bytes));
-        return folder;
+        await BackupWriter.WriteAsync(replica, bytes => File.AppendAllBytesAsync(Path.Combine(Folder, BackupFile.RestoreName), bytes));
     }
 
     private IActorRef Start(NodeSettings settings)

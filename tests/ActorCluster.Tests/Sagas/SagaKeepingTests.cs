@@ -9,13 +9,12 @@ using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.Tests.Sagas.Simulation;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;
 
 /// <summary>How sagas outlast their actors, and where ended ones are kept and for how long.</summary>
-public class SagaKeepingTests() : TestKit("akka.test.single-expect-default = 30s, akka.test.filter-leeway = 30s")
+public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default = 30s, akka.test.filter-leeway = 30s")
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 
@@ -87,7 +86,7 @@ public class SagaKeepingTests() : TestKit("akka.test.single-expect-default = 30s
     [Fact]
     public async Task Ended_sagas_leave_memory_while_a_snapshot_is_read()
     {
-        var folder = new DiskFolder(Directory.CreateTempSubdirectory("actorcluster-archive-").FullName);
+        var folder = new DiskFolder(Folder);
         var state = new ReplicatedState();
         var trace = TraceContext.Parse($"00-{1:x32}-{1:x16}-01", "");
         Apply(new StartSaga("s", "order", default, new byte[100_000], ["a"]) { Trace = trace });
@@ -106,7 +105,6 @@ public class SagaKeepingTests() : TestKit("akka.test.single-expect-default = 30s
         }
 
         Assert.Single(folder.Names());
-        Directory.Delete(folder.Path, recursive: true);
 
         static SagaState Find(ReplicatedState state) => ((SagaQueryResult)state.Ask(new SagaQuery("s")).Result!).Saga;
 

@@ -5,14 +5,12 @@ using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Snapshots;
 
-public sealed class FreedFilesTests : TestKit
+public sealed class FreedFilesTests : FolderTestKit
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
     private readonly ActorReplica _replica = new();
 
     [Theory]
@@ -20,7 +18,7 @@ public sealed class FreedFilesTests : TestKit
     [InlineData(false)]
     public void Snapshots_follow_until_both_kept_ones_are_small_or_no_file_can_be_written(bool canWrite)
     {
-        var (state, files) = (_replica.State, new EventFiles(new DiskFolder(_folder)));
+        var (state, files) = (_replica.State, new EventFiles(new DiskFolder(Folder)));
         foreach (var id in new[] { "a", "b" })
         {
             _replica.Apply(new AppendEvents(id, 1, 0, 1, 2, [new(1, [], new byte[id == "a" ? 900_000 : 200_000]), new(2, [], default)]));
@@ -92,8 +90,6 @@ public sealed class FreedFilesTests : TestKit
         pump.Applied([], _replica.State);
         Assert.True(pump.IsBusy);
     }
-
-    protected override void AfterAll() => Directory.Delete(_folder, recursive: true);
 
     private sealed class Clock : ITimeProvider
     {

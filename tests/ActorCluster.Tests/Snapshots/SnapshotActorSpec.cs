@@ -5,20 +5,20 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Snapshots;
 
-public sealed class SnapshotActorSpec : TestKit
+public sealed class SnapshotActorSpec : FolderTestKit
 {
-    private readonly string _path = Path.Combine(Directory.CreateTempSubdirectory("actorcluster-").FullName, "snapshots");
+    private readonly string _path;
     private readonly TestProbe _member;
     private IActorRef _files;
 
     public SnapshotActorSpec()
     {
+        _path = Path.Combine(Folder, "snapshots");
         _member = CreateTestProbe();
         _files = Start(new DiskFolder(_path));
     }
@@ -282,12 +282,6 @@ public sealed class SnapshotActorSpec : TestKit
         Assert.Empty(folder.Names());
         Write(State(3), 8);
         Assert.Equal(["8-2.snapshot"], folder.Names());
-    }
-
-    protected override void AfterAll()
-    {
-        base.AfterAll();
-        Directory.Delete(Path.GetDirectoryName(_path)!, recursive: true);
     }
 
     private static ReplicatedState State(int keys)
