@@ -157,7 +157,7 @@ public sealed class QueryTests(PostgresServer server)
             """));
     }
 
-    [Fact]
+    [FactNeeding("postgres")]
     public async Task The_end_of_a_slice_is_no_parameter()
     {
         using var bench = server.Bench("postgresql");
