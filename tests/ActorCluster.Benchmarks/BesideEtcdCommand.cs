@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
-using ActorCluster.MultiNode.Tests.Etcd;
-using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.MultiNode.Tests.Grpc;
+using ActorCluster.MultiNode.Tests.Harness;
 
 namespace ActorCluster.Benchmarks;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using ActorCluster.MultiNode.Tests.Etcd;
+using ActorCluster.MultiNode.Tests.Grpc;
 using Etcdserverpb;
-using static ActorCluster.MultiNode.Tests.Etcd.EtcdCalls;
+using static ActorCluster.MultiNode.Tests.Grpc.EtcdCalls;
 
 namespace ActorCluster.Benchmarks;
 

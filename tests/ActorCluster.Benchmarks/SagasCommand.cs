@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
-using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.MultiNode.Tests.Harness;
 using ActorCluster.Sagas;
-using ActorCluster.Tests;
+using ActorCluster.Tests.Harness;
 using ActorCluster.Tests.Sagas.Simulation;
 
 namespace ActorCluster.Benchmarks;

@@ -5,7 +5,7 @@ using System.Diagnostics;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.AkkaPlugins;
 using ActorCluster.Client.Wire;
-using ActorCluster.MultiNode.Tests.Processes;
+using ActorCluster.MultiNode.Tests.Harness;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
@@ -54,7 +54,7 @@ internal sealed class PluginsCommand(ActorSystem system, TimeSpan duration)
 
     private static async Task OnPostgresAsync(TimeSpan duration)
     {
-        using var server = new InProcess::ActorCluster.Tests.Replication.PostgresServer();
+        using var server = new InProcess::ActorCluster.Tests.Harness.PostgresServer();
         var sql = $"sql {{ connection-string = \"{server.NewDatabase()};Pooling=true\", provider-name = \"PostgreSQL.15\" }}";
         using var system = ActorSystem.Create("sql", ConfigurationFactory.ParseString($$"""
             akka.loglevel = WARNING

@@ -2,7 +2,7 @@ extern alias InProcess;
 
 using System.CommandLine;
 using System.Diagnostics;
-using PostgresServer = InProcess::ActorCluster.Tests.Replication.PostgresServer;
+using PostgresServer = InProcess::ActorCluster.Tests.Harness.PostgresServer;
 
 namespace ActorCluster.Benchmarks.ReadModels;
 

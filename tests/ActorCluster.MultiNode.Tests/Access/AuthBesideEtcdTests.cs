@@ -1,7 +1,7 @@
 using ActorCluster.Auth.Wire;
 using ActorCluster.Client.Wire;
 using ActorCluster.ForeignPrograms;
-using ActorCluster.MultiNode.Tests.Etcd;
+using ActorCluster.MultiNode.Tests.Grpc;
 using Google.Protobuf;
 using Xunit;
 

@@ -5,7 +5,6 @@ using ActorCluster.Client;
 using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
 using ActorCluster.ForeignPrograms;
-using ActorCluster.MultiNode.Tests.Processes;
 using Akka.Actor.Dsl;
 using Akka.Event;
 using Xunit;

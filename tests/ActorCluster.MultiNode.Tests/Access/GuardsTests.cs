@@ -127,7 +127,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
         {
             var command = Server.Nodes.OwnProcess.Command([.. change.Split(' '), "--user", "ann", "-e", served.Client]);
             command.Environment[Credentials.PasswordVariable] = TestUsers.Password;
-            Assert.Contains("could log in", (await Processes.Tool.RunAsync(command)).Error);
+            Assert.Contains("could log in", (await Tool.RunAsync(command)).Error);
         }
     }
 

@@ -3,7 +3,6 @@ using ActorCluster.Auth.Wire;
 using ActorCluster.Client.Wire;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.Kv.Wire;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using ActorCluster.Client;
-using ActorCluster.MultiNode.Tests.Processes;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;

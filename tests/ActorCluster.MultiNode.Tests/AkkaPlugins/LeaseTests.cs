@@ -1,7 +1,6 @@
 using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.AkkaPlugins;
-using ActorCluster.MultiNode.Tests.Processes;
 using Akka.Coordination;
 using Akka.TestKit;
 using Xunit;

@@ -1,8 +1,5 @@
 using ActorCluster.AkkaPlugins;
-using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.MultiNode.Tests.Harness;
-using ActorCluster.MultiNode.Tests.Processes;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;

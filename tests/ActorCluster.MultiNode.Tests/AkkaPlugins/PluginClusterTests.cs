@@ -3,8 +3,6 @@ using ActorCluster.AkkaPlugins;
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Hocon;
-using ActorCluster.MultiNode.Tests.Access;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Akka.Persistence.Journal;

@@ -1,4 +1,3 @@
-using ActorCluster.MultiNode.Tests.Access;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;

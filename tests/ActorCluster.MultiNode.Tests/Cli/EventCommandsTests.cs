@@ -1,5 +1,4 @@
 using ActorCluster.ForeignPrograms;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
 using Xunit;
@@ -120,7 +119,7 @@ public sealed class EventCommandsTests
     {
         using var client = new Server.Client.ClusterClient(["127.0.0.1:1"], TimeSpan.FromHours(1));
         var nodes = new Server.Cli.Reconnection(client);
-        var refused = new Client.Wire.UnreachableException("refused");
+        var refused = new ActorCluster.Client.Wire.UnreachableException("refused");
         Assert.False(nodes.GoesOnAfter(refused));
         await nodes.MoveOnAsync("the connection is lost", default);
         Assert.True(nodes.GoesOnAfter(refused));

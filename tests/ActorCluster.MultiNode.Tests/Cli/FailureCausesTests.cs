@@ -1,7 +1,5 @@
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
-using ActorCluster.MultiNode.Tests.Access;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
 using Microsoft.AspNetCore.Http;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorCluster.Client.Wire;
-using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.Server.Client;
 using Google.Protobuf;
 using Xunit;
@@ -65,7 +64,7 @@ public sealed class FrozenEndpointTests : IDisposable
         await using var served = await ServedNode.AloneAsync();
         await using var cut = new ServedNode("n1", ServedNode.Member("n1") + ServedNode.Member("n2"));
         await cut.StartAsync();
-        await Processes.MemberCommands.GetAsync(served.Client, "k");
+        await MemberCommands.GetAsync(served.Client, "k");
         using var warm = new ClusterClient([served.Client]);
         (await warm.SendAsync(HttpMethod.Get, "/livez", null, default)).Dispose(); // The first request builds the table of routes.
         using var both = new ClusterClient([cut.Client, served.Client]);
@@ -89,7 +88,7 @@ public sealed class FrozenEndpointTests : IDisposable
     {
         using var calls = new ClusterCalls([Frozen, Frozen], ServedNode.Patience, Credentials.None, limit: TimeSpan.FromMilliseconds(100));
         var attempts = 0;
-        await Assert.ThrowsAsync<Client.ActorClusterException>(() => new Attempts(calls, Repetition.Read).RunAsync(
+        await Assert.ThrowsAsync<ActorCluster.Client.ActorClusterException>(() => new Attempts(calls, Repetition.Read).RunAsync(
             node => ++attempts <= 2 ? node.SendAsync(new(HttpMethod.Get, "/"), default) : throw new InvalidOperationException("again"),
             default));
         Assert.Equal(2, attempts);

@@ -1,6 +1,4 @@
 using System.Globalization;
-using ActorCluster.MultiNode.Tests.Access;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using Xunit;
 

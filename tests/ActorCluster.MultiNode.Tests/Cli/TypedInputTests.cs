@@ -1,6 +1,3 @@
-using ActorCluster.MultiNode.Tests.Access;
-using ActorCluster.MultiNode.Tests.Operating;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 using Xunit;
 

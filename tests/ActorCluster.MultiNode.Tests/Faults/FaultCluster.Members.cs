@@ -1,4 +1,3 @@
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Faults;

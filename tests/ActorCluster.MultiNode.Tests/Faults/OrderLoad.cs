@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.MultiNode.Tests.Processes;
 using Xunit;
 using Xunit.Sdk;
 

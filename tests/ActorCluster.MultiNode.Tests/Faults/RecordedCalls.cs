@@ -139,7 +139,7 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         {
             return new CallResult(await call(asked), null);
         }
-        catch (GrpcException e) when (e is not Client.Wire.UnreachableException)
+        catch (GrpcException e) when (e is not ActorCluster.Client.Wire.UnreachableException)
         {
             var outcome = IsRefusal(e) ? OperationOutcome.Failed : OperationOutcome.Unknown;
             return new CallResult(asked with { Outcome = outcome }, $"{e.Code}: {e.Message} {e.Detail}".TrimEnd());

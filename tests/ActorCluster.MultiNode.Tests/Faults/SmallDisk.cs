@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorCluster.ForeignPrograms;
-using ActorCluster.MultiNode.Tests.Processes;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 

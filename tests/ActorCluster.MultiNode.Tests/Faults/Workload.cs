@@ -84,7 +84,7 @@ internal sealed class Workload
                 var calls = new RecordedCalls($"reader{Interlocked.Increment(ref readers)}", operations.Enqueue);
                 return (await calls.GetAsync(channel, key, level, patience.Token)).Error is null;
             }
-            catch (Client.Wire.UnreachableException)
+            catch (ActorCluster.Client.Wire.UnreachableException)
             {
                 return false;
             }
@@ -136,7 +136,7 @@ internal sealed class Workload
             errors.Enqueue($"{channel.Endpoint}: {result.Operation.Kind} after {(result.Operation.End.Nanoseconds - result.Operation.Start.Nanoseconds) / 1e6:F0} ms: {result.Error}");
             return false;
         }
-        catch (Client.Wire.UnreachableException)
+        catch (ActorCluster.Client.Wire.UnreachableException)
         {
             return false;
         }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorCluster.ForeignPrograms;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;

@@ -1,7 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Access;
-using ActorCluster.Tests.Replication;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.ReadModels;

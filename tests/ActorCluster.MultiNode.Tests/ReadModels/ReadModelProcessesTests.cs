@@ -1,8 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.ForeignPrograms;
-using ActorCluster.MultiNode.Tests.Processes;
 using ActorCluster.Server.Nodes;
-using ActorCluster.Tests.Replication;
 using Npgsql;
 using Xunit;
 

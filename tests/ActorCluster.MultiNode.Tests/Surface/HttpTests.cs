@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using ActorCluster.MultiNode.Tests.Processes;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Surface;

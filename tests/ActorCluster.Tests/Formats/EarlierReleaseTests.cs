@@ -8,7 +8,6 @@ using ActorCluster.ForeignPrograms;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
-using ActorCluster.Tests.Replication;
 using Google.Protobuf;
 using Xunit;
 using Operation = ActorCluster.Machine.Wire.Operation;

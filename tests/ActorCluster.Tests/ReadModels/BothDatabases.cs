@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using ActorCluster.ForeignPrograms;
-using ActorCluster.Tests.Replication;
 using Xunit.Sdk;
 
 namespace ActorCluster.Tests.ReadModels;

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using ActorCluster.ReadModels;
-using ActorCluster.Tests.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

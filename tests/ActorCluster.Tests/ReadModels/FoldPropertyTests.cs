@@ -1,6 +1,5 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.ReadModels;
-using ActorCluster.Tests.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

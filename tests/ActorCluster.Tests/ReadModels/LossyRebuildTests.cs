@@ -3,7 +3,6 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
-using ActorCluster.Tests.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

@@ -1,7 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
-using ActorCluster.Tests.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

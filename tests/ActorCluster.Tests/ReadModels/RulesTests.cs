@@ -1,7 +1,6 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
-using ActorCluster.Tests.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

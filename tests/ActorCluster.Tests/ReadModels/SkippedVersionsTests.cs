@@ -2,7 +2,6 @@ using System.Text.Json;
 using ActorCluster.Core.Sagas;
 using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
-using ActorCluster.Tests.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

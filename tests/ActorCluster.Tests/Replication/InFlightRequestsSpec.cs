@@ -4,7 +4,6 @@ using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
-using ActorCluster.Tests.Replication;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Xunit;

@@ -4,7 +4,6 @@ using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
-using ActorCluster.Tests.Replication;
 using ActorCluster.Tests.Snapshots;
 using Akka.Actor;
 using Akka.TestKit;

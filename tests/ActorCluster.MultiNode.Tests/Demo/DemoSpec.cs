@@ -1,0 +1,33 @@
+using ActorCluster.Server.Nodes;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Demo;
+
+/// <summary>The demo, as README shows it.</summary>
+public sealed class DemoSpec
+{
+    [Theory]
+    [InlineData("orders")]
+    [InlineData("cap")]
+    public async Task TheDemoAddsUp(string name)
+    {
+        var result = await Tool.RunAsync(OwnProcess.Command("demo", name));
+        Assert.True(result.ExitCode == 0, result.ToString());
+        Assert.Contains("It adds up.", result.Output);
+    }
+
+    [Fact]
+    public async Task AStoppedDemoLeavesNoFolder()
+    {
+        var temp = Directory.CreateTempSubdirectory("demo-temp-");
+        var start = OwnProcess.Command("demo", "cap");
+        (start.Environment["TMPDIR"], start.RedirectStandardOutput) = (temp.FullName, true);
+        using var demo = System.Diagnostics.Process.Start(start)!;
+        await demo.StandardOutput.ReadLineAsync();
+        await Tool.RunAsync("sh", "", "-c", $"kill -TERM {demo.Id}");
+        await demo.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
+        var left = temp.GetDirectories("actorcluster-demo-*");
+        temp.Delete(recursive: true);
+        Assert.Equal((0, 143), (left.Length, demo.ExitCode));
+    }
+}

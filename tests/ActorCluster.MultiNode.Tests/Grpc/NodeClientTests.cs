@@ -1,0 +1,18 @@
+using System.Runtime.CompilerServices;
+using ActorCluster.ForeignPrograms;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Grpc;
+
+public sealed class NodeClientTests(SharedCluster shared) : IClassFixture<SharedCluster>
+{
+    [FactNeeding("etcd3")]
+    public async Task The_client_for_Node_watches_locks_and_elects()
+    {
+        var result = await Tool.RunAsync("node", "", [Script(), .. shared.Cluster.Nodes.Select(node => node.Client)]);
+        Assert.True(result is { ExitCode: 0, Output: "done\n" }, result.ToString());
+    }
+
+    private static string Script([CallerFilePath] string test = "") =>
+        Path.Combine(Path.GetDirectoryName(test)!, "uses-etcd3.js");
+}

@@ -1,0 +1,40 @@
+using System.Diagnostics;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.MultiNode.Tests.Harness;
+
+/// <summary>What a program printed and how it ended.</summary>
+internal sealed record ToolResult(int ExitCode, string Output, string Error)
+{
+    public override string ToString() => $"exit code {ExitCode}\n{Output}\n{Error}";
+}
+
+/// <summary>Runs a program to its end.</summary>
+internal static class Tool
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(150);
+
+    public static Task<ToolResult> RunAsync(string program, string input, params string[] arguments) =>
+        RunAsync(new ProcessStartInfo(program, arguments), input);
+
+    public static async Task<ToolResult> RunAsync(ProcessStartInfo start, string input = "")
+    {
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        using var process = Process.Start(start)!;
+        using var patience = new CancellationTokenSource(Patience);
+        try
+        {
+            var output = process.StandardOutput.ReadToEndAsync(patience.Token);
+            var error = process.StandardError.ReadToEndAsync(patience.Token);
+            await process.StandardInput.WriteAsync(input);
+            process.StandardInput.Close();
+            await process.WaitForExitAsync(patience.Token);
+            return new ToolResult(process.ExitCode, await output, await error);
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill(entireProcessTree: true);
+            throw new Xunit.Sdk.XunitException($"{start.FileName} {string.Join(' ', start.ArgumentList)} did not end within {Patience.TotalSeconds} s");
+        }
+    }
+}

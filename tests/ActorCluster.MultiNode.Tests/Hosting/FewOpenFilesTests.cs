@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using ActorCluster.Client;
+using ActorCluster.Hocon;
+using ActorCluster.Server.Cli;
+using ActorCluster.Server.Client;
+using ActorCluster.Server.Nodes;
+using ActorCluster.Settings;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Hosting;
+
+/// <summary>A node that may open fewer files than it is asked to hold connections.</summary>
+public sealed class FewOpenFilesTests : IAsyncLifetime
+{
+    private const int Limit = 700;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+    private readonly string _member = ServedNode.Member("n1");
+    private readonly List<TcpClient> _idle = [];
+    private Process _process = null!;
+
+    private NodeSettings Settings => NodeSettings.Read(HoconFile.Parse(_member), new("n1"));
+
+    private string Endpoint => Settings.Self.Client.ToString();
+
+    public async Task InitializeAsync()
+    {
+        var file = Path.Combine(_folder, "n1.conf");
+        await File.WriteAllTextAsync(file, $"{_member}actorcluster.sagas {{ max-attempts = 1, step-timeout = 5m }}");
+        var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
+        var start = OperatingSystem.IsLinux() ? new("prlimit", [$"--nofile={Limit}", node.FileName, .. node.ArgumentList]) : node;
+        start.RedirectStandardOutput = true;
+        _process = Process.Start(start)!;
+        Assert.True(await _process.PrintsAsync("serves clients"));
+        _ = _process.StandardOutput.ReadToEndAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        _idle.ForEach(connection => connection.Dispose());
+        _process.Kill();
+        await _process.WaitForExitAsync();
+        _process.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task Too_many_clients_are_refused_and_the_status_says_so()
+    {
+        using var early = new Server.Client.ClusterClient([Endpoint]);
+        await early.CallAsync(HttpMethod.Get, "/status", null, default);
+
+        ConnectTooOften(Settings.Self.Client.Port);
+
+        await early.CallAsync(HttpMethod.Post, "/v1/shared/counters/c?within=60s", """{"add": 1}""", default);
+        await WarnsAsync(early, "connections of clients were refused");
+        using var probe = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Assert.StartsWith("ok", await probe.GetStringAsync($"http://{Settings.Self.Http}/livez"));
+        _idle.ForEach(connection => connection.Dispose());
+        await Eventually.HoldsAsync("a new client is served", async () =>
+            (await MemberCommands.ToolAsync(null, "kv", "put", "k", "v", "-e", Endpoint)).ExitCode == 0);
+    }
+
+    [Fact]
+    public async Task Sagas_wait_for_a_connection_without_using_an_attempt()
+    {
+        var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var service = builder.Build();
+        service.Run(context => allStarted.Task.WaitAsync(context.RequestAborted));
+        await service.StartAsync();
+        var definition = $$"""{ "name": "d", "steps": [{ "name": "a", "action": { "url": "{{service.Urls.Single()}}" } }] }""";
+        using var client = new ActorClusterClient(Endpoint, ServedNode.Patience);
+        using var status = new Server.Client.ClusterClient([Endpoint]);
+
+        var ids = await Task.WhenAll(Enumerable.Range(0, Limit).Select(_ => client.Sagas.StartAsync(definition)));
+        await WarnsAsync(status, "calls of sagas wait");
+        allStarted.SetResult();
+
+        foreach (var id in ids)
+        {
+            Assert.Equal(SagaStatus.Completed, (await client.Sagas.WaitForEndAsync(id).WaitAsync(ServedNode.Patience)).Status);
+        }
+    }
+
+    private static Task WarnsAsync(Server.Client.ClusterClient node, string text) => Eventually.HoldsAsync(
+        text,
+        async () => !OperatingSystem.IsLinux() || $"{await node.CallAsync(HttpMethod.Get, "/status", null, default)}".Contains(text));
+
+    private void ConnectTooOften(int port)
+    {
+        _idle.AddRange(Enumerable.Range(0, Limit + 200).Select(_ => new TcpClient()));
+        foreach (var connection in _idle)
+        {
+            // The node resets a connection beyond its limit, which can arrive before Connect returns.
+            var refusal = Record.Exception(() => connection.Connect("127.0.0.1", port));
+            Assert.True(refusal is null or SocketException { SocketErrorCode: SocketError.ConnectionReset }, refusal?.ToString());
+        }
+    }
+}
