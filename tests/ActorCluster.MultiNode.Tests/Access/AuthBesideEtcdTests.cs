@@ -1,6 +1,5 @@
 using ActorCluster.Auth.Wire;
 using ActorCluster.Client.Wire;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Grpc;
 using Google.Protobuf;
 using Xunit;

@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
-using ActorCluster.ForeignPrograms;
 using Akka.Actor.Dsl;
 using Akka.Event;
 using Xunit;
@@ -65,7 +64,8 @@ public sealed class ClientPortsTests : IDisposable
         {
             await http.GetStringAsync($"http://{address}/livez");
             await Eventually.HoldsAsync("a probe is due within a minute", async () => Regex.IsMatch(
-                (await Tool.RunAsync("ss", "", "--tcp", "--numeric", "--options", "src", address)).Output, @"keepalive,(\d+sec|1min,)"));
+                (await Tool.RunAsync(ForeignProgram.Command("ss", "--tcp", "--numeric", "--options", "src", address))).Output,
+                @"keepalive,(\d+sec|1min,)"));
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Text;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Client.Wire;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
@@ -100,7 +99,8 @@ public sealed class SecuredClusterTests : IAsyncLifetime
         Printed(exitCode, await Tool.RunAsync(OwnProcess.Command([.. arguments, .. Options(certificate, _cluster.Nodes[0].Client)])));
 
     private async Task<string> EtcdctlAsync(int exitCode, string certificate, params string[] arguments) =>
-        Printed(exitCode, await Tool.RunAsync("etcdctl", "", [.. arguments, .. Options(certificate, _cluster.Nodes[1].Client)]));
+        Printed(exitCode, await Tool.RunAsync(
+            ForeignProgram.PathOf("etcdctl"), "", [.. arguments, .. Options(certificate, _cluster.Nodes[1].Client)]));
 
     private string[] Options(string certificate, string endpoint)
     {

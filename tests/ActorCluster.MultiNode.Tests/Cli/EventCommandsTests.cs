@@ -1,4 +1,3 @@
-using ActorCluster.ForeignPrograms;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
 using Xunit;

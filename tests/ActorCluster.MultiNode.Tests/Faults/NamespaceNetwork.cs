@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using ActorCluster.ForeignPrograms;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 
@@ -47,10 +46,11 @@ internal sealed partial class NamespaceNetwork : IDisposable
     public string AddressOf(int node) => $"10.77.0.{node + 1}";
 
     /// <summary>The command that runs another one where the node is.</summary>
-    public IReadOnlyList<string> CommandPrefix(int node) => ["ip", "netns", "exec", Of(node)];
+    public IReadOnlyList<string> CommandPrefix(int node) => [ForeignProgram.PathOf("ip"), "netns", "exec", Of(node)];
 
     /// <summary>A command that runs where the clients are.</summary>
-    public ProcessStartInfo AsClient(ProcessStartInfo start) => new("ip", ["netns", "exec", Hub, start.FileName, .. start.ArgumentList]);
+    public ProcessStartInfo AsClient(ProcessStartInfo start) =>
+        ForeignProgram.Command("ip", ["netns", "exec", Hub, start.FileName, .. start.ArgumentList]);
 
     /// <summary>Nothing that the one sends reaches the other any more.</summary>
     public void Cut(int from, int to)
@@ -129,7 +129,7 @@ internal sealed partial class NamespaceNetwork : IDisposable
     /// <summary>Null where it worked, else what the tool said.</summary>
     private static string? TryRun(params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("ip", arguments) { RedirectStandardError = true })!;
+        using var process = Process.Start(new ProcessStartInfo(ForeignProgram.PathOf("ip"), arguments) { RedirectStandardError = true })!;
         var error = process.StandardError.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode == 0 ? null : error.Trim();

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ActorCluster.ForeignPrograms;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 
@@ -70,7 +69,7 @@ internal sealed class SmallDisk : IAsyncDisposable
 
     private static async Task RunAsync(string program, params string[] arguments)
     {
-        var result = await Tool.RunAsync(new ProcessStartInfo(program, arguments));
+        var result = await Tool.RunAsync(ForeignProgram.Command(program, arguments));
         if (result.ExitCode != 0) throw new InvalidOperationException($"{program}: {result}");
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.Server.Nodes;
 using Xunit;
 
@@ -126,7 +125,7 @@ public sealed class EtcdctlSpec(SteadyCluster shared) : IClassFixture<SteadyClus
 
     private static async Task<ToolResult> EtcdctlAsync(string endpoints, string input, params string[] arguments)
     {
-        var start = new ProcessStartInfo("etcdctl", ["--endpoints", endpoints, .. arguments]);
+        var start = ForeignProgram.Command("etcdctl", ["--endpoints", endpoints, .. arguments]);
         start.Environment["ETCDCTL_API"] = "3";
         return await Tool.RunAsync(start, input);
     }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using ActorCluster.ForeignPrograms;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
@@ -9,7 +8,8 @@ public sealed class NodeClientTests(SharedCluster shared) : IClassFixture<Shared
     [FactNeeding("etcd3")]
     public async Task The_client_for_Node_watches_locks_and_elects()
     {
-        var result = await Tool.RunAsync("node", "", [Script(), .. shared.Cluster.Nodes.Select(node => node.Client)]);
+        var result = await Tool.RunAsync(
+            ForeignProgram.PathOf("node"), "", [Script(), .. shared.Cluster.Nodes.Select(node => node.Client)]);
         Assert.True(result is { ExitCode: 0, Output: "done\n" }, result.ToString());
     }
 

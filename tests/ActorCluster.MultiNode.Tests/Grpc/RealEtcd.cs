@@ -15,7 +15,7 @@ internal sealed class RealEtcd : IAsyncDisposable
         Endpoints = addresses[..members];
         var peers = addresses[members..];
         var all = string.Join(',', peers.Select((peer, i) => $"e{i}=http://{peer}"));
-        Processes = [.. peers.Select((peer, i) => Process.Start("etcd",
+        Processes = [.. peers.Select((peer, i) => Process.Start(ForeignProgram.PathOf("etcd"),
         [
             $"--name=e{i}", $"--data-dir={_folder}/e{i}", $"--initial-cluster={all}", "--logger=zap", $"--log-outputs={_folder}/e{i}.log",
             $"--listen-client-urls=http://{Endpoints[i]}", $"--advertise-client-urls=http://{Endpoints[i]}",

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using ActorCluster.ForeignPrograms;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,5 +1,4 @@
 using ActorCluster.Client.Wire;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server.Client;

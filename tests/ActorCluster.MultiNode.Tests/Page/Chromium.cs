@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.ForeignPrograms;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -16,11 +15,13 @@ public sealed class Chromium : IAsyncLifetime
 
     public async Task<IPage> OpenAsync(string url)
     {
+        var program = ForeignProgram.PathOf("chromium");
         Assertions.SetDefaultExpectTimeout(30_000);
         _playwright ??= await Playwright.CreateAsync();
         _browser ??= await _playwright.Chromium.LaunchAsync(new()
         {
-            ExecutablePath = Path.Combine(ForeignProgram.FolderOf("chromium")!, "chromium"),
+            ExecutablePath = program,
+            Env = [new("PATH", ForeignProgram.FullPath), new("HOME", Environment.GetFolderPath(Environment.SpecialFolder.UserProfile))],
             Args =
             [
                 "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",

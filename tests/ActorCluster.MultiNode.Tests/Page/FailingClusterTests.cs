@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;

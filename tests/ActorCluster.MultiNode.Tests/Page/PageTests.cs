@@ -1,6 +1,5 @@
 using System.Net;
 using ActorCluster.Auth.Wire;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Access;
 using Microsoft.Playwright;
 using Xunit;

@@ -1,6 +1,5 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
-using ActorCluster.ForeignPrograms;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.ReadModels;

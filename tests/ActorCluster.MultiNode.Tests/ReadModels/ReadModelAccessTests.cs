@@ -1,5 +1,4 @@
 using ActorCluster.Client;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Access;
 using Xunit;
 

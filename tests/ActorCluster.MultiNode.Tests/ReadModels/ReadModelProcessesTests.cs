@@ -1,5 +1,4 @@
 using ActorCluster.Client;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.Server.Nodes;
 using Npgsql;
 using Xunit;

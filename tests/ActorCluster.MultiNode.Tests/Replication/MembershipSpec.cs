@@ -1,4 +1,3 @@
-using ActorCluster.ForeignPrograms;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 
@@ -102,7 +101,7 @@ public sealed class MembershipSpec
 
     private static async Task<ToolResult> EtcdctlAsync(int? exitCode, string endpoints, params string[] arguments)
     {
-        var start = new System.Diagnostics.ProcessStartInfo("etcdctl", ["--endpoints", endpoints, .. arguments]);
+        var start = ForeignProgram.Command("etcdctl", ["--endpoints", endpoints, .. arguments]);
         start.Environment["ETCDCTL_API"] = "3";
         var result = await Tool.RunAsync(start);
         Assert.True(exitCode is null || result.ExitCode == exitCode, $"etcdctl {string.Join(' ', arguments)}: {result}");

@@ -4,6 +4,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Hocon;
 using ActorCluster.Settings;
+using ActorCluster.Shared;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Replication;
@@ -41,8 +42,8 @@ public sealed class NewMemberTests
         await using var node = new ServedNode("n2", $"{ServedNode.Member("n2")}actorcluster.join = [\"127.0.0.1:{nowhere}\"]");
         await node.StartAsync();
         var counter = node.Node.Shared.Counter("c");
-        await counter.IncrementAsync(1, new(ActorCluster.Shared.SharedLevel.One, TimeSpan.FromMinutes(1))); // The first use opens the store.
-        var write = await counter.IncrementAsync(1, new(ActorCluster.Shared.SharedLevel.Majority, TimeSpan.FromSeconds(1)));
+        await counter.IncrementAsync(1, new(SharedLevel.One, TimeSpan.FromMinutes(1))); // The first use opens the store.
+        var write = await counter.IncrementAsync(1, new(SharedLevel.Majority, TimeSpan.FromSeconds(1)));
         Assert.False(write.IsReached);
     }
 

@@ -1,4 +1,3 @@
-using ActorCluster.ForeignPrograms;
 using ActorCluster.MultiNode.Tests.Faults;
 using Xunit;
 

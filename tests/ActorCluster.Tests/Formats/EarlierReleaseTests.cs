@@ -4,7 +4,6 @@ using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;

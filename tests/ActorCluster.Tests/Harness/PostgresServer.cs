@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using ActorCluster.ForeignPrograms;
 using Npgsql;
 using Xunit;
 
@@ -21,29 +20,22 @@ public sealed class PostgresCollection : ICollectionFixture<PostgresServer>
 public sealed class PostgresServer : IDisposable
 {
     private readonly string directory = Path.Combine(Path.GetTempPath(), $"akka-postgres-{Guid.NewGuid():N}");
-    private readonly string? binaries = ForeignProgram.FolderOf("postgres");
-    private readonly int port = FreePort();
+    private int port;
     private Process? guard;
     private int databases;
 
-    public PostgresServer()
-    {
-        if (binaries is null)
-        {
-            return; // The specs are skipped, and this fixture is made all the same.
-        }
+    private static string Binaries => Path.GetDirectoryName(ForeignProgram.PathOf("postgres"))!;
 
-        using (var initialization = StartShell($"\"{binaries}/initdb\" -D '{directory}' -U akka -A trust -E UTF8 --no-sync > '{directory}.log' 2>&1"))
-        {
-            initialization.WaitForExit();
-            if (initialization.ExitCode != 0) throw new InvalidOperationException($"initdb failed: {ReadLog()}");
-        }
-        Start();
-    }
-
-    /// <summary>A connection string for a new, empty database.</summary>
+    /// <summary>A connection string for a new, empty database. The first call starts the server.</summary>
     public string NewDatabase()
     {
+        ForeignProgram.Require("postgres");
+        if (!Directory.Exists(directory))
+        {
+            Initialize();
+            Start();
+        }
+
         var name = $"spec_{Interlocked.Increment(ref databases)}";
         Execute(ConnectionString("postgres"), $"CREATE DATABASE {name}");
         return ConnectionString(name);
@@ -53,7 +45,7 @@ public sealed class PostgresServer : IDisposable
     public void Start()
     {
         guard = StartShell(
-            $"\"{binaries}/postgres\" -D '{directory}' -p {port} -c listen_addresses=127.0.0.1 -c unix_socket_directories='' " +
+            $"\"{Binaries}/postgres\" -D '{directory}' -p {port} -c listen_addresses=127.0.0.1 -c unix_socket_directories='' " +
             $"< /dev/null >> '{directory}.log' 2>&1 & server=$!; read -r signal; kill -${{signal:-QUIT}} $server; wait $server");
         for (var deadline = DateTime.UtcNow.AddSeconds(60); ;)
         {
@@ -101,9 +93,17 @@ public sealed class PostgresServer : IDisposable
     public void Dispose()
     {
         if (guard is not null) Stop("QUIT");
-        if (binaries is null) return;
+        if (!Directory.Exists(directory)) return;
         Directory.Delete(directory, recursive: true);
         File.Delete($"{directory}.log");
+    }
+
+    private void Initialize()
+    {
+        port = FreePort();
+        using var initdb = StartShell($"\"{Binaries}/initdb\" -D '{directory}' -U akka -A trust -E UTF8 --no-sync > '{directory}.log' 2>&1");
+        initdb.WaitForExit();
+        if (initdb.ExitCode != 0) throw new InvalidOperationException($"initdb failed: {ReadLog()}");
     }
 
     private string ConnectionString(string database) =>
@@ -112,10 +112,10 @@ public sealed class PostgresServer : IDisposable
     /// <summary>The server refuses to run as root: then it runs as the user that its package makes.</summary>
     private static Process StartShell(string command)
     {
-        var start = new ProcessStartInfo { RedirectStandardInput = true, UseShellExecute = false, WorkingDirectory = Path.GetTempPath() };
-        string[] words = Environment.UserName == "root" ? ["runuser", "-u", "postgres", "--", "sh", "-c", command] : ["sh", "-c", command];
-        start.FileName = words[0];
-        foreach (var word in words[1..]) start.ArgumentList.Add(word);
+        var start = Environment.UserName == "root"
+            ? ForeignProgram.Command("runuser", "-u", "postgres", "--", "sh", "-c", command)
+            : new ProcessStartInfo("sh", ["-c", command]) { Environment = { ["PATH"] = ForeignProgram.FullPath } };
+        (start.RedirectStandardInput, start.WorkingDirectory) = (true, Path.GetTempPath());
         return Process.Start(start)!;
     }
 

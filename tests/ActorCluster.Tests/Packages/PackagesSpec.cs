@@ -1,4 +1,3 @@
-using ActorCluster.ForeignPrograms;
 using Xunit;
 
 namespace ActorCluster.Tests.Packages;

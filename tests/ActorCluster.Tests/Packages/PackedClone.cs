@@ -30,7 +30,7 @@ public sealed partial class PackedClone : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (ForeignPrograms.ForeignProgram.WhyUnusable("git") is not null)
+        if (ForeignProgram.WhyUnusable("git") is not null)
         {
             return; // The tests are skipped.
         }

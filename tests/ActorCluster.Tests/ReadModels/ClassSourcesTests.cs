@@ -1,5 +1,4 @@
 using ActorCluster.Core.Sagas;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
 using Xunit;
 

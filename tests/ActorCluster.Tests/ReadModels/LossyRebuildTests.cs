@@ -1,6 +1,5 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
 using Xunit;

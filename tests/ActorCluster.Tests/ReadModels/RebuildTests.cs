@@ -1,5 +1,4 @@
 using ActorCluster.Core.Events;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
 using Microsoft.Data.Sqlite;
 using Xunit;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Core.Sagas;
-using ActorCluster.ForeignPrograms;
 using ActorCluster.ReadModels;
 using Xunit;
 

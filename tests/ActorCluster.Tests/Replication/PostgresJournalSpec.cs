@@ -1,7 +1,6 @@
 using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
-using ActorCluster.ForeignPrograms;
 using Akka.Configuration;
 using Xunit;
 

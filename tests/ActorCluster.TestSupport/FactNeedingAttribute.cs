@@ -1,6 +1,6 @@
 using Xunit;
 
-namespace ActorCluster.ForeignPrograms;
+namespace ActorCluster.TestSupport;
 
 /// <summary>
 /// A test that drives a program which does not come with .NET (<see cref="ForeignProgram"/> knows them all). Where the program cannot be
@@ -8,7 +8,11 @@ namespace ActorCluster.ForeignPrograms;
 /// <c>.ci/run</c> installs every one of them and allows no skip.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class FactNeedingAttribute : FactAttribute
+public sealed class FactNeedingAttribute : FactAttribute, INeedsProgram
 {
-    public FactNeedingAttribute(string program) => Skip = ForeignProgram.WhyUnusable(program);
+    private readonly string _program;
+
+    public FactNeedingAttribute(string program) => (_program, Skip) = (program, ForeignProgram.WhyUnusable(program));
+
+    public string ProgramFor(object?[] arguments) => _program;
 }

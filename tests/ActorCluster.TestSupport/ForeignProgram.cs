@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace ActorCluster.TestSupport;
+
+/// <summary>
+/// The programs that some tests drive and that do not come with .NET. A test reaches one only through this class and only if it declares
+/// it, so a missing declaration also fails on a machine that has the program.
+/// </summary>
+public static class ForeignProgram
+{
+    /// <summary>Debian keeps PostgreSQL's programs off the path, in a folder for each version.</summary>
+    private const string DebianPostgres = "/usr/lib/postgresql";
+
+    private static readonly ConcurrentDictionary<string, string?> Reasons = new();
+    private static readonly AsyncLocal<string[]?> Declared = new();
+
+    /// <summary>Set while tests run. Benchmarks use the same helpers without declarations.</summary>
+    private static string? s_hiddenPath;
+
+    /// <summary>The machine's own PATH, which outside programs need to find their parts.</summary>
+    public static string FullPath => s_hiddenPath ?? Environment.GetEnvironmentVariable("PATH") ?? "";
+
+    /// <summary>Why a program cannot be used here; null where it can.</summary>
+    public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
+    {
+        "chromium" => WhyMissing(name, "chromium"),
+        "etcd" => WhyMissing(name, "etcd-server"),
+        "etcd3" => WhyMissing("node", "nodejs")
+            ?? (WhyFailed("node", "-e", "require.resolve('etcd3')") is null ? null : "npm's etcd3 is in no folder of NODE_PATH"),
+        "etcdctl" => WhyMissing(name, "etcd-client"),
+        "git" => WhyMissing(name, "git"),
+        "postgres" => WhyMissing(name, "postgresql"),
+        "ip" => WhyMissing(name, "iproute2") ?? WhyNetworksAreRefused(),
+        "/dev/full" => File.Exists(name) ? null : $"this system has no {name}",
+        "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),
+        _ => throw new ArgumentOutOfRangeException(nameof(program), program, "a program that no test is known to need"),
+    });
+
+    /// <summary>The file of a program that the running test has declared.</summary>
+    /// <exception cref="InvalidOperationException">The test has not declared it.</exception>
+    public static string PathOf(string program)
+    {
+        var needed = program switch
+        {
+            "ss" => "ip",
+            "umount" => "mount",
+            "node" => "etcd3",
+            "initdb" or "runuser" => "postgres",
+            _ => program,
+        };
+        Require(needed);
+        return Find(program) ?? throw new FileNotFoundException($"{program} is not installed");
+    }
+
+    /// <summary>The start of a program that the running test has declared.</summary>
+    /// <exception cref="InvalidOperationException">The test has not declared it.</exception>
+    public static ProcessStartInfo Command(string program, params IEnumerable<string> arguments) =>
+        new(PathOf(program), arguments) { Environment = { ["PATH"] = FullPath } };
+
+    /// <summary>A fixture calls this at each use of a program that an earlier test has started.</summary>
+    /// <exception cref="InvalidOperationException">The running test has not declared the program.</exception>
+    public static void Require(string program)
+    {
+        if (s_hiddenPath is not null && Declared.Value?.Contains(program) != true)
+        {
+            throw new InvalidOperationException($"This test uses {program} without declaring it. Mark it [FactNeeding(\"{program}\")].");
+        }
+    }
+
+    internal static void Declare(IEnumerable<string> programs) => Declared.Value = [.. programs];
+
+    /// <summary>Takes outside programs off the PATH of this process and its children.</summary>
+    internal static void HideUndeclared()
+    {
+        s_hiddenPath = FullPath;
+        Environment.SetEnvironmentVariable("PATH", BasicPath.Create());
+    }
+
+    internal static string? Find(string program)
+    {
+        var packaged = Directory.Exists(DebianPostgres)
+            ? Directory.GetDirectories(DebianPostgres).OrderDescending().Select(version => Path.Combine(version, "bin"))
+            : [];
+        return packaged.Concat(FullPath.Split(Path.PathSeparator)).Select(each => Path.Combine(each, program)).FirstOrDefault(File.Exists);
+    }
+
+    private static string? WhyMissing(string program, string package) =>
+        Find(program) is null ? $"{program} is not installed (Debian: apt-get install {package})" : null;
+
+    /// <summary>Root alone may make a network namespace, and in a container not always.</summary>
+    private static string? WhyNetworksAreRefused()
+    {
+        var name = $"ac{Environment.ProcessId}try";
+        return WhyFailed("ip", "netns", "add", name) ?? WhyFailed("ip", "netns", "del", name);
+    }
+
+    private static string? WhyMountsAreRefused()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-mount-").FullName;
+        var reason = WhyFailed("mount", "-t", "tmpfs", "tmpfs", folder) ?? WhyFailed("umount", folder);
+        Directory.Delete(folder);
+        return reason;
+    }
+
+    private static string? WhyFailed(string program, params string[] arguments)
+    {
+        using var process = Process.Start(new ProcessStartInfo(Find(program) ?? program, arguments) { RedirectStandardError = true })!;
+        var error = process.StandardError.ReadToEnd();
+        process.WaitForExit();
+        return process.ExitCode == 0 ? null : $"{program} {string.Join(' ', arguments)}: {error.Trim()}";
+    }
+}

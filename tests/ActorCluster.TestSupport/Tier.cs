@@ -1,0 +1,30 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace ActorCluster.TestSupport;
+
+/// <summary>The tests that a run includes. The environment variable TIER chooses them.</summary>
+/// <param name="IsLong">Adds the tests marked <see cref="LongAttribute"/>, and the larger counts of <see cref="Pick"/>.</param>
+/// <param name="Slice">The part of the tests to run, from 1.</param>
+/// <param name="Slices">The number of parts.</param>
+public sealed record Tier(bool IsLong, int Slice = 1, int Slices = 1)
+{
+    public static Tier Current => Parse(Environment.GetEnvironmentVariable("TIER"));
+
+    /// <summary>A number of seeds or a size for the tier of this run.</summary>
+    public static T Pick<T>(T quick, T full) => Current.IsLong ? full : quick;
+
+    /// <exception cref="FormatException">The string names no tier.</exception>
+    public static Tier Parse(string? text) => text?.Split(':', '/') switch
+    {
+        null or [""] or ["default"] => new(IsLong: false),
+        ["long"] => new(IsLong: true),
+        ["long", var k, var n] when int.TryParse(k, out var slice) && int.TryParse(n, out var slices) && slice >= 1 && slice <= slices =>
+            new(IsLong: true, slice, slices),
+        _ => throw new FormatException($"TIER is '{text}'; use default, long, or a slice such as long:3/16"),
+    };
+
+    /// <summary>A slice has whole classes, because their tests share fixtures.</summary>
+    public bool Includes(string className, bool isLong) =>
+        (IsLong || !isLong) && BitConverter.ToUInt16(SHA256.HashData(Encoding.UTF8.GetBytes(className))) % Slices == Slice - 1;
+}
