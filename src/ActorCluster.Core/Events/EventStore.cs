@@ -17,6 +17,9 @@ public sealed partial class EventStore
 
     internal EventArchive Archive { get; }
 
+    /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
+    internal int Format { get; set; }
+
     /// <summary>How many topics exist; each <see cref="Topic"/> counts itself. Any thread may read it.</summary>
     internal int TopicCount { get; set; }
 

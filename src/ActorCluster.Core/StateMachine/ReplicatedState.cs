@@ -118,7 +118,8 @@ public sealed class ReplicatedState
             (StateFormat.Block.Sagas, _sagas.BeginSnapshot(traces)),
             (StateFormat.Block.Leases, new LeaseCursor(_kv.Leases, _kv.Alarms)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
-            (StateFormat.Block.Actors, new ActorCursor(_actors, _events.Archive, eventFiles)))
+            (StateFormat.Block.Actors, new ActorCursor(_actors, _events.Archive, eventFiles)),
+            (StateFormat.Block.Format, new FormatCursor(_events.Format)))
         {
             ChangeOrder = _kv.ChangeOrder,
         };
@@ -259,6 +260,8 @@ public sealed class ReplicatedState
                 return _sagas.Check(sagas, Applied.Term);
             case ChangeActors actors:
                 return Names.Check("store", actors.Store);
+            case AgreeOnFormat:
+                return null;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "no part of the state knows it");
         }
@@ -297,6 +300,10 @@ public sealed class ReplicatedState
                     break;
                 case ChangeActors actors:
                     results[i] = _actors.Apply(actors);
+                    break;
+                case AgreeOnFormat agreed:
+                    _events.Format = Math.Max(_events.Format, agreed.Format);
+                    results[i] = new FormatAgreed();
                     break;
             }
         }

@@ -14,6 +14,9 @@ public sealed class StateCounts
 
     internal StateCounts(EventStore events, SagaStore sagas) => (_events, _sagas) = (events, sagas);
 
+    /// <summary>The highest format of any <see cref="AgreeOnFormat"/> applied; 0 before the first.</summary>
+    public int AgreedFormat => _events.Format;
+
     /// <summary>How many topics there are.</summary>
     public int Topics => _events.TopicCount;
 

@@ -13,6 +13,7 @@ namespace ActorCluster.Core.Machine;
 /// 6 Leases  records in the format of <see cref="Kv.LeaseCursor"/>
 /// 8 Auth    records in the format of <see cref="Auth.AuthCursor"/>
 /// 14 Actors records in the format of <see cref="ActorStores.ActorCursor"/>
+/// 15 Format the log format of <see cref="AgreeOnFormat"/>
 /// 5 End     the last block: number-of-preceding-blocks addition…
 /// addition := kind-octet content
 /// 1 Traces  records in the format of <see cref="TraceRecords"/>
@@ -50,6 +51,7 @@ internal static class StateFormat
         Leases = 6,
         Auth = 8,
         Actors = 14,
+        Format = 15,
     }
 
     internal enum Addition : byte

@@ -170,6 +170,9 @@ public sealed class StateLoader
             case Block.Actors:
                 (_actors ??= new ActorLoader(_events.Archive)).Read(ref reader, EventFiles);
                 break;
+            case Block.Format:
+                _events.Format = FormatCursor.Read(ref reader);
+                break;
             case Block.Keys:
                 KvCursor.Read(ref reader, _keys, ref _lastKey);
                 break;

@@ -23,8 +23,11 @@ internal static class LogFormat
     /// <summary>Adds <see cref="RevisedReceiveKind"/>.</summary>
     public const int RevisedReceives = 5;
 
+    /// <summary>Adds the kinds 1510 to 1519 for events and 1520 to 1529 for sagas. See <see cref="IFormatAgreement"/>.</summary>
+    public const int CheckedOutcomes = Core.Machine.AgreeOnFormat.CheckedOutcomes;
+
     /// <summary>The latest format that this release can apply.</summary>
-    public const int Known = RevisedReceives;
+    public const int Known = CheckedOutcomes;
 
     /// <summary>The kind of operation of a transaction that was admitted with more than 128 operations.</summary>
     public const int LongTxnKind = 1500;
@@ -34,6 +37,11 @@ internal static class LogFormat
 
     /// <summary>Like <see cref="ShortScanKind"/>, and also with <see cref="Core.Events.ReceiveEvents.StandsIn"/>.</summary>
     public const int RevisedReceiveKind = 1502;
+
+    /// <summary>The kind of operation that records the members' agreement on <see cref="CheckedOutcomes"/>. It has no content.</summary>
+    public const int AgreementKind = 1510;
+
+    private const int LastKnownKind = 1529;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
     public static Wire.Operation OperationOf(int kind, IMessage content)
@@ -82,6 +90,7 @@ internal static class LogFormat
         LongTxnKind => LongTxns,
         ShortScanKind => ShortScans,
         RevisedReceiveKind => RevisedReceives,
+        >= AgreementKind and <= LastKnownKind => CheckedOutcomes,
 
         // Later releases number their kinds in this range, so that this release can tell them from a caller's mistake.
         > RevisedReceiveKind and < 2000 => Known + 1,

@@ -101,6 +101,7 @@ public sealed partial class ClusterNode
             _ = node.WarmUpAsync();
             _ = node.PublishMetricsAsync();
             _ = node.AskForConsentAsync();
+            _ = node.SurveyFormatsAsync();
             _ = new SagaHandover(node).RunAsync();
             return node;
         }

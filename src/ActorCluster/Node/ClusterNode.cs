@@ -22,12 +22,13 @@ namespace ActorCluster;
 /// <summary>
 /// One node of the cluster: its actor system, and the API for code in the same process. Safe for use by many threads at once.
 /// </summary>
-public sealed partial class ClusterNode : IReplica
+public sealed partial class ClusterNode : IReplica, IFormatAgreement
 {
     private readonly NodeView _view;
     private readonly NodeFault _fault;
     private readonly InFlightRequests _requests;
     private readonly UpgradeGate _upgrades;
+    private readonly FormatAgreement _agreement;
     private readonly NodeCapacity _capacity;
     private readonly NodeFeatures _features;
     private readonly IActorRef _member;
@@ -76,7 +77,11 @@ public sealed partial class ClusterNode : IReplica
         Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
         Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
         _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
-        _upgrades = new UpgradeGate(OtherMembersAsync, LogFormatOfAsync, _requests.ExecuteAsync);
+        _upgrades = new UpgradeGate(OtherMembersAsync, LogFormatOfAsync, _requests.ExecuteAsync) { AgreedFormat = () => AgreedFormat };
+
+        // Nodes without a folder to claim share one process, and so one release.
+        Func<NodeId, Task<int?>> formatOf = claim is null ? _ => Task.FromResult<int?>(LogFormat.Known) : LogFormatOfAsync;
+        _agreement = new FormatAgreement(() => AgreedFormat >= LogFormat.Known, OtherMembersAsync, formatOf, RecordAgreementAsync);
         Func<Query?, CancellationToken, Task<ReadAnswer>> read =
             (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
         var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, _upgrades.ExecuteAsync);
@@ -280,9 +285,12 @@ public sealed partial class ClusterNode : IReplica
         };
     }
 
-    private sealed class VerbatimReplica(ClusterNode node) : IReplica
+    private sealed class VerbatimReplica(ClusterNode node) : IReplica, IFormatAgreement
     {
         public NodeId Name => node.Name;
+
+        public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) =>
+            node._agreement.AgreeOnFormatAsync(cancellationToken);
 
         public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
             node._capacity.ExecuteAsync(command, cancellationToken);

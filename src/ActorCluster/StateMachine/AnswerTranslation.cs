@@ -44,6 +44,7 @@ public static class AnswerTranslation
         AlarmResult alarm => new() { AlarmWasRaised = alarm.WasRaised },
         Core.Auth.AuthChanged changed => new() { AuthRevision = changed.Revision },
         Core.ActorStores.ActorsChanged changed => new() { Actors = ActorStores.ActorTranslation.ToWire(changed) },
+        FormatAgreed => new(),
         CompactResult => new() { Compact = new Kv.Wire.CompactionResponse() },
         Core.Events.Published published => new() { Published = EventsTranslation.ToWire(published) },
         TopicChanged changed => new() { TopicChanged = TopicChangeTranslation.ToWire(changed) },

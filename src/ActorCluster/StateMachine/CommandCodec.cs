@@ -96,6 +96,7 @@ public static class CommandCodec
         Wire.Operation.PutFieldNumber => KvTranslation.DecodePut(bytes),
         Wire.Operation.DeleteRangeFieldNumber => KvTranslation.ToCore(Kv.Wire.DeleteRangeRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.TxnFieldNumber => KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)),
+        LogFormat.AgreementKind => new AgreeOnFormat(LogFormat.CheckedOutcomes),
         LogFormat.LongTxnKind =>
             KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)) with { MaxOperations = int.MaxValue },
         Wire.Operation.LeasesFieldNumber => LeaseTranslation.ToCore(Kv.Wire.ChangeLeases.Parser.ParseFrom(bytes.Span)),

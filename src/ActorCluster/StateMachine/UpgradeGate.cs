@@ -21,10 +21,13 @@ internal sealed class UpgradeGate(
     private Task<Dictionary<NodeId, int?>>? _formats;
     private volatile int _openFor = LogFormat.First;
 
+    /// <summary>The format that the log records as known to all members.</summary>
+    public Func<int> AgreedFormat { get; init; } = () => 0;
+
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken token) => LogFormat.NeededBy(command) switch
     {
         null or > LogFormat.Known => Task.FromResult(Failures.Invalid(CommandCodec.NotACommand)),
-        { } needed when needed > _openFor => AskFirstAsync(command, needed, token),
+        { } needed when needed > _openFor && needed > AgreedFormat() => AskFirstAsync(command, needed, token),
         _ => execute(command, token),
     };
 
@@ -36,7 +39,7 @@ internal sealed class UpgradeGate(
     {
         try
         {
-            if (!(await FormatsAsync()).Values.All(answer => answer >= format))
+            if (format > AgreedFormat() && !(await FormatsAsync()).Values.All(answer => answer >= format))
             {
                 return false;
             }

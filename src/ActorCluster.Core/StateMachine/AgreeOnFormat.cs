@@ -1,0 +1,35 @@
+namespace ActorCluster.Core.Machine;
+
+/// <summary>
+/// Records that every member can apply a log format. Later entries follow that format's rules, and earlier ones keep their meaning.
+/// Repeating the operation changes nothing.
+/// </summary>
+/// <param name="Format">The format's number.</param>
+public sealed record AgreeOnFormat(int Format) : Operation
+{
+    /// <summary>The first format that is recorded. Its rules compare repeated events, and let retention wait for read models.</summary>
+    public const int CheckedOutcomes = 6;
+}
+
+/// <summary>The result of <see cref="AgreeOnFormat"/>.</summary>
+public sealed record FormatAgreed : OperationResult;
+
+/// <summary>Writes the agreed format into a snapshot. A release that lacks the format's rules refuses this block.</summary>
+internal sealed class FormatCursor(int format) : IRecordSource
+{
+    public bool IsUnused => format == 0;
+
+    public static int Read(ref CompactReader reader) => reader.Number() is var format && format <= AgreeOnFormat.CheckedOutcomes
+        ? (int)format
+        : throw new FormatException($"the state follows log format {format}, which needs a later release");
+
+    public bool Write(RecordWriter block, int size)
+    {
+        block.Number(format);
+        return false;
+    }
+
+    public void Dispose()
+    {
+    }
+}
