@@ -32,7 +32,7 @@ internal static class BreakerCommand
             JsonElement[] nodes = [.. answers.Select(answer => answer.Node).OfType<JsonElement>()];
             if (parsed.GetValue(Output) == "json")
             {
-                Console.WriteLine(JsonSerializer.Serialize(new { nodes }));
+                Stdio.Out.WriteLine(JsonSerializer.Serialize(new { nodes }));
             }
             else if (nodes.Length > 0)
             {
@@ -41,7 +41,7 @@ internal static class BreakerCommand
 
             // A node that has made no call has nothing to reset. If none has, the name is wrong.
             var errors = answers.Where(answer => answer.IsFailure || nodes.Length == 0).Select(answer => answer.Error!).ToList();
-            errors.ForEach(error => Console.Error.WriteLine($"error: {PlainText.OneLine(error)}"));
+            errors.ForEach(error => Stdio.Error.WriteLine($"error: {PlainText.OneLine(error)}"));
             return errors.Count == 0 ? ExitCodes.Ok : ExitCodes.Failed;
         });
         return command;

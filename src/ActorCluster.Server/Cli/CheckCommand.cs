@@ -26,12 +26,12 @@ internal static class CheckCommand
         var clock = Stopwatch.StartNew();
         var verdict = HistoryCheck.Judge(operations);
         var keys = operations.Select(operation => operation.Key).Distinct().Count();
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"""
+        Stdio.Out.WriteLine(string.Create(CultureInfo.InvariantCulture, $"""
             {operations.Count} operations on {keys} keys: {Count(operations, OperationOutcome.Ok)} answered, {Count(operations, OperationOutcome.Failed)} refused, {Count(operations, OperationOutcome.Unknown)} unknown; {operations.Count(operation => !operation.IsLinearizable)} reads that promise less than linearizability; judged in {clock.Elapsed.TotalSeconds:F2} s
             """));
-        foreach (var key in verdict.Undecided) Console.WriteLine($"undecided: the operations on {key} can be ordered in too many ways");
+        foreach (var key in verdict.Undecided) Stdio.Out.WriteLine($"undecided: the operations on {key} can be ordered in too many ways");
         foreach (var violation in verdict.Violations) Print(violation, operations.Min(operation => operation.Start));
-        Console.WriteLine(verdict.Holds ? "every promise was kept" : $"{verdict.Violations.Count} promises were broken");
+        Stdio.Out.WriteLine(verdict.Holds ? "every promise was kept" : $"{verdict.Violations.Count} promises were broken");
         return verdict.Holds ? ExitCodes.Ok : ExitCodes.Failed;
     }
 
@@ -54,7 +54,7 @@ internal static class CheckCommand
 
     private static void Print(Violation violation, Moment begin)
     {
-        Console.WriteLine($"\nbroken: {violation.What}");
-        foreach (var operation in violation.Operations) Console.WriteLine("  " + HistoryText.Of(operation, begin));
+        Stdio.Out.WriteLine($"\nbroken: {violation.What}");
+        foreach (var operation in violation.Operations) Stdio.Out.WriteLine("  " + HistoryText.Of(operation, begin));
     }
 }

@@ -100,7 +100,7 @@ internal static partial class CommandRun
 
     private static int Say(string message, int exitCode)
     {
-        Console.Error.WriteLine("error: " + message);
+        Stdio.Error.WriteLine("error: " + message);
         return exitCode;
     }
 }

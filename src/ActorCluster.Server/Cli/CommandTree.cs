@@ -39,6 +39,31 @@ internal static class CommandTree
         ["demo-service"] = DemoServiceCommand.Create,
     };
 
+    /// <summary>Runs a command line with the streams of <see cref="Stdio"/>, and returns its exit code.</summary>
+    public static Task<int> RunAsync(string[] arguments, CancellationToken cancellation) => CommandRun.GuardAsync(async () =>
+    {
+        ArgumentTexts.Check(arguments);
+        var parsed = Parse(arguments);
+        foreach (var warning in MistypedOptions.Warnings(parsed))
+        {
+            Stdio.Error.WriteLine(warning);
+        }
+
+        var invocation = new InvocationConfiguration
+        {
+            ProcessTerminationTimeout = null,
+            EnableDefaultExceptionHandler = false,
+            Error = Stdio.Error,
+
+            // A script must not take the help after a wrong argument for the command's result.
+            Output = parsed.Errors.Count > 0 ? Stdio.Error : Stdio.Out,
+        };
+        var exitCode = await parsed.InvokeAsync(invocation, cancellation);
+
+        // What is wrong with the arguments is printed by then, and nothing was tried.
+        return parsed.Errors.Count > 0 ? ExitCodes.Refused : exitCode;
+    });
+
     /// <exception cref="FormatException">It is unclear whose option an argument is, or a word is in the wrong place.</exception>
     public static ParseResult Parse(string[] arguments)
     {
@@ -81,9 +106,14 @@ internal static class CommandTree
             help,
             new VersionOption(),
         };
-        foreach (var create in Commands.TryGetValue(firstArgument ?? "", out var named) ? [named] : Commands.Values.ToArray())
+
+        // Commands share static options, and adding an option to a command changes the option.
+        lock (Commands)
         {
-            program.Add(create());
+            foreach (var create in Commands.TryGetValue(firstArgument ?? "", out var named) ? [named] : Commands.Values.ToArray())
+            {
+                program.Add(create());
+            }
         }
 
         return program;

@@ -26,10 +26,10 @@ internal static class EventAnswers
 
     public static void PrintConfigured(JsonElement answer)
     {
-        Console.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : "it exists; its options were replaced");
+        Stdio.Out.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : "it exists; its options were replaced");
         if (answer.TryGetProperty("warnings", out var warnings))
         {
-            Console.Error.WriteLine($"warning: {string.Join("; ", warnings.EnumerateArray().Select(TextOf))}");
+            Stdio.Error.WriteLine($"warning: {string.Join("; ", warnings.EnumerateArray().Select(TextOf))}");
         }
     }
 
@@ -52,7 +52,7 @@ internal static class EventAnswers
         var options = json.GetProperty("options").EnumerateObject().Select(option => (option.Name, option.Value));
         foreach (var (name, value) in fields.Select(field => (field, json.GetProperty(field))).Concat(options))
         {
-            Console.WriteLine($"{name,-18} {TextOf(value)}");
+            Stdio.Out.WriteLine($"{name,-18} {TextOf(value)}");
         }
     }
 

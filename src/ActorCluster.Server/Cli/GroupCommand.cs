@@ -28,10 +28,10 @@ internal static class GroupCommand
             HttpMethod.Post,
             parsed => $"{PathOf(parsed)}/seek",
             parsed => new { to = Start(To.Name, parsed.GetValue(To)) },
-            answer => Console.WriteLine($"the next offset is {answer.GetProperty("position").GetInt64() + 1}")),
+            answer => Stdio.Out.WriteLine($"the next offset is {answer.GetProperty("position").GetInt64() + 1}")),
         Redrive(),
         new Command("delete", "Deletes a group") { Topic, Group }
-            .Calling(HttpMethod.Delete, PathOf, null, _ => Console.WriteLine("deleted")),
+            .Calling(HttpMethod.Delete, PathOf, null, _ => Stdio.Out.WriteLine("deleted")),
     };
 
     private static Command Configure()
@@ -93,10 +93,10 @@ internal static class GroupCommand
 
     private static void PrintRedriven(JsonElement answer)
     {
-        Console.WriteLine(answer.GetProperty("count"));
+        Stdio.Out.WriteLine(answer.GetProperty("count"));
         if (answer.TryGetProperty("gone", out var gone))
         {
-            Console.Error.WriteLine($"warning: {gone} more could not be redriven: neither the topic nor the dead-letter topic has them");
+            Stdio.Error.WriteLine($"warning: {gone} more could not be redriven: neither the topic nor the dead-letter topic has them");
         }
     }
 
@@ -139,7 +139,7 @@ internal static class GroupCommand
         {
             if (group.TryGetProperty("failing", out var failing))
             {
-                Console.Error.WriteLine(PlainText.OneLine(
+                Stdio.Error.WriteLine(PlainText.OneLine(
                     $"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' "
                     + $"has failed at offset {failing.GetProperty("offset")}: see 'group show'"));
             }
@@ -151,7 +151,7 @@ internal static class GroupCommand
         PrintFields(group, Fields);
         if (group.TryGetProperty("failing", out var failing))
         {
-            Console.WriteLine("\nThe next event has failed:");
+            Stdio.Out.WriteLine("\nThe next event has failed:");
             PrintTable(JsonSerializer.SerializeToElement(new[] { failing }), "offset", "failures", "retryAt", "reason");
         }
 

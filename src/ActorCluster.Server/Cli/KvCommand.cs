@@ -29,7 +29,7 @@ internal static class KvCommand
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var text = parsed.GetValue(value)!;
-            var bytes = text == "-" ? await ByteString.FromStreamAsync(StandardInput.Open(), cancellation) : ByteString.CopyFromUtf8(text);
+            var bytes = text == "-" ? await ByteString.FromStreamAsync(Stdio.OpenInput(), cancellation) : ByteString.CopyFromUtf8(text);
             var request = new PutRequest { Key = ByteString.CopyFromUtf8(parsed.GetValue(Key)!), Value = bytes };
             request.Lease = parsed.GetValue(lease) is { } id ? LeaseCommand.ParseId(id) : 0;
             var response = await client.PutAsync(request, cancellation);
@@ -59,12 +59,11 @@ internal static class KvCommand
             if (parsed.GetValue(Output) == "json")
             {
                 var rows = response.Kvs.Select(JsonOf);
-                Console.WriteLine(JsonSerializer.Serialize(new { revision = response.Header.Revision, kvs = rows, proof = ReadOptions.Proof(metadata) }, WithoutNulls));
+                Stdio.Out.WriteLine(JsonSerializer.Serialize(new { revision = response.Header.Revision, kvs = rows, proof = ReadOptions.Proof(metadata) }, WithoutNulls));
             }
             else if (parsed.GetValue(raw) && response.Kvs is [{ Value: var value }])
             {
-                using var output = Console.OpenStandardOutput();
-                output.Write(value.Span);
+                Stdio.RawOut.Write(value.Span);
             }
             else
             {
@@ -115,7 +114,7 @@ internal static class KvCommand
     /// <summary>Prints the bytes as they were written: they need not be text.</summary>
     public static void Print(IEnumerable<KeyValue> pairs, bool withKeys)
     {
-        using var output = new BufferedStream(Console.OpenStandardOutput());
+        var output = new BufferedStream(Stdio.RawOut);
         foreach (var pair in pairs)
         {
             if (withKeys)
@@ -127,6 +126,8 @@ internal static class KvCommand
             output.Write(pair.Value.Span);
             output.Write(Encoding.UTF8.GetBytes(Environment.NewLine));
         }
+
+        output.Flush();
     }
 
     /// <summary>Bytes that JSON cannot hold as text; null where it can.</summary>
@@ -140,5 +141,5 @@ internal static class KvCommand
     }
 
     private static void Print(ParseResult parsed, object json, string text) =>
-        Console.WriteLine(parsed.GetValue(Output) == "json" ? JsonSerializer.Serialize(json) : text);
+        Stdio.Out.WriteLine(parsed.GetValue(Output) == "json" ? JsonSerializer.Serialize(json) : text);
 }

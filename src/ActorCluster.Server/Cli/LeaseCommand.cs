@@ -76,7 +76,7 @@ internal static class LeaseCommand
         var id = ParseId(parsed.GetValue(Id)!);
         using var calls = await client.AcrossNodesAsync(cancellation);
         var lease = await new LeasesClient(calls).KeepAliveAsync(id, cancellation);
-        Console.WriteLine($"renewing lease {id:x16} until Ctrl-C");
+        Stdio.Out.WriteLine($"renewing lease {id:x16} until Ctrl-C");
         await Task.WhenAny(Task.Delay(Timeout.Infinite, lease.Lost));
         var cause = lease.LastFailure is { } failure
             ? $"no node confirmed it in time; the last failure: {failure}"

@@ -66,7 +66,7 @@ internal static class LockCommand
             return await RunAsync(program, held, lost, stop) ?? throw Lost($"'{name}' is lost, so {program[0]} was killed");
         }
 
-        Console.WriteLine($"{held.Key}\t{held.Token}");
+        Stdio.Out.WriteLine($"{held.Key}\t{held.Token}");
         return await Task.WhenAny(lost, stop.WhenSignalled) == lost ? throw Lost($"'{name}' is lost") : ExitCodes.Ok;
     }
 
@@ -92,7 +92,7 @@ internal static class LockCommand
         first = first == lost ? lost : await Task.WhenAny(tree.StopAsync(ended, grace), lost, Task.Delay(EndsWithin));
         if (!await tree.KillAsync())
         {
-            await Console.Error.WriteLineAsync($"warning: {program[0]} cannot be killed; waiting until it ends");
+            await Stdio.Error.WriteLineAsync($"warning: {program[0]} cannot be killed; waiting until it ends");
         }
 
         await ended;

@@ -114,7 +114,7 @@ internal static class MemberCommand
             var table = Tables.Of("id", "name", "role", "remoting", "client");
             members.ForEach(member => table.AddTexts(member.id, member.name, member.role, member.remoting, member.client));
             Tables.Print(table);
-            Array.ForEach(advice, Console.WriteLine);
+            Array.ForEach(advice, Stdio.Out.WriteLine);
         });
     }
 

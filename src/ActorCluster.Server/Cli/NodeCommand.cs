@@ -40,7 +40,7 @@ internal static class NodeCommand
         var sections = NodeSettingsReader.Reference().GetConfig("actorcluster").AsEnumerable().Select(section => section.Key);
         foreach (var section in sections.Where(section => config.HasPath(section) && !config.HasPath($"actorcluster.{section}")))
         {
-            Console.Error.WriteLine($"warning: the setting '{section}' has no effect; is 'actorcluster.{section}' meant?");
+            Stdio.Error.WriteLine($"warning: the setting '{section}' has no effect; is 'actorcluster.{section}' meant?");
         }
 
         return config;

@@ -20,7 +20,7 @@ internal sealed class OutputPipe : IDisposable
 
     public OutputPipe()
     {
-        if (OperatingSystem.IsWindows() || !Console.IsOutputRedirected)
+        if (OperatingSystem.IsWindows() || !Stdio.IsOfProcess || Stdio.IsOutputTerminal)
         {
             return;
         }
@@ -55,7 +55,7 @@ internal sealed class OutputPipe : IDisposable
         {
             if (_pipe is null)
             {
-                Console.WriteLine(line);
+                Stdio.Out.WriteLine(line);
             }
             else
             {

@@ -27,7 +27,7 @@ internal sealed class PasswordSource(string option, string variable, bool isNew 
     {
         try
         {
-            using var stream = file == "-" ? StandardInput.Open() : File.OpenRead(file);
+            using var stream = file == "-" ? Stdio.OpenInput() : File.OpenRead(file);
             using var bytes = new MemoryStream();
             stream.CopyTo(bytes);
             return TextBytes.Decode(bytes.ToArray()).Split('\r', '\n')[0];
@@ -44,7 +44,7 @@ internal sealed class PasswordSource(string option, string variable, bool isNew 
 
     private string Ask(string user)
     {
-        if (Console.IsInputRedirected)
+        if (!Stdio.IsInputTerminal)
         {
             throw new FormatException($"there is no terminal to ask for the password of {user}: give {option} or ${variable}");
         }
@@ -55,7 +55,7 @@ internal sealed class PasswordSource(string option, string variable, bool isNew 
 
     private static string Prompt(string question)
     {
-        Console.Error.Write(question);
+        Stdio.Error.Write(question);
         var typed = new StringBuilder();
         while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
         {
@@ -69,7 +69,7 @@ internal sealed class PasswordSource(string option, string variable, bool isNew 
             }
         }
 
-        Console.Error.WriteLine();
+        Stdio.Error.WriteLine();
         return typed.ToString();
     }
 }

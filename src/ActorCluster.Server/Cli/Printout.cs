@@ -11,7 +11,7 @@ namespace ActorCluster.Server.Cli;
 internal sealed record Printout(object Json, Action Print)
 {
     public Printout(object json, params IEnumerable<string> lines)
-        : this(json, () => lines.Select(PlainText.OneLine).ToList().ForEach(Console.WriteLine))
+        : this(json, () => lines.Select(PlainText.OneLine).ToList().ForEach(Stdio.Out.WriteLine))
     {
     }
 
@@ -27,7 +27,7 @@ internal sealed record Printout(object Json, Action Print)
     {
         if (output == "json")
         {
-            Console.WriteLine(Json is JsonElement json ? json.GetRawText() : JsonSerializer.Serialize(Json, HttpReplies.Json));
+            Stdio.Out.WriteLine(Json is JsonElement json ? json.GetRawText() : JsonSerializer.Serialize(Json, HttpReplies.Json));
         }
         else
         {

@@ -110,7 +110,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
             yield break;
         }
 
-        await foreach (var text in MultilineJson.JoinAsync(StandardInput.Open(), cancellation))
+        await foreach (var text in MultilineJson.JoinAsync(Stdio.OpenInput(), cancellation))
         {
             yield return text;
         }
@@ -129,7 +129,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         var isJson = JsonText.OneLine(Encoding.UTF8.GetBytes(text)) is not null;
         if (_stray.Add(_count, text, isJson) is { } warning)
         {
-            Console.Error.WriteLine(warning);
+            Stdio.Error.WriteLine(warning);
         }
 
         return WithOptions(isJson ? text : JsonText.Of(text));
@@ -228,7 +228,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         Print(published);
         if (published.TryGetProperty("duplicates", out var duplicates))
         {
-            await Console.Error.WriteLineAsync($"warning: the key is written, but {duplicates} of the events had a known ID; "
+            await Stdio.Error.WriteLineAsync($"warning: the key is written, but {duplicates} of the events had a known ID; "
                 + "--if-version keeps a repetition from writing");
         }
     }
@@ -241,7 +241,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         var isJson = parsed.GetValue(Output) == "json";
         foreach (var offset in offsets)
         {
-            Console.WriteLine(isJson ? $"{{\"firstOffset\":{offset},\"lastOffset\":{offset}}}" : $"{offset}");
+            Stdio.Out.WriteLine(isJson ? $"{{\"firstOffset\":{offset},\"lastOffset\":{offset}}}" : $"{offset}");
         }
 
         // The answer to a command has its numbers as strings.

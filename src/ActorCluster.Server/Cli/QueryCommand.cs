@@ -67,13 +67,13 @@ internal static class QueryCommand
         if (answer.GetProperty("truncated").GetBoolean())
         {
             var count = answer.GetProperty("rows").GetArrayLength();
-            Console.Error.WriteLine(
+            Stdio.Error.WriteLine(
                 $"only the first {count} rows are shown; there are more: narrow the query, or page with limit and offset");
         }
 
         if (answer.TryGetProperty("stale", out var stale) && stale.GetArrayLength() > 0)
         {
-            Console.Error.WriteLine(
+            Stdio.Error.WriteLine(
                 $"the answer lacks the latest changes of {PlainText.OneLine(string.Join(", ", stale.EnumerateArray()))}");
         }
 
@@ -81,7 +81,7 @@ internal static class QueryCommand
         {
             foreach (var model in skipped.EnumerateObject())
             {
-                Console.Error.WriteLine(
+                Stdio.Error.WriteLine(
                     $"read model {PlainText.OneLine(model.Name)} has skipped {model.Value} of its events: 'readmodel show' says why");
             }
         }
@@ -93,12 +93,12 @@ internal static class QueryCommand
         var rows = answer.GetProperty("rows").EnumerateArray().Select(row => row.EnumerateArray()).ToList();
         if (format == "json")
         {
-            Console.WriteLine(answer.GetRawText());
+            Stdio.Out.WriteLine(answer.GetRawText());
         }
         else if (format == "csv")
         {
-            Console.Write(QueryCsv.Line(columns));
-            rows.ForEach(row => Console.Write(
+            Stdio.Out.Write(QueryCsv.Line(columns));
+            rows.ForEach(row => Stdio.Out.Write(
                 QueryCsv.Line(row.Select(object? (value) => value.ValueKind == JsonValueKind.String ? value.GetString() : value))));
         }
         else

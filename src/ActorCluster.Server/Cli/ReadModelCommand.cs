@@ -38,7 +38,7 @@ internal static class ReadModelCommand
             var all = await call(new ReadModelsClient(calls), parsed, cancellation);
             if (parsed.GetValue(Output) == "json")
             {
-                Console.WriteLine(JsonSerializer.Serialize(all, JsonSerializerOptions.Web));
+                Stdio.Out.WriteLine(JsonSerializer.Serialize(all, JsonSerializerOptions.Web));
             }
             else
             {
@@ -50,7 +50,7 @@ internal static class ReadModelCommand
             if (all.Unreachable.Count > 0)
             {
                 var silent = $"no answer from {string.Join(", ", all.Unreachable)}";
-                Console.Error.WriteLine(isPartial ? $"error: {silent}: repeat the command once all members are back" : silent);
+                Stdio.Error.WriteLine(isPartial ? $"error: {silent}: repeat the command once all members are back" : silent);
             }
 
             var hasFailed = command.Name == "rebuild" && all.ReadModels.Any(model => model.State is "failed" or "paused");
@@ -69,7 +69,7 @@ internal static class ReadModelCommand
             var progress = string.Join(", ", all.ReadModels.Select(model => $"{model.Node} {StateOf(model)}"));
             if (progress != shown)
             {
-                Console.Error.WriteLine(shown = progress);
+                Stdio.Error.WriteLine(shown = progress);
             }
 
             await Task.Delay(ProgressInterval, cancellation);
@@ -104,7 +104,7 @@ internal static class ReadModelCommand
         }.OfType<string>().Select(note => (model.Name, model.Node, Note: note)));
         foreach (var same in notes.GroupBy(each => (each.Name, each.Note), each => each.Node))
         {
-            Console.WriteLine(PlainText.OneLine($"{same.Key.Name} at {string.Join(", ", same)}: {same.Key.Note}"));
+            Stdio.Out.WriteLine(PlainText.OneLine($"{same.Key.Name} at {string.Join(", ", same)}: {same.Key.Note}"));
         }
     }
 }

@@ -65,7 +65,7 @@ internal sealed class Reconnection(ClusterClient client)
 
         if ((_causes.Count == 0 || (_wasRefused && _causes.Count < MaxCausesTold)) && _causes.Add(cause))
         {
-            await Console.Error.WriteLineAsync($"connection lost ({cause}); going on");
+            await Stdio.Error.WriteLineAsync($"connection lost ({cause}); going on");
         }
 
         await Task.Delay(Pause, cancellation);

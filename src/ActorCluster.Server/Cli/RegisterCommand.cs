@@ -23,16 +23,15 @@ internal static class RegisterCommand
             var answer = await client.CallAsync(HttpMethod.Get, PathOf(parsed), null, cancellation);
             if (parsed.GetValue(Output) == "json")
             {
-                Console.WriteLine(answer.GetRawText());
+                Stdio.Out.WriteLine(answer.GetRawText());
             }
             else if (answer.GetProperty("value").GetString() is { } text)
             {
-                Console.WriteLine(text);
+                Stdio.Out.WriteLine(text);
             }
             else
             {
-                await using var output = Console.OpenStandardOutput();
-                await output.WriteAsync(answer.GetProperty("base64").GetBytesFromBase64(), cancellation);
+                await Stdio.RawOut.WriteAsync(answer.GetProperty("base64").GetBytesFromBase64(), cancellation);
             }
 
             return ExitCodes.Ok;
@@ -68,7 +67,7 @@ internal static class RegisterCommand
         var body = method == HttpMethod.Put ? await BytesOf(parsed.GetValue(Value)!, cancellation) : null;
         var path = PathOf(parsed) + (version is null ? "" : $"?version={version}");
         var answer = await client.CallAsync(method, path, null, cancellation, body: body);
-        Console.WriteLine(parsed.GetValue(Output) == "json" ? answer.GetRawText() : answer.GetProperty("version").GetRawText());
+        Stdio.Out.WriteLine(parsed.GetValue(Output) == "json" ? answer.GetRawText() : answer.GetProperty("version").GetRawText());
         return ExitCodes.Ok;
     }
 
@@ -82,7 +81,7 @@ internal static class RegisterCommand
         }
 
         using var bytes = new MemoryStream();
-        await StandardInput.Open().CopyToAsync(bytes, cancellation);
+        await Stdio.OpenInput().CopyToAsync(bytes, cancellation);
         return bytes.ToArray();
     }
 }

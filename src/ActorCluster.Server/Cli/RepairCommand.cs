@@ -50,16 +50,16 @@ internal static class RepairCommand
             return Say($"{settings.Name} is a new member now, but its old data cannot be moved out of {settings.DataDirectory}: {e.Message} Repeat this command once they can", ExitCodes.Failed);
         }
 
-        Console.WriteLine(staysLearner
+        Stdio.Out.WriteLine(staysLearner
             ? $"{settings.Name} has no data now, and stays a learner."
             : $"{settings.Name} is a learner without data now, and votes again as soon as it has caught up.");
-        Console.WriteLine(aside is null ? $"There was no old data in {settings.DataDirectory}." : $"Its old data is in {aside}; nothing needs it any more.");
-        Console.WriteLine(endpoints is null
+        Stdio.Out.WriteLine(aside is null ? $"There was no old data in {settings.DataDirectory}." : $"Its old data is in {aside}; nothing needs it any more.");
+        Stdio.Out.WriteLine(endpoints is null
             ? "Start its node as always, for example:"
             : "Start its node; it needs --join once, unless its file names a present member:");
         var join = endpoints is null ? "" : $" --join {ShellWord.Of(string.Join(',', others.Select(Endpoints.HostAndPort)))}";
         var data = ShellWord.Of(Path.GetDirectoryName(settings.DataDirectory)!);
-        Console.WriteLine($"  actorcluster node --config {ShellWord.Of(file)} --name {settings.Name} --data {data}{join}");
+        Stdio.Out.WriteLine($"  actorcluster node --config {ShellWord.Of(file)} --name {settings.Name} --data {data}{join}");
         return ExitCodes.Ok;
     }
 
@@ -81,7 +81,7 @@ internal static class RepairCommand
 
     private static int Say(string message, int exitCode)
     {
-        Console.Error.WriteLine("error: " + message);
+        Stdio.Error.WriteLine("error: " + message);
         return exitCode;
     }
 }

@@ -78,7 +78,7 @@ internal static class SagaCommand
     {
         if (!parsed.GetValue(wait))
         {
-            Console.WriteLine(parsed.GetValue(Output) == "json" ? saga.GetRawText() : saga.GetProperty("id").GetString());
+            Stdio.Out.WriteLine(parsed.GetValue(Output) == "json" ? saga.GetRawText() : saga.GetProperty("id").GetString());
             return ExitCodes.Ok;
         }
 
@@ -155,7 +155,7 @@ internal static class SagaCommand
             var answer = await client.CallAsync(HttpMethod.Get, "/v1/sagas" + query, null, cancellation, level.Metadata(parsed));
             if (parsed.GetValue(Output) == "json")
             {
-                Console.WriteLine(answer.GetRawText());
+                Stdio.Out.WriteLine(answer.GetRawText());
                 return ExitCodes.Ok;
             }
 
@@ -164,7 +164,7 @@ internal static class SagaCommand
                 table.AddTexts(new[] { "id", "definition", "status", "step", "attempt" }.Select(name => SagaPrinter.Text(saga, name)));
             Tables.Print(table);
             if (answer.TryGetProperty("next", out var next) && next.GetString() is { } id)
-                Console.Error.WriteLine($"There are more: --after {PlainText.OneLine(id)}");
+                Stdio.Error.WriteLine($"There are more: --after {PlainText.OneLine(id)}");
             return ExitCodes.Ok;
         });
         return command;

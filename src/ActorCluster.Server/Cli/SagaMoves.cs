@@ -73,7 +73,7 @@ internal static class SagaMoves
             var path = SagaCommand.PathOf(parsed.GetValue(s_id)!);
             var saga = await client.CallAsync(HttpMethod.Delete, path, null, cancellation);
             var isJson = parsed.GetValue(SagaCommand.Output) == "json";
-            Console.WriteLine(isJson ? saga.GetRawText() : $"{SagaPrinter.Text(saga, "id")}  deleted");
+            Stdio.Out.WriteLine(isJson ? saga.GetRawText() : $"{SagaPrinter.Text(saga, "id")}  deleted");
             return ExitCodes.Ok;
         });
         return command;
@@ -100,7 +100,7 @@ internal static class SagaMoves
             var move = moveOf(parsed);
             var path = $"{SagaCommand.PathOf(parsed.GetValue(s_id)!)}/{move.Route}{move.Query}";
             var saga = await client.CallAsync(HttpMethod.Post, path, move.Body, cancellation);
-            Console.WriteLine(
+            Stdio.Out.WriteLine(
                 parsed.GetValue(SagaCommand.Output) == "json"
                     ? saga.GetRawText()
                     : $"{SagaPrinter.Text(saga, "id")}  {SagaPrinter.Text(saga, "status")}");

@@ -54,29 +54,29 @@ internal static class SagaPrinter
     {
         if (asJson)
         {
-            Console.WriteLine(saga.GetRawText());
+            Stdio.Out.WriteLine(saga.GetRawText());
             return;
         }
 
-        Console.WriteLine($"{Text(saga, "id")}  {Text(saga, "definition")}  {Text(saga, "status")}");
+        Stdio.Out.WriteLine($"{Text(saga, "id")}  {Text(saga, "definition")}  {Text(saga, "status")}");
         if (saga.TryGetProperty("stuck", out _))
         {
-            Console.WriteLine($"stuck at {Text(saga, "stuck")}");
+            Stdio.Out.WriteLine($"stuck at {Text(saga, "stuck")}");
         }
 
         if (saga.TryGetProperty("version", out var version) && version.GetInt32() > 1)
         {
-            Console.WriteLine($"version {version}");
+            Stdio.Out.WriteLine($"version {version}");
         }
 
         if (saga.TryGetProperty("parent", out _))
         {
-            Console.WriteLine($"child of {Text(saga, "parent")}");
+            Stdio.Out.WriteLine($"child of {Text(saga, "parent")}");
         }
 
         foreach (var next in saga.TryGetProperty("next", out var all) ? all.EnumerateArray().ToArray() : [])
         {
-            Console.WriteLine(NextOf(next, DateTimeOffset.UtcNow));
+            Stdio.Out.WriteLine(NextOf(next, DateTimeOffset.UtcNow));
         }
 
         var table = Tables.Of("at", "step", "direction", "attempt", "outcome", "answer");

@@ -51,7 +51,7 @@ internal static class SharedCommand
             var answer = await client.CallAsync(HttpMethod.Get, "/v1/shared", null, cancellation);
             if (parsed.GetValue(Output) == "json")
             {
-                Console.WriteLine(answer.GetRawText());
+                Stdio.Out.WriteLine(answer.GetRawText());
                 return ExitCodes.Ok;
             }
 
@@ -110,7 +110,7 @@ internal static class SharedCommand
                 return ExitCodes.Ok;
             }
 
-            await Console.Error.WriteLineAsync($"error: {note.GetString()}");
+            await Stdio.Error.WriteLineAsync($"error: {note.GetString()}");
             return ExitCodes.Failed;
         });
         return command;
@@ -128,7 +128,7 @@ internal static class SharedCommand
         };
         foreach (var line in lines)
         {
-            Console.WriteLine(line);
+            Stdio.Out.WriteLine(line);
         }
     }
 

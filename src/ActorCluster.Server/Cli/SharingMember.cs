@@ -176,7 +176,7 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
         using var response = await nodes.SendAsync(HttpMethod.Post, $"{path}/{verb}", EventOptions.Json(body), cancellation);
         if (mayBeFenced && response.StatusCode == HttpStatusCode.Conflict)
         {
-            await Console.Error.WriteLineAsync("the group has taken events back from this member; they may be printed again");
+            await Stdio.Error.WriteLineAsync("the group has taken events back from this member; they may be printed again");
             return default;
         }
 

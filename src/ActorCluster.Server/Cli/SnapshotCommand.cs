@@ -43,11 +43,11 @@ internal static class SnapshotCommand
                 throw new FormatException($"{path} exists, and may hold more than this member has: give a new name");
             }
 
-            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, Path.GetDirectoryName(path)!, loss => Console.Error.WriteLine(
+            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, Path.GetDirectoryName(path)!, loss => Stdio.Error.WriteLine(
                 parsed.GetValue(force) ? $"warning: {loss}" : throw new FormatException($"{loss}. --force takes what is left")));
             var backup = await Interruption.AllowCleanupAsync(
                 stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask())));
-            await Console.Error.WriteLineAsync(
+            await Stdio.Error.WriteLineAsync(
                 $"warning: the backup ends in term {state.Applied.Term} with entry {state.Applied.Index}. "
                 + "Later writes are missing, as are registers, shared data and rows whose source is gone");
             return PrintoutOf(backup).PrintAs(parsed.GetValue(output));
@@ -85,8 +85,8 @@ internal static class SnapshotCommand
             var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
             await Interruption.AllowCleanupAsync(stop => WriteAsync(target, file => bytes.CopyToAsync(file, stop)));
             PrintoutOf(backup).Print();
-            Console.WriteLine("A backup holds no registers and no shared data. On several machines, restore this same file on each.");
-            Console.WriteLine($"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}");
+            Stdio.Out.WriteLine("A backup holds no registers and no shared data. On several machines, restore this same file on each.");
+            Stdio.Out.WriteLine($"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}");
             return ExitCodes.Ok;
         }));
         return command;
@@ -125,7 +125,7 @@ internal static class SnapshotCommand
 
         if (warning.Length > 0)
         {
-            await Console.Error.WriteLineAsync($"warning: {warning}");
+            await Stdio.Error.WriteLineAsync($"warning: {warning}");
         }
     }
 
@@ -171,7 +171,7 @@ internal static class SnapshotCommand
         }
         catch (IOException cause)
         {
-            Console.Error.WriteLine($"warning: the backup is whole, but a power cut right now could lose it: {cause.Message}");
+            Stdio.Error.WriteLine($"warning: the backup is whole, but a power cut right now could lose it: {cause.Message}");
         }
     }
 }

@@ -38,7 +38,7 @@ internal static class StatusCommand
             var rows = await Task.WhenAll(members.Members.Select(member => RowAsync(client, member, names, cancellation)));
             if (parsed.GetValue(output) == "json")
             {
-                Console.WriteLine(JsonSerializer.Serialize(new { members = rows }, new JsonSerializerOptions(JsonSerializerDefaults.Web)));
+                Stdio.Out.WriteLine(JsonSerializer.Serialize(new { members = rows }, JsonSerializerOptions.Web));
             }
             else
             {
@@ -50,7 +50,7 @@ internal static class StatusCommand
             {
                 var reasons = (await client.StatusAsync(cancellation)).Errors.Where(error => error != GrpcException.NoLeaderText);
                 const string Starting = "the node knows no members yet: it reads its log, or waits to meet them";
-                Console.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty(Starting)));
+                Stdio.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty(Starting)));
             }
 
             return rows.Any(row => row.Leader.Length > 0) ? ExitCodes.Ok : ExitCodes.Failed;
@@ -96,31 +96,31 @@ internal static class StatusCommand
     {
         if (Releases.Difference(rows.Where(row => row.Error is null).Select(row => (row.Name, row.Release))) is { } difference)
         {
-            Console.WriteLine(difference);
+            Stdio.Out.WriteLine(difference);
         }
 
         foreach (var row in rows.Where(row => row.Role == "unreachable"))
         {
-            Console.WriteLine($"{row.Name} is not reached: {PlainText.OneLine(row.Error!)}");
+            Stdio.Out.WriteLine($"{row.Name} is not reached: {PlainText.OneLine(row.Error!)}");
         }
 
         if (rows.Any(row => row.Role == "leader"))
         {
             foreach (var row in rows.Where(row => row is { Error: null, Leader: "" }))
             {
-                Console.WriteLine($"{row.Name} does not hear the leader: if that lasts, look at the logs of both");
+                Stdio.Out.WriteLine($"{row.Name} does not hear the leader: if that lasts, look at the logs of both");
             }
         }
 
         if (rows.All(row => row.Leader.Length == 0) && 2 * rows.Count(row => row.Role == "unreachable") >= Math.Max(1, rows.Length))
         {
-            Console.WriteLine("A leader needs a majority: start the missing members. If their data is lost for good, make a backup of a "
+            Stdio.Out.WriteLine("A leader needs a majority: start the missing members. If their data is lost for good, make a backup of a "
                 + "member that is left: 'actorcluster snapshot save --local' while it runs, or 'snapshot salvage' once it is stopped.");
         }
 
         foreach (var names in from row in rows from warning in row.Warnings group row.Name by warning)
         {
-            Console.WriteLine($"{string.Join(", ", names)} {(names.Count() == 1 ? "warns" : "warn")}: {names.Key}");
+            Stdio.Out.WriteLine($"{string.Join(", ", names)} {(names.Count() == 1 ? "warns" : "warn")}: {names.Key}");
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class StatusWatch(ClusterClient client, bool asJson) : IDisposab
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(3);
     private static readonly string[] Figures = ["term", "last", "commit", "applied"];
 
-    private readonly bool _redraws = !asJson && !Console.IsOutputRedirected && AnsiConsole.Profile.Capabilities.Ansi;
+    private readonly bool _redraws = !asJson && Stdio.IsOutputTerminal && AnsiConsole.Profile.Capabilities.Ansi;
     private readonly List<(double Rate, double P99)> _samples = [];
     private readonly List<ClusterClient> _nodes =
         [.. client.Channels.Select(channel => new ClusterClient([channel.Endpoint], credentials: client.Credentials))];

@@ -46,7 +46,7 @@ internal static class SubscribeCommand
                 && (parsed.GetValue(shared) || hasNamedStart || await IsSharedAsync(client, path, cancellation));
             if (path is not null && !isShared && parsed.GetValue(from) is not null)
             {
-                await Console.Error.WriteLineAsync("--from has no effect on this group: use 'group seek', or --shared for a new group");
+                await Stdio.Error.WriteLineAsync("--from has no effect on this group: use 'group seek', or --shared for a new group");
             }
 
             var first = path is null ? await OffsetAsync(client, name, start, cancellation) : 0;

@@ -21,7 +21,7 @@ internal static class TopicCommand
         new Command("show", "Shows a topic and its options") { Topic }
             .Reading((get, parsed) => get(parsed.TopicPath()), answer => PrintFields(answer, Fields)),
         new Command("delete", "Deletes a topic with its events and groups") { Topic }
-            .Calling(HttpMethod.Delete, EventOptions.TopicPath, null, _ => Console.WriteLine("deleted")),
+            .Calling(HttpMethod.Delete, EventOptions.TopicPath, null, _ => Stdio.Out.WriteLine("deleted")),
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
             .Printing(PublishAsync),
     };
@@ -49,7 +49,7 @@ internal static class TopicCommand
     private static async Task<Printout> PublishAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
     {
         using var input = new MemoryStream();
-        await StandardInput.Open().CopyToAsync(input, cancellation);
+        await Stdio.OpenInput().CopyToAsync(input, cancellation);
         var answer = await client.CallAsync(HttpMethod.Post, "/v1/events", null, cancellation, body: input.ToArray());
         return new Printout(answer, () => PrintTable(answer.GetProperty("batches"), "firstOffset", "lastOffset"));
     }

@@ -45,7 +45,7 @@ internal static class TxnCommand
 
             void Print()
             {
-                Console.WriteLine(response.Succeeded ? "SUCCESS" : "FAILURE");
+                Stdio.Out.WriteLine(response.Succeeded ? "SUCCESS" : "FAILURE");
                 KvCommand.Print(found, withKeys: true);
             }
         });

@@ -56,7 +56,7 @@ internal static class UpCommand
 
         if (ended != stop.WhenSignalled)
         {
-            await Console.Error.WriteLineAsync("error: every node has ended; see its lines above");
+            await Stdio.Error.WriteLineAsync("error: every node has ended; see its lines above");
             return ExitCodes.Failed;
         }
 

@@ -47,7 +47,7 @@ internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCli
         addsUp &= openings >= 1;
         table.AddRow("breaker openings", $"{openings}", "at least 1", Mark(openings >= 1));
         Tables.Print(table);
-        Console.WriteLine(addsUp ? "It adds up." : "It does not add up.");
+        Stdio.Out.WriteLine(addsUp ? "It adds up." : "It does not add up.");
         return addsUp;
     }
 

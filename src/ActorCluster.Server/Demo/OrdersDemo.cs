@@ -35,7 +35,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
             var ports = FreePorts.Take(3);
             string[] names = [DemoService.Stock, DemoService.Payment, DemoService.Shipping];
-            Console.WriteLine("Starting the services stock, payment and shipping, and a cluster of three nodes.");
+            Stdio.Out.WriteLine("Starting the services stock, payment and shipping, and a cluster of three nodes.");
             foreach (var (name, port) in names.Zip(ports)) services.Add(await DemoServiceProcess.StartAsync(name, folder, port, http, bound.Token));
             var layout = ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), DemoFiles.Write(folder, services));
             var lines = new NodeLines(layout.Nodes);
@@ -57,12 +57,12 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
 
     private async Task<int> PlayAsync(CancellationToken cancellation)
     {
-        Console.WriteLine($"Placing {orders} orders.");
+        Stdio.Out.WriteLine($"Placing {orders} orders.");
         var trouble = TroubleAsync(cancellation);
         await System.Threading.Tasks.Parallel.ForEachAsync(
             Enumerable.Range(1, orders), new ParallelOptions { MaxDegreeOfParallelism = Parallel, CancellationToken = cancellation }, PlaceAsync);
         await trouble;
-        Console.WriteLine("All orders are placed; waiting for the last sagas and projections.");
+        Stdio.Out.WriteLine("All orders are placed; waiting for the last sagas and projections.");
         await WhenAsync(async () => await CountAsync("running", cancellation) + await CountAsync("compensating", cancellation) == 0, cancellation);
         var books = new DemoBooks(orders, cluster, client, services);
         await WhenAsync(() => books.AreProjectedAsync(cancellation), cancellation);
@@ -90,15 +90,15 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
     {
         var payment = services.Single(service => service.Name == DemoService.Payment);
         await WhenAsync(() => Task.FromResult(placed >= orders * 2 / 10), cancellation);
-        Console.WriteLine($"{placed} orders are placed: the payment service dies.");
+        Stdio.Out.WriteLine($"{placed} orders are placed: the payment service dies.");
         await payment.KillAsync();
         await WhenAsync(async () => await OpeningsAsync(cancellation) > 0, cancellation);
-        Console.WriteLine("Its circuit breaker is open; the payment service comes back.");
+        Stdio.Out.WriteLine("Its circuit breaker is open; the payment service comes back.");
         await payment.RestartAsync(cancellation);
         paymentBack.SetResult();
         await WhenAsync(() => Task.FromResult(placed >= orders * 6 / 10), cancellation);
         var leader = await LeaderAsync(cancellation);
-        Console.WriteLine($"{placed} orders are placed: kill -9 {leader.Pid}, the leader {leader.Name}.");
+        Stdio.Out.WriteLine($"{placed} orders are placed: kill -9 {leader.Pid}, the leader {leader.Name}.");
         openingsOfTheKilled = await OpeningsAsync(leader, cancellation);
         using var process = Process.GetProcessById(leader.Pid);
         process.Kill();

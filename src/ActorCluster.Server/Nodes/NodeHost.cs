@@ -104,7 +104,7 @@ internal static class NodeHost
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"warning: actorcluster.log.file cannot be written: {cause.Message}");
+            Stdio.Error.WriteLine($"warning: actorcluster.log.file cannot be written: {cause.Message}");
         }
     }
 

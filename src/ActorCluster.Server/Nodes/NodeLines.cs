@@ -19,7 +19,7 @@ internal sealed class NodeLines(IReadOnlyList<RunningNode> nodes)
     {
         var head = name.PadRight(width) + " | ";
         if (!Console.IsOutputRedirected && colours.TryGetValue(name, out var colour)) head = $"{colour}{head}\e[0m";
-        lock (console) Console.WriteLine(head + line);
+        lock (console) Stdio.Out.WriteLine(head + line);
     }
 
     /// <summary>Prints where every node is.</summary>
@@ -31,7 +31,7 @@ internal sealed class NodeLines(IReadOnlyList<RunningNode> nodes)
         lock (console)
         {
             Tables.Print(table);
-            Console.WriteLine("The cluster serves. Ctrl-C stops it.");
+            Stdio.Out.WriteLine("The cluster serves. Ctrl-C stops it.");
         }
     }
 }

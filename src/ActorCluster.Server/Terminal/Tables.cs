@@ -19,9 +19,14 @@ internal static class Tables
     /// <summary>Prints a table at least as wide as it needs, also beyond a terminal: a narrower one loses columns or rows.</summary>
     public static void Print(Table table)
     {
-        var needed = 1 + Enumerable.Range(0, table.Columns.Count).Sum(column => Fit(table, column) + GapOfColumn);
-        AnsiConsole.Profile.Width = Math.Max(needed, Console.IsOutputRedirected ? WidthWithoutTerminal : AnsiConsole.Profile.Width);
-        AnsiConsole.Write(table);
+        var console = AnsiConsole.Create(new AnsiConsoleSettings
+        {
+            Out = new AnsiConsoleOutput(Stdio.Out),
+            Ansi = Stdio.IsOutputTerminal ? AnsiSupport.Detect : AnsiSupport.No,
+        });
+        var needed = 1 + Enumerable.Range(0, table.Columns.Count).Sum(column => Fit(table, column, console) + GapOfColumn);
+        console.Profile.Width = Math.Max(needed, Stdio.IsOutputTerminal ? console.Profile.Width : WidthWithoutTerminal);
+        console.Write(table);
     }
 
     /// <summary>Adds a row of texts as they are. Spectre.Console takes brackets, which an IPv6 address has, for its markup.</summary>
@@ -39,9 +44,9 @@ internal static class Tables
     }
 
     /// <summary>Wraps a column that is too wide, and returns the width that the column needs.</summary>
-    private static int Fit(Table table, int index)
+    private static int Fit(Table table, int index, IAnsiConsole console)
     {
-        var (column, options) = (table.Columns[index], RenderOptions.Create(AnsiConsole.Console));
+        var (column, options) = (table.Columns[index], RenderOptions.Create(console));
         var widest = table.Rows.Select(row => row[index]).Append(column.Header).Max(cell => cell.Measure(options, int.MaxValue).Max);
         if (!column.NoWrap)
         {

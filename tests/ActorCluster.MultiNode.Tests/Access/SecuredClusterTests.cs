@@ -96,7 +96,7 @@ public sealed class SecuredClusterTests : IAsyncLifetime
     private ServedNode NodeOf(string name) => new(name, _cluster.Layout.Settings);
 
     private async Task<string> OwnAsync(int exitCode, string certificate, params string[] arguments) =>
-        Printed(exitCode, await Tool.RunAsync(OwnProcess.Command([.. arguments, .. Options(certificate, _cluster.Nodes[0].Client)])));
+        Printed(exitCode, await CommandLine.RunAsync([.. arguments, .. Options(certificate, _cluster.Nodes[0].Client)]));
 
     private async Task<string> EtcdctlAsync(int exitCode, string certificate, params string[] arguments) =>
         Printed(exitCode, await Tool.RunAsync(

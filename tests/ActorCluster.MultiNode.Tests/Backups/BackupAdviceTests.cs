@@ -52,7 +52,7 @@ public sealed class BackupAdviceTests : IDisposable
     {
         await Tool.RunAsync("mkfifo", "", Backup);
 
-        var saved = await Tool.RunAsync(OwnProcess.Command("snapshot", "save", Backup, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"));
+        var saved = await CommandLine.RunAsync("snapshot", "save", Backup, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}");
         Assert.Contains("needs an ordinary file", saved.Error);
 
         await using var writer = File.Open(Backup, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);

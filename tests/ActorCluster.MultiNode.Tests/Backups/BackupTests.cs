@@ -82,7 +82,7 @@ public sealed class BackupTests : IDisposable
 
     private static async Task<string> RunAsync(int exitCode, params string[] arguments)
     {
-        var result = await Tool.RunAsync(OwnProcess.Command(["snapshot", .. arguments]));
+        var result = await CommandLine.RunAsync(["snapshot", .. arguments]);
         Assert.True(result.ExitCode == exitCode, result.ToString());
         return result.Output + result.Error;
     }

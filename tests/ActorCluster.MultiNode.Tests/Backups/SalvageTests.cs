@@ -1,4 +1,3 @@
-using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Replication;
 using Xunit;
 
@@ -33,7 +32,7 @@ public sealed class SalvageTests
         Assert.True(saved is { ExitCode: 0 } && saved.Error.Contains("are missing"), saved.ToString());
 
         await using var next = new ServedNode("m", ServedNode.Member("m"));
-        await Tool.RunAsync(OwnProcess.Command("snapshot", "restore", Path.Combine(last.Folder, "backup"), "--data", next.Folder));
+        await CommandLine.RunAsync("snapshot", "restore", Path.Combine(last.Folder, "backup"), "--data", next.Folder);
         await next.StartAsync();
         await next.Node.WhenServing.WaitAsync(ServedNode.Patience);
         Assert.Equal("12", (await next.RunAsync("kv", "get", "k")).Output.Trim());
@@ -125,6 +124,6 @@ public sealed class SalvageTests
         Assert.Contains("give a new name", (await SalvageAsync(node, "n1", "--force")).Error);
     }
 
-    private static Task<ToolResult> SalvageAsync(ServedNode node, string name, params string[] more) => Tool.RunAsync(OwnProcess.Command(
-        ["snapshot", "salvage", Path.Combine(node.Folder, "backup"), "--from", Path.Combine(node.Folder, name), .. more]));
+    private static Task<ToolResult> SalvageAsync(ServedNode node, string name, params string[] more) => CommandLine.RunAsync(
+        ["snapshot", "salvage", Path.Combine(node.Folder, "backup"), "--from", Path.Combine(node.Folder, name), .. more]);
 }

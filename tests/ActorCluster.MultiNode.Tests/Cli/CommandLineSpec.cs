@@ -151,10 +151,12 @@ public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<Shared
     {
         var cluster = shared.Cluster;
         var settings = cluster.Layout.SettingsFile;
-        var twice = await RunAsync("node", "--config", settings, "--name", "n1", "--data", cluster.Layout.DataDirectory);
+        var twice = await Tool.RunAsync(
+            OwnProcess.Command("node", "--config", settings, "--name", "n1", "--data", cluster.Layout.DataDirectory));
         Assert.Equal(2, twice.ExitCode);
         Assert.Contains("is in use: another process runs this node", Assert.Single(Lines(twice.Error)));
-        var elsewhere = await RunAsync("node", "--config", settings, "--name", "n1", "--data", Path.Combine(folder, "elsewhere"));
+        var elsewhere = await Tool.RunAsync(
+            OwnProcess.Command("node", "--config", settings, "--name", "n1", "--data", Path.Combine(folder, "elsewhere")));
         Assert.Equal(1, elsewhere.ExitCode);
         Assert.Contains("remoting cannot listen there", Assert.Single(Lines(elsewhere.Output), line => line.Contains(" FTL ")));
     }
@@ -167,7 +169,7 @@ public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<Shared
         Assert.StartsWith("error: ", Assert.Single(Lines(result.Error)));
     }
 
-    private static Task<ToolResult> RunAsync(params string[] arguments) => Tool.RunAsync(OwnProcess.Command(arguments));
+    private static Task<ToolResult> RunAsync(params string[] arguments) => CommandLine.RunAsync(arguments);
 
     private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 

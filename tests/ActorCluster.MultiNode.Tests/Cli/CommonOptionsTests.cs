@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -31,7 +30,7 @@ public sealed class CommonOptionsTests
         var backup = Path.Combine(node.Node.Settings.DataDirectory, "backup");
         var saved = await JsonAsync(0, "snapshot", "save", backup);
         Assert.Equal(2, saved.GetProperty("revision").GetInt32());
-        Assert.Equal($"{saved}", (await Tool.RunAsync(OwnProcess.Command("snapshot", "status", backup, "-o", "json"))).Output.Trim());
+        Assert.Equal($"{saved}", (await CommandLine.RunAsync("snapshot", "status", backup, "-o", "json")).Output.Trim());
         Assert.Equal("""{"message":"role r added"}""", $"{await JsonAsync(0, "role", "add", "r")}");
 
         async Task<JsonElement> JsonAsync(int exitCode, params string[] arguments)
@@ -55,7 +54,7 @@ public sealed class CommonOptionsTests
             context.Response.AppendTrailer("grpc-status", "0");
         });
 
-        var run = await Tool.RunAsync(OwnProcess.Command("status", "--timeout", "6s", "-e", node.Address));
+        var run = await CommandLine.RunAsync("status", "--timeout", "6s", "-e", node.Address);
 
         Assert.Contains("n2 is not reached: no answer within 6 s", run.Output);
     }
@@ -71,7 +70,7 @@ public sealed class CommonOptionsTests
         const string Answer = """{"exists": true, "topics": [{"topic": "t", "groups": ["g"]}], "groups": [], "proof": 1}""";
         await using var node = await ScriptedNode.StartAsync(context =>
             ScriptedNode.Json(context.Request.Headers[ReadHeaders.Consistency] == "local" ? 200 : 503, Answer)(context));
-        var run = await Tool.RunAsync(OwnProcess.Command($"{command} --consistency local -o json -e {node.Address}".Split(' ')));
+        var run = await CommandLine.RunAsync($"{command} --consistency local -o json -e {node.Address}".Split(' '));
         Assert.True(run.ExitCode == 0, run.ToString());
         Assert.Equal(1, JsonElement.Parse(run.Output).GetProperty("proof").GetInt32());
     }

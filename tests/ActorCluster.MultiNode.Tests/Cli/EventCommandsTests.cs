@@ -25,7 +25,7 @@ public sealed class EventCommandsTests
             ? Volatile.Read(ref asked) == 0 ? Task.CompletedTask : new TaskCompletionSource().Task.WaitAsync(context.RequestAborted)
             : ScriptedNode.Json(Interlocked.Increment(ref asked) == 1 ? status : 400, useless)(context));
         await using var well = await ScriptedNode.StartAsync(ScriptedNode.Json(200, useful));
-        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --count 1 -e {cut.Address},{well.Address}{options}".Split(' ')));
+        var run = await CommandLine.RunAsync($"subscribe t --count 1 -e {cut.Address},{well.Address}{options}".Split(' '));
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
     }
 
@@ -35,7 +35,7 @@ public sealed class EventCommandsTests
         const string Counts = """ "position": 6, "lag": 1, "deadLetters": 0, "missed": 0, "members": [] """;
         var answer = $$"""{"groups": [{"group": "well", {{Counts}} }, {"group": "ill", "failing": {"offset": 7}, {{Counts}} }]}""";
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, answer));
-        var run = await Tool.RunAsync(OwnProcess.Command("group", "list", "t", "-e", node.Address));
+        var run = await CommandLine.RunAsync("group", "list", "t", "-e", node.Address);
         Assert.Contains("group 'ill' of topic 't' has failed at offset 7", run.Error);
         Assert.DoesNotContain("well", run.Error);
     }
@@ -49,8 +49,9 @@ public sealed class EventCommandsTests
     public async Task Publish_sends_the_envelopes_before_a_wrong_one_with_their_own_keys(string wrong, string cause)
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
-        var publish = OwnProcess.Command($"publish t --envelope --type placed --header a=1 -e {node.Address}".Split(' '));
-        var run = await Tool.RunAsync(publish, """{"offset": 9, "key": 7, "headers": {"b": "2"}, "data": 1.50}""" + $"\r\n\r\n{wrong}");
+        var publish = $"publish t --envelope --type placed --header a=1 -e {node.Address}".Split(' ');
+        var run = await CommandLine.RunAsync(
+            publish, """{"offset": 9, "key": 7, "headers": {"b": "2"}, "data": 1.50}""" + $"\r\n\r\n{wrong}");
 
         Assert.EndsWith("""{"type":"placed","key":"7","headers":{"a":"1","b":"2"},"data":1.50}""", Assert.Single(node.Calls));
         Assert.True(run.ExitCode == 2 && run.Error.Contains("event 2") && run.Error.Contains(cause), run.ToString());
@@ -81,7 +82,7 @@ public sealed class EventCommandsTests
     public async Task A_subscriber_ends_if_its_only_endpoint_loses_every_request(string options)
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Lose);
-        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --timeout 1s -e {node.Address}{options}".Split(' ')));
+        var run = await CommandLine.RunAsync($"subscribe t --timeout 1s -e {node.Address}{options}".Split(' '));
         Assert.Equal(1, run.ExitCode);
     }
 
@@ -100,7 +101,7 @@ public sealed class EventCommandsTests
     public async Task Publish_sends_a_text_without_escapes()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
-        await Tool.RunAsync(OwnProcess.Command("publish", "t", "Жук<🍵>", "-e", node.Address));
+        await CommandLine.RunAsync("publish", "t", "Жук<🍵>", "-e", node.Address);
         Assert.Contains("\"data\":\"Жук<🍵>\"", Assert.Single(node.Calls));
     }
 
@@ -108,7 +109,7 @@ public sealed class EventCommandsTests
     public async Task An_exclusive_member_prints_no_more_than_its_count_of_the_events_that_it_still_held()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed.Replace("1}]", "1}, {\"offset\":2}]")));
-        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --group g --exclusive --count 1 -e {node.Address}".Split(' ')));
+        var run = await CommandLine.RunAsync($"subscribe t --group g --exclusive --count 1 -e {node.Address}".Split(' '));
         Assert.Equal("{\"offset\":1}", run.Output.Trim());
         Assert.EndsWith("\"offset\":1}", Assert.Single(node.Calls, call => call.Contains("/ack")));
     }
@@ -133,7 +134,7 @@ public sealed class EventCommandsTests
     public async Task A_command_warns_of_events_that_it_left_out(string command, string answer, string warning)
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, answer));
-        var run = await Tool.RunAsync(OwnProcess.Command($"{command} -e {node.Address}".Split(' ')));
+        var run = await CommandLine.RunAsync($"{command} -e {node.Address}".Split(' '));
         Assert.Equal((0, "1"), (run.ExitCode, run.Output.Trim()));
         Assert.StartsWith(warning, run.Error);
     }
@@ -143,7 +144,7 @@ public sealed class EventCommandsTests
     {
         await using var node =
             await ScriptedNode.StartAsync(ScriptedNode.EventOf("a", 1), ScriptedNode.Json(503, "{}"), ScriptedNode.EventOf("a", 2));
-        var run = await Tool.RunAsync(OwnProcess.Command("subscribe", "t", "--count", "2", "-e", node.Address));
+        var run = await CommandLine.RunAsync("subscribe", "t", "--count", "2", "-e", node.Address);
         Assert.True(run.ExitCode == 0, run.ToString());
     }
 
@@ -151,7 +152,7 @@ public sealed class EventCommandsTests
     public async Task A_subscriber_ends_in_a_restored_cluster()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.EventOf("a", 1), ScriptedNode.EventOf("b", 2));
-        var run = await Tool.RunAsync(OwnProcess.Command("subscribe", "t", "--count", "2", "-e", node.Address));
+        var run = await CommandLine.RunAsync("subscribe", "t", "--count", "2", "-e", node.Address);
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("another cluster", run.Error);
     }
@@ -163,7 +164,7 @@ public sealed class EventCommandsTests
         var answer =
             $$"""{"groups": [{"group": "{{group}}", "position": 11, "lag": 22, "deadLetters": 33, "missed": 44, "members": []}]}""";
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, answer));
-        var run = await Tool.RunAsync(OwnProcess.Command("group", "list", topic, "-e", node.Address));
+        var run = await CommandLine.RunAsync("group", "list", topic, "-e", node.Address);
         Assert.Matches($"{topic} +{group} +11 +22 +33 +44", run.Output);
     }
 
@@ -174,7 +175,7 @@ public sealed class EventCommandsTests
             ScriptedNode.Json(200, Handed), context => new TaskCompletionSource().Task.WaitAsync(context.RequestAborted),
             ScriptedNode.Json(200, "{}"), ScriptedNode.Json(200, "{}"));
         var command = $"subscribe t --group g --shared --count 1 --timeout 8s -e {node.Address}";
-        var run = await Tool.RunAsync(OwnProcess.Command(command.Split(' ')));
+        var run = await CommandLine.RunAsync(command.Split(' '));
         Assert.Equal((0, 2), (run.ExitCode, node.Calls.Count(call => call.Contains("/complete"))));
     }
 
@@ -183,7 +184,7 @@ public sealed class EventCommandsTests
     {
         await using var node =
             await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed), ScriptedNode.Lose, ScriptedNode.Json(200, "{}"));
-        var run = await Tool.RunAsync(OwnProcess.Command($"subscribe t --group g --exclusive --count 1 -e {node.Address}".Split(' ')));
+        var run = await CommandLine.RunAsync($"subscribe t --group g --exclusive --count 1 -e {node.Address}".Split(' '));
         Assert.Equal((0, 2), (run.ExitCode, node.Calls.Count(call => call.Contains("/ack"))));
     }
 
@@ -218,7 +219,7 @@ public sealed class EventCommandsTests
     public async Task Publish_warns_once_of_text_that_was_meant_as_JSON(string input, string? warning)
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
-        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "-e", node.Address), input);
+        var run = await CommandLine.RunAsync(["publish", "t", "-e", node.Address], input);
         Assert.Equal((0, warning is null ? 0 : 1), (run.ExitCode, run.Error.Count('\n')));
         Assert.StartsWith(warning ?? "", run.Error);
     }
@@ -227,7 +228,7 @@ public sealed class EventCommandsTests
     public async Task An_argument_that_begins_with_an_at_sign_names_no_file()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
-        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "@ann", "--key", "@bob", "-e", node.Address));
+        var run = await CommandLine.RunAsync("publish", "t", "@ann", "--key", "@bob", "-e", node.Address);
         Assert.Equal(0, run.ExitCode);
         Assert.Matches("\"key\":\"@bob\".*\"data\":\"@ann\"", Assert.Single(node.Calls));
     }
@@ -239,7 +240,7 @@ public sealed class EventCommandsTests
     {
         await using var node = await ScriptedNode.StartAsync(
             ScriptedNode.Lose, ScriptedNode.Json(201, """{"firstOffset": 7, "lastOffset": 7}"""));
-        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "1", option, "-e", node.Address));
+        var run = await CommandLine.RunAsync("publish", "t", "1", option, "-e", node.Address);
         Assert.Equal((exitCode, 2 - exitCode), (run.ExitCode, node.Calls.Count));
         Assert.Contains(output, exitCode == 0 ? run.Output : run.Error);
     }
@@ -253,7 +254,7 @@ public sealed class EventCommandsTests
         await using var node = await ScriptedNode.StartAsync(
             ScriptedNode.Lose, context => (calls.Last().Contains("second") ? bad : good)(context));
         calls = node.Calls;
-        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "--id=x", "-e", node.Address), "first\nsecond\n");
+        var run = await CommandLine.RunAsync(["publish", "t", "--id=x", "-e", node.Address], "first\nsecond\n");
         Assert.Equal((2, "7"), (run.ExitCode, run.Output.Trim()));
     }
 }

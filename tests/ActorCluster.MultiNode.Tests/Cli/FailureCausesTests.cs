@@ -15,7 +15,7 @@ public sealed class FailureCausesTests
     {
         await using var node = await ScriptedNode.StartAsync(RenewAsync, ScriptedNode.Refuse(7, "etcdserver: permission denied"));
 
-        var run = await Tool.RunAsync(OwnProcess.Command("lease", "keep-alive", "1", "-e", node.Address));
+        var run = await CommandLine.RunAsync("lease", "keep-alive", "1", "-e", node.Address);
 
         Assert.Equal(1, run.ExitCode);
         Assert.EndsWith("the last failure: etcdserver: permission denied", run.Error.Trim());
@@ -34,7 +34,7 @@ public sealed class FailureCausesTests
     {
         await using var node =
             await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(507, """{"error": "full", "code": "no_space"}"""));
-        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "1", "--id", "a", "-e", node.Address));
+        var run = await CommandLine.RunAsync("publish", "t", "1", "--id", "a", "-e", node.Address);
         Assert.Contains("may or may not be published", run.Error);
     }
 
@@ -47,7 +47,7 @@ public sealed class FailureCausesTests
         await using var node = await ScriptedNode.StartAsync(
             ScriptedNode.Json(status, body), ScriptedNode.Json(507, """{"error": "full", "code": "no_space"}"""));
 
-        var run = await Tool.RunAsync(OwnProcess.Command("publish", "t", "1", "--id", "a", "-e", node.Address));
+        var run = await CommandLine.RunAsync("publish", "t", "1", "--id", "a", "-e", node.Address);
 
         Assert.Contains("full", run.Error);
         Assert.Equal(isInDoubt, run.Error.Contains("may or may not be published", StringComparison.Ordinal));
@@ -63,7 +63,7 @@ public sealed class FailureCausesTests
         await using var listener = await ClientListener.StartAsync(first);
         await Eventually.HoldsAsync("n1 warns", () => first.Status().Warnings.Any(IsAboutFounding));
 
-        var run = await Tool.RunAsync(OwnProcess.Command("status", "-e", $"{first.Settings.Self.Client}"));
+        var run = await CommandLine.RunAsync("status", "-e", $"{first.Settings.Self.Client}");
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("n1 has no cluster yet: it founds one once it has met n2", run.Error);

@@ -171,7 +171,7 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     public async Task AnEndpointThatDropsWhatItIsSentLeavesTheRequestToTheNext(params string[] arguments)
     {
         using var full = await FullPort.OpenAsync();
-        var result = await Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", $"{full.Address},{shared.Cluster.Nodes[0].Client}"]));
+        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", $"{full.Address},{shared.Cluster.Nodes[0].Client}"]);
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
     }
 
@@ -184,5 +184,5 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     }
 
     private Task<ToolResult> RunAsync(string input, params string[] arguments) =>
-        Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", shared.Cluster.Nodes[0].Client]), input);
+        CommandLine.RunAsync([.. arguments, "--endpoints", shared.Cluster.Nodes[0].Client], input);
 }

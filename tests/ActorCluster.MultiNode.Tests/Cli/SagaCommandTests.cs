@@ -1,4 +1,3 @@
-using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
 using Xunit;
 
@@ -27,13 +26,13 @@ public sealed class SagaCommandTests
     {
         await using var node = await ScriptedNode.StartAsync(
             ScriptedNode.Json(200, """{"id":"s","status":"completed","history":[]}"""), ScriptedNode.Json(403, "{}"));
-        var run = await Tool.RunAsync(OwnProcess.Command($"saga show s --wait --consistency local -o json -e {node.Address}".Split(' ')));
+        var run = await CommandLine.RunAsync($"saga show s --wait --consistency local -o json -e {node.Address}".Split(' '));
         Assert.True(run.ExitCode == 0, run.ToString());
     }
 
     private static async Task<ToolResult> StartAndWaitAsync(params Func<Microsoft.AspNetCore.Http.HttpContext, Task>[] answers)
     {
         await using var node = await ScriptedNode.StartAsync([ScriptedNode.Json(201, """{"id": "drawn"}"""), .. answers]);
-        return await Tool.RunAsync(OwnProcess.Command("saga", "start", "order", "--wait", "-o", "json", "-e", node.Address));
+        return await CommandLine.RunAsync("saga", "start", "order", "--wait", "-o", "json", "-e", node.Address);
     }
 }

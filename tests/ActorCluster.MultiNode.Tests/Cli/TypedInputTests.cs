@@ -12,7 +12,7 @@ public sealed class TypedInputTests
         await using var node = await ServedNode.AloneAsync();
         Assert.Equal("OK\n", (await node.RunAsync("kv", "put", "/h", "-hello there")).Output);
         Assert.Equal("-hello there\n", (await node.RunAsync("kv", "get", "/h")).Output);
-        Assert.Contains("Usage:", (await Tool.RunAsync(OwnProcess.Command("kv", "put", "/h"))).Output);
+        Assert.Contains("Usage:", (await CommandLine.RunAsync("kv", "put", "/h")).Output);
         var job = await node.RunAsync("lock", "a", "df", "-h");
         Assert.Equal((2, ""), (job.ExitCode, job.Output));
         Assert.Contains("put -- before", job.Error);
@@ -39,8 +39,8 @@ public sealed class TypedInputTests
         Assert.Equal("1\n2\n", await PublishAsync("1\n2\n"));
         Assert.Equal("1\n2\n3\n4\n", await PublishAsync("1\n2\n3\n4\n"));
 
-        async Task<string> PublishAsync(string lines) => (await Tool.RunAsync(
-            OwnProcess.Command("publish", "t", "-", "--id", "x", "--expected-last-offset", "0", "-e", node.Client), lines)).Output;
+        async Task<string> PublishAsync(string lines) => (await CommandLine.RunAsync(
+            ["publish", "t", "-", "--id", "x", "--expected-last-offset", "0", "-e", node.Client], lines)).Output;
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class TypedInputTests
     [InlineData("value(a)<>c", "kv", "txn", "--if", "value(a)<>c")]
     public async Task Wrong_input_is_refused_before_any_node_is_asked(string cause, params string[] arguments)
     {
-        var run = await Tool.RunAsync(OwnProcess.Command([.. arguments, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"]));
+        var run = await CommandLine.RunAsync([.. arguments, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"]);
         Assert.True(run.ExitCode == 2 && run.Error.Contains(cause), run.ToString());
     }
 
@@ -72,7 +72,7 @@ public sealed class TypedInputTests
     public async Task A_password_on_standard_input_does_not_leave_a_command_with_empty_data(params string[] arguments)
     {
         string[] options = ["--user", "a", "--password-file", "-", "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}"];
-        var run = await Tool.RunAsync(OwnProcess.Command([.. arguments, .. options]), "secret\n1\n");
+        var run = await CommandLine.RunAsync([.. arguments, .. options], "secret\n1\n");
         Assert.True(run.ExitCode == 2 && run.Error.Contains("standard input"), run.ToString());
     }
 

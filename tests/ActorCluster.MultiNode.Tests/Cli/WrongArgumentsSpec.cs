@@ -41,7 +41,7 @@ public sealed class WrongArgumentsSpec
     [InlineData("there is no endpoint in ','", "query", "select 1", "-e", ",")]
     public async Task TheyAreNamed(string message, params string[] arguments)
     {
-        var result = await Tool.RunAsync(OwnProcess.Command(arguments));
+        var result = await CommandLine.RunAsync(arguments);
         Assert.Equal(2, result.ExitCode);
         Assert.Contains(message, result.Error);
         Assert.DoesNotContain("   at ", result.Error);
@@ -57,7 +57,7 @@ public sealed class WrongArgumentsSpec
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         _ = AnswerAsync(other);
-        var result = await Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", other.LocalEndpoint.ToString()!]));
+        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", other.LocalEndpoint.ToString()!]);
 
         Assert.Equal(1, result.ExitCode);
         Assert.Contains("no client address of a node", Assert.Single(result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
@@ -69,7 +69,7 @@ public sealed class WrongArgumentsSpec
     public async Task AnAddressThatDropsWhatItIsSentIsNamed(params string[] arguments)
     {
         using var full = await FullPort.OpenAsync();
-        var result = await Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", full.Address]));
+        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", full.Address]);
 
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(full.Address, Assert.Single(Lines(result.Error)));
@@ -106,7 +106,7 @@ public sealed class WrongArgumentsSpec
     {
         const string file = "/proc/self/mem"; // Not even for root.
         if (!File.Exists(file)) return;
-        var result = await Tool.RunAsync(OwnProcess.Command("check", "history", file));
+        var result = await CommandLine.RunAsync("check", "history", file);
 
         Assert.Equal(2, result.ExitCode);
         Assert.StartsWith($"error: {file} cannot be read: ", Assert.Single(Lines(result.Error)));
@@ -122,7 +122,7 @@ public sealed class WrongArgumentsSpec
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        var result = await Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", silent.LocalEndpoint.ToString()!]));
+        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", silent.LocalEndpoint.ToString()!]);
 
         Assert.Equal(1, result.ExitCode);
         Assert.StartsWith($"error: {silent.LocalEndpoint}: ", Assert.Single(Lines(result.Error)));

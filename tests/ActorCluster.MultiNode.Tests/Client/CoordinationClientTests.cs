@@ -100,7 +100,9 @@ public sealed class CoordinationClientTests(SharedCluster shared) : IClassFixtur
     {
         var start = OwnProcess.Command(arguments);
         start.Environment["ACTORCLUSTER_ENDPOINTS"] = Endpoints;
-        var result = await Tool.RunAsync(start);
+
+        // The program under a lock inherits the output of the process, and signals that process.
+        var result = await (arguments[0] == "lock" ? Tool.RunAsync(start) : CommandLine.RunAsync([.. arguments, "-e", Endpoints]));
         Assert.True(result.ExitCode == exitCode, result.ToString());
         return result.Output + result.Error;
     }

@@ -213,7 +213,7 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
 
     private async Task<string> RunAsync(params string[] arguments)
     {
-        var result = await Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", EndpointsOf(shared)]));
+        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", EndpointsOf(shared)]);
         Assert.True(result.ExitCode == 0, result.ToString());
         return result.Output.Trim();
     }

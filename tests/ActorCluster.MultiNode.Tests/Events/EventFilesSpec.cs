@@ -1,6 +1,5 @@
 using ActorCluster.Client;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Server.Nodes;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Events;
@@ -28,7 +27,7 @@ public sealed class EventFilesSpec
 
         await lost.KillAsync();
         var data = Path.GetDirectoryName(lost.DataFolder)!;
-        var repair = await Tool.RunAsync(OwnProcess.Command("member", "repair", lost.Name, "--config", lost.SettingsFile, "--data", data));
+        var repair = await CommandLine.RunAsync("member", "repair", lost.Name, "--config", lost.SettingsFile, "--data", data);
         Assert.True(repair.ExitCode == 0, repair.ToString());
         lost.Start();
         await cluster.WhenVotingAsync(lost);

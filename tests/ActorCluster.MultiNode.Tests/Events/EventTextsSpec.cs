@@ -150,7 +150,7 @@ public sealed class EventTextsSpec(EventTextsSpec.WithReadModel shared) : IClass
     private string Url(string path) => $"http://{shared.Cluster.Nodes[0].Http}/v1/topics/{path}";
 
     private Task<ToolResult> RunAsync(string input, params string[] arguments) =>
-        Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", Endpoints]), input);
+        CommandLine.RunAsync([.. arguments, "--endpoints", Endpoints], input);
 
     private async Task<(HttpStatusCode Status, string Body)> PostAsync(string topic, byte[] body, string? charset = null)
     {

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
-using ActorCluster.Server.Nodes;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Events;
@@ -51,14 +50,14 @@ public sealed class EventsSpec(SharedCluster shared) : IClassFixture<SharedClust
         var cluster = shared.Cluster;
         using var client = cluster.Client();
         await PublishAsync(client, 1, 2);
-        var subscriber = Tool.RunAsync(OwnProcess.Command("subscribe", topic, "--from", "2", "--count", "3", "--endpoints", cluster.Nodes[2].Client));
+        var subscriber = CommandLine.RunAsync("subscribe", topic, "--from", "2", "--count", "3", "--endpoints", cluster.Nodes[2].Client);
         await PublishAsync(client, 3);
         await PublishAsync(client, 4);
         Assert.Equal([2, 3, 4], Numbers(await subscriber));
     }
 
-    private Task<ToolResult> ConsumeAsync(LocalCluster cluster, params string[] more) => Tool.RunAsync(OwnProcess.Command(
-        ["subscribe", topic, "--group", "g", "--member", "m", "--endpoints", string.Join(',', cluster.Nodes.Select(node => node.Client)), .. more]));
+    private Task<ToolResult> ConsumeAsync(LocalCluster cluster, params string[] more) => CommandLine.RunAsync(
+        ["subscribe", topic, "--group", "g", "--member", "m", "--endpoints", string.Join(',', cluster.Nodes.Select(node => node.Client)), .. more]);
 
     private static IEnumerable<int> Numbers(ToolResult result)
     {

@@ -46,8 +46,8 @@ internal sealed partial class FaultCluster
 
     private async Task<ToolResult> ToolAsync(FaultNode about, params string[] arguments)
     {
-        var start = OwnProcess.Command([.. arguments, "--endpoints", EndpointsBut(about)]);
-        return await Tool.RunAsync(network is null ? start : network.AsClient(start));
+        string[] line = [.. arguments, "--endpoints", EndpointsBut(about)];
+        return await (network is null ? CommandLine.RunAsync(line) : Tool.RunAsync(network.AsClient(OwnProcess.Command(line))));
     }
 
     private string EndpointsBut(FaultNode node) => string.Join(',', Nodes.Where(other => other != node && other.IsRunning).Select(other => other.Client));

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using ActorCluster.Server.Nodes;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
@@ -74,10 +73,10 @@ public sealed class EtcdctlSpec(SteadyCluster shared) : IClassFixture<SteadyClus
         var id = members.Split('\n').Select(line => line.Split(", ")).First(fields => fields.Length > 2 && fields[2] == follower.Name)[0];
         Assert.StartsWith("Leadership transferred from", await RunAsync(all, "", "move-leader", id));
         Assert.Equal(follower.Name, (await cluster.LeaderAsync()).Name);
-        var back = await Tool.RunAsync(OwnProcess.Command("leader", "move", leader.Name, "--endpoints", all));
+        var back = await CommandLine.RunAsync("leader", "move", leader.Name, "--endpoints", all);
         Assert.StartsWith($"{leader.Name} leads term", back.Output);
         Assert.Equal(leader.Name, (await cluster.LeaderAsync()).Name);
-        var unknown = await Tool.RunAsync(OwnProcess.Command("leader", "move", "n9", "--endpoints", all));
+        var unknown = await CommandLine.RunAsync("leader", "move", "n9", "--endpoints", all);
         Assert.Equal((1, "error: no member is called n9; there are n1, n2, n3\n"), (unknown.ExitCode, unknown.Error));
     }
 

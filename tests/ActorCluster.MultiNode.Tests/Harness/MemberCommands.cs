@@ -15,7 +15,7 @@ internal static class MemberCommands
     /// <param name="arguments">Its arguments.</param>
     public static async Task<ToolResult> ToolAsync(int? exitCode, params string[] arguments)
     {
-        var result = await Tool.RunAsync(OwnProcess.Command(arguments));
+        var result = await (arguments[0] == "up" ? Tool.RunAsync(OwnProcess.Command(arguments)) : CommandLine.RunAsync(arguments));
         Assert.True(exitCode is null || result.ExitCode == exitCode, $"{string.Join(' ', arguments)}: {result}");
         return result;
     }

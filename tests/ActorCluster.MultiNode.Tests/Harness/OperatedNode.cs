@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 
@@ -26,7 +25,7 @@ internal static class OperatedNode
         Eventually.HoldsAsync(concern, async () => (await node.ConcernsAsync()).Contains(concern));
 
     public static Task<ToolResult> RunAsync(this ServedNode node, params string[] arguments) =>
-        Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", node.Client]));
+        CommandLine.RunAsync([.. arguments, "--endpoints", node.Client]);
 
     /// <summary>Reads on until a line has the text; false if the output ends first.</summary>
     public static async Task<bool> PrintsAsync(this Process process, string text)

@@ -53,7 +53,7 @@ public sealed class DiskSpec
     private static Task LeadAsync(FaultCluster cluster, FaultNode node) => Eventually.HoldsAsync($"{node.Name} leads", async () =>
     {
         var all = string.Join(',', cluster.Nodes.Select(each => each.Client));
-        await Tool.RunAsync(Server.Nodes.OwnProcess.Command("leader", "move", node.Name, "--endpoints", all));
+        await CommandLine.RunAsync("leader", "move", node.Name, "--endpoints", all);
         return await cluster.LeaderAsync() == node;
     });
 

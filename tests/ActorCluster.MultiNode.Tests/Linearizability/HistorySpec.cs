@@ -3,7 +3,6 @@ using System.Text;
 using ActorCluster.Core.Histories;
 using ActorCluster.Core.Kv;
 using ActorCluster.Server.Linearizability;
-using ActorCluster.Server.Nodes;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Linearizability;
@@ -80,12 +79,12 @@ public sealed class HistorySpec : IDisposable
     public async Task ALineThatIsNotUtf8IsNamedAndBlankLinesAreLeftOut()
     {
         await File.WriteAllTextAsync(file, $"{Put}\r\n\r\n{Put.Replace("\"1\"", "\"é\"", StringComparison.Ordinal)}", Encoding.Latin1);
-        var result = await Tool.RunAsync(OwnProcess.Command("check", "history", file));
+        var result = await CommandLine.RunAsync("check", "history", file);
         Assert.Equal(2, result.ExitCode);
         Assert.StartsWith("error: line 3 of the input cannot be read: the byte 0xE9", result.Error);
 
         await File.WriteAllTextAsync(file, $"{Put}\r\n\r\n", Encoding.Unicode);
-        Assert.Equal(0, (await Tool.RunAsync(OwnProcess.Command("check", "history", file))).ExitCode);
+        Assert.Equal(0, (await CommandLine.RunAsync("check", "history", file)).ExitCode);
     }
 
     private static RecordedOperation Of(OperationKind kind, OperationOutcome outcome = OperationOutcome.Ok) =>
@@ -94,6 +93,6 @@ public sealed class HistorySpec : IDisposable
     private async Task<ToolResult> CheckAsync(params string[] lines)
     {
         await File.WriteAllLinesAsync(file, lines);
-        return await Tool.RunAsync(OwnProcess.Command("check", "history", file));
+        return await CommandLine.RunAsync("check", "history", file);
     }
 }

@@ -94,7 +94,7 @@ public sealed class ReadModelProcessesTests(PostgresServer server)
 
     private static async Task<string> RunAsync(LocalCluster cluster, params string[] arguments)
     {
-        var result = await Tool.RunAsync(OwnProcess.Command([.. arguments, "--endpoints", cluster.Nodes[0].Client]));
+        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", cluster.Nodes[0].Client]);
         Assert.True(result.ExitCode == 0, $"{result}\n{cluster.Log}");
         return result.Output;
     }

@@ -36,7 +36,7 @@ public sealed class ReadLevelsSpec
             Assert.Equal("local", (await GetAsync(channel, serializable: true))["actorcluster-consistency"]);
 
             await AssertHttpAsync(node, leader);
-            var cli = await Tool.RunAsync(OwnProcess.Command("kv", "get", "k", "--consistency", "bounded", "--max-age", "2s", "--output", "json", "--endpoints", node.Client));
+            var cli = await CommandLine.RunAsync("kv", "get", "k", "--consistency", "bounded", "--max-age", "2s", "--output", "json", "--endpoints", node.Client);
             Assert.Equal("bounded", JsonDocument.Parse(cli.Output).RootElement.GetProperty("proof").GetProperty("consistency").GetString());
         }
 

@@ -4,7 +4,6 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Client;
-using ActorCluster.Server.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -213,7 +212,7 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
     }
 
     private Task<ToolResult> RunAsync(params string[] arguments) =>
-        Tool.RunAsync(OwnProcess.Command(["saga", .. arguments, "--endpoints", string.Join(',', shared.Cluster.Nodes.Select(node => node.Client))]));
+        CommandLine.RunAsync(["saga", .. arguments, "--endpoints", string.Join(',', shared.Cluster.Nodes.Select(node => node.Client))]);
 
     private async Task AnswerAsync(HttpContext context, string name)
     {

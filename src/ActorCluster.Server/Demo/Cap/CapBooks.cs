@@ -30,8 +30,8 @@ internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionar
         await CounterRowsAsync();
 
         Tables.Print(_table);
-        Console.WriteLine("Unknown are writes without a clear answer: each may have had an effect or not.");
-        Console.WriteLine(_addsUp ? "It adds up." : "It does not add up.");
+        Stdio.Out.WriteLine("Unknown are writes without a clear answer: each may have had an effect or not.");
+        Stdio.Out.WriteLine(_addsUp ? "It adds up." : "It does not add up.");
         return _addsUp;
     }
 

@@ -36,7 +36,7 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
             await File.WriteAllTextAsync(settings, $"{NodeLinks.Hocon}\nactorcluster.requests.timeout = 1s\n", cancellation);
             var layout = ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), settings);
             var lines = new NodeLines(layout.Nodes);
-            Console.WriteLine("Starting a cluster of three nodes, with a client at each.");
+            Stdio.Out.WriteLine("Starting a cluster of three nodes, with a client at each.");
             await using var cluster = ClusterProcesses.Start(layout, restart: true, fresh: false, verbose ? lines.Print : (_, _) => { });
             await Readiness.WhenAllServeAsync(cluster).WaitAsync(cancellation);
             foreach (var node in layout.Nodes)
@@ -129,20 +129,21 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
 
     private void PrintHead()
     {
-        Console.WriteLine("Each client writes three kinds of data, again and again:");
-        Console.WriteLine("  log       a new key; needs the leader and a majority of the nodes");
-        Console.WriteLine("  register  the next number from one register; needs a majority, but no leader");
-        Console.WriteLine("  shared    adds 1 to a shared counter; needs no other node");
-        Console.WriteLine();
-        Console.WriteLine("Acknowledged writes in each second:");
-        Console.WriteLine();
-        Console.WriteLine("        " + string.Concat(nodes.Keys.Select(name => $"{name,-24}")));
-        Console.WriteLine("        " + string.Concat(nodes.Select(_ => $"{"log",-5}{"register",-10}{"shared",-9}")));
+        Stdio.Out.WriteLine("Each client writes three kinds of data, again and again:");
+        Stdio.Out.WriteLine("  log       a new key; needs the leader and a majority of the nodes");
+        Stdio.Out.WriteLine("  register  the next number from one register; needs a majority, but no leader");
+        Stdio.Out.WriteLine("  shared    adds 1 to a shared counter; needs no other node");
+        Stdio.Out.WriteLine();
+        Stdio.Out.WriteLine("Acknowledged writes in each second:");
+        Stdio.Out.WriteLine();
+        Stdio.Out.WriteLine("        " + string.Concat(nodes.Keys.Select(name => $"{name,-24}")));
+        Stdio.Out.WriteLine("        " + string.Concat(nodes.Select(_ => $"{"log",-5}{"register",-10}{"shared",-9}")));
     }
 
     private void PrintLine(int second, Dictionary<Writer, int> before, string what)
     {
         var counts = _writers.Values.Select(writers => writers.Select(writer => writer.Done - before[writer]).ToList());
-        Console.WriteLine($"  {second,2} s  " + string.Concat(counts.Select(count => $"{count[0],-5}{count[1],-10}{count[2],-9}")) + what);
+        Stdio.Out.WriteLine(
+            $"  {second,2} s  " + string.Concat(counts.Select(count => $"{count[0],-5}{count[1],-10}{count[2],-9}")) + what);
     }
 }
