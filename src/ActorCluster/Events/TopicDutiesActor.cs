@@ -59,7 +59,7 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(Topics topics, HttpClient http, ICallGuard guard) =>
+    public static Props Props(TopicService topics, HttpClient http, ICallGuard guard) =>
         Akka.Actor.Props.Create<TopicDutiesActor>(topics.Calls, http, guard);
 
     protected override void PostStop() => Lead(false);

@@ -36,7 +36,7 @@ internal sealed partial class NodeService(
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         await node.StopAsync();
-        if (node.Sagas.Calls.Running is { Count: > 0 } steps)
+        if (node.SagaService.Calls.Running is { Count: > 0 } steps)
         {
             LogWaiting(node.Name.Name, steps.Count);
             await Task.WhenAny(Task.WhenAll(steps), Task.Delay(StepsEndWithin, cancellationToken));

@@ -38,13 +38,13 @@ internal sealed class CommandsApi(ClusterNode node)
             }
 
             if (operation.TopicChange is { ConfigureGroup.Webhook: not null } change
-                && node.Topics.Calls.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
+                && node.TopicService.Calls.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
             {
                 throw new BadRequestException(rejection.Message);
             }
         }
 
-        var answer = await node.Sagas.ExecuteAsync(command.Operations, context.RequestAborted);
+        var answer = await node.SagaService.ExecuteAsync(command.Operations, context.RequestAborted);
         if (answer.Failure is { } failure)
         {
             await HttpReplies.FailAsync(context, failure);

@@ -30,13 +30,13 @@ internal sealed class EventsApi(ClusterNode node)
     public async Task ConfigureAsync(HttpContext context)
     {
         var configure = new ConfigureTopic(context.Topic(), await context.BodyAsync<TopicOptions>());
-        var isNew = (await node.Topics.Calls.ChangeAsync(configure, context.RequestAborted)).IsNew;
+        var isNew = (await node.TopicService.Calls.ChangeAsync(configure, context.RequestAborted)).IsNew;
         await HttpReplies.WriteAsync(context, new ConfiguredReply(isNew), isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }
 
     public async Task DeleteAsync(HttpContext context)
     {
-        await node.Topics.DeleteAsync(context.Topic(), context.RequestAborted);
+        await node.TopicService.Calls.ChangeAsync(new DeleteTopic(context.Topic()), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new DeletedReply());
     }
 
@@ -59,7 +59,7 @@ internal sealed class EventsApi(ClusterNode node)
                 ?? throw new BadRequestException($"the query parameter {EventBodies.Expected} is empty; give an offset, or leave it out");
         }
 
-        var answer = (await node.Topics.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
+        var answer = (await node.TopicService.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
         var reply = PublishedReply.Of(EventsTranslation.ToCore(answer.Results[0].Published));
         var warnings = CloudEventBodies.Warnings(context.Request, read.Events).Concat(doubts)
             .Concat(IgnoredNames.InDescribedQuery(context) ?? []);
@@ -69,7 +69,7 @@ internal sealed class EventsApi(ClusterNode node)
     public async Task PublishAllAsync(HttpContext context)
     {
         var batches = WithIds(context.Request, await EventBodies.ReadBatchesAsync(context));
-        var published = await node.Topics.PublishAllAsync(batches, context.RequestAborted);
+        var published = await node.TopicService.PublishAllAsync(batches, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new BatchesReply(published.Select(PublishedReply.Of)), StatusCodes.Status201Created);
     }
 
@@ -103,7 +103,7 @@ internal sealed class EventsApi(ClusterNode node)
         }
 
         // Before the stream begins: a client that gets a stream takes its end for a lost connection and comes again.
-        var calls = node.Topics.Calls;
+        var calls = node.TopicService.Calls;
         var kept = await calls.RepeatAsync(
             _ => calls.AskAsync<OffsetResult>(new OffsetQuery(topic, start), Consistency.Local, context.RequestAborted),
             context.RequestAborted);
@@ -139,7 +139,8 @@ internal sealed class EventsApi(ClusterNode node)
         }
 
         async Task<long> LastAsync(Consistency level) =>
-            (await node.Topics.Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, StartAt.Now), level, cancellation)).Offset.Value - 1;
+            (await node.TopicService.Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, StartAt.Now), level, cancellation))
+                .Offset.Value - 1;
     }
 
     /// <summary>With the header <c>Idempotency-Key: ID</c>, events without an ID are named by their place: ID, ID#2, ID#3.</summary>
@@ -170,7 +171,7 @@ internal sealed class EventsApi(ClusterNode node)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         using var memory = new SubscriberMemory(node.Subscribers, context.Abort);
-        var pages = node.Topics.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token, memory);
+        var pages = node.TopicService.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token, memory);
         var writing = EventStream.WriteAsync(context, pages, memory, lastId, view);
         if (LeaderLoss.EndsCall(context.Request))
         {

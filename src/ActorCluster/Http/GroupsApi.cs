@@ -61,7 +61,7 @@ internal sealed class GroupsApi(ClusterNode node)
             Rejoin = body.Rejoin,
             CreateAt = !body.Create ? null : body.From is { } from ? EventRequests.StartOf("from", from) : StartAt.First,
         };
-        var received = await node.Topics.Calls.ReceiveAsync(
+        var received = await node.TopicService.Calls.ReceiveAsync(
             receive, context.WaitOf(body.WaitMs), context.RequestAborted, guardsUpTo: body.OnePerKey is null);
         var events = received.Events.Select(each => new EventReply(each.Event, each.Delivery));
         var noLeader = received.Events.Count == 0 && node.View.Member.Leader is null;
@@ -78,7 +78,7 @@ internal sealed class GroupsApi(ClusterNode node)
             Reason = body.Reason ?? "",
         };
         var settled = body.Deliveries is { } deliveries
-            ? await node.Topics.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
+            ? await node.TopicService.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
             : await ChangeAsync(context, settle);
         await HttpReplies.WriteAsync(context, new SettledReply(settled.Position.Value, settled.Count, settled.NotHeld));
     }
@@ -100,7 +100,7 @@ internal sealed class GroupsApi(ClusterNode node)
     public async Task RedriveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<RedriveBody>();
-        var redriven = await node.Topics.Calls.RedriveAsync(
+        var redriven = await node.TopicService.Calls.RedriveAsync(
             context.Topic(), context.Group(), body.Offsets, body.Discard, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new RedrivenReply(redriven.Count, redriven.Gone));
     }
@@ -114,7 +114,7 @@ internal sealed class GroupsApi(ClusterNode node)
             : TimeSpan.FromMilliseconds(JsonBodies.Number(body, "redeliverAfterMs", 1, EventRules.MaxRedeliverAfterMs));
         var member = JsonBodies.Text(body, "member");
         var max = (int)Math.Clamp(JsonBodies.Number(body, "max", EventRequests.DefaultPage), 1, int.MaxValue);
-        var answer = await node.Topics.FetchAsync(
+        var answer = await node.TopicService.FetchAsync(
             context.Topic(), context.Group(), member, max, wait, redeliverAfter, context.RequestAborted);
         var fetched = answer.EnsureSuccess().Results[0].Fetched;
         var isBusy = fetched.BusyWith.Length > 0;
@@ -131,7 +131,7 @@ internal sealed class GroupsApi(ClusterNode node)
     {
         var body = await JsonBodies.ReadAsync(context);
         var (member, offset) = (JsonBodies.Text(body, "member"), new Offset(JsonBodies.Number(body, "offset", null)));
-        var answer = await node.Topics.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
+        var answer = await node.TopicService.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
     }
 
@@ -177,5 +177,5 @@ internal sealed class GroupsApi(ClusterNode node)
         GroupReply.Of(node.Gate.HidesDetails(context) ? WithoutDetails(group) : group, last);
 
     private Task<TopicChanged> ChangeAsync(HttpContext context, GroupChange change) =>
-        node.Topics.Calls.ChangeAsync(change, context.RequestAborted);
+        node.TopicService.Calls.ChangeAsync(change, context.RequestAborted);
 }

@@ -81,19 +81,19 @@ internal sealed class SagasApi(ClusterNode node)
 
     private Task<Answer> StartLikeAsync(HttpContext context, JsonElement body, string id, string? input) =>
         JsonBodies.Optional(body, "definition") is null
-            ? node.Sagas.StartLikeAsync(
+            ? node.SagaService.StartLikeAsync(
                 id, JsonBodies.Text(body, "like"), input, SagaRequests.StartOptions(body, Now), context.RequestAborted)
             : throw new BadRequestException("the body has \"like\" and \"definition\": a saga like an earlier one has its definition");
 
     private Task<Answer> StartAsync(HttpContext context, JsonElement body, string id, string input)
     {
         // A text is always a name, whatever it holds: a definition of the caller's own needs other permissions.
-        var (registry, options) = (node.Sagas.Registry, SagaRequests.StartOptions(body, Now));
+        var (registry, options) = (node.SagaService.Registry, SagaRequests.StartOptions(body, Now));
         return JsonBodies.Optional(body, "definition") switch
         {
             { ValueKind: JsonValueKind.String } name =>
-                node.Sagas.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
-            { ValueKind: JsonValueKind.Object } json => node.Sagas.StartAsync(
+                node.SagaService.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
+            { ValueKind: JsonValueKind.Object } json => node.SagaService.StartAsync(
                 id, registry.ForNew(id, Encoding.UTF8.GetBytes(json.GetRawText())), input, options, context.RequestAborted),
             _ => throw new BadRequestException("the body needs \"definition\": the name of one, or one itself"),
         };
@@ -156,8 +156,8 @@ internal sealed class SagasApi(ClusterNode node)
     {
         var undone = context.Request.Query["undone"];
         var answer = undone.Count == 0
-            ? await node.Sagas.RetryAsync(IdOf(context), context.RequestAborted)
-            : await node.Sagas.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted);
+            ? await node.SagaService.RetryAsync(IdOf(context), context.RequestAborted)
+            : await node.SagaService.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted);
         await MovedAsync(context, answer, IgnoredNames.InQuery(context, "undone"));
     }
 
@@ -173,14 +173,15 @@ internal sealed class SagasApi(ClusterNode node)
         }
 
         var output = (await JsonBodies.TextAsync(context)).Trim();
-        await MovedAsync(context, await node.Sagas.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
+        await MovedAsync(context, await node.SagaService.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/cancel?reason=</c>: a running saga is undone.</summary>
     public async Task CancelAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context, "reason");
-        await MovedAsync(context, await node.Sagas.CancelAsync(IdOf(context), context.Request.Query["reason"], context.RequestAborted));
+        await MovedAsync(
+            context, await node.SagaService.CancelAsync(IdOf(context), context.Request.Query["reason"], context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/signal?name=</c>: the body is the signal's data, JSON or nothing.</summary>
@@ -194,7 +195,7 @@ internal sealed class SagasApi(ClusterNode node)
         }
 
         var data = await JsonBodies.TextAsync(context);
-        await MovedAsync(context, await node.Sagas.SignalAsync(IdOf(context), name, data, context.RequestAborted));
+        await MovedAsync(context, await node.SagaService.SignalAsync(IdOf(context), name, data, context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/mend</c>: {"step" and "url", or "input", or all three}.</summary>
@@ -208,14 +209,14 @@ internal sealed class SagasApi(ClusterNode node)
             Url = SagaRequests.OptionalText(body, "url"),
             Input = JsonBodies.Optional(body, "input")?.GetRawText(),
         };
-        await MovedAsync(context, await node.Sagas.MendAsync(IdOf(context), mend, context.RequestAborted));
+        await MovedAsync(context, await node.SagaService.MendAsync(IdOf(context), mend, context.RequestAborted));
     }
 
     /// <summary><c>DELETE /v1/sagas/{id}</c>: a completed or compensated saga is forgotten.</summary>
     public async Task DeleteAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context);
-        await MovedAsync(context, await node.Sagas.DeleteAsync(IdOf(context), context.RequestAborted));
+        await MovedAsync(context, await node.SagaService.DeleteAsync(IdOf(context), context.RequestAborted));
     }
 
     /// <summary><c>GET /v1/sagas/{id}?wait=</c>: with a duration, once it has ended or that time is over.</summary>
@@ -269,7 +270,7 @@ internal sealed class SagasApi(ClusterNode node)
         {
             try
             {
-                await (isHere ? node.Sagas.WhenEndedHereAsync(id, over.Token) : node.Sagas.WhenEndedAsync(id, over.Token));
+                await (isHere ? node.SagaService.WhenEndedHereAsync(id, over.Token) : node.SagaService.WhenEndedAsync(id, over.Token));
             }
             catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
             {

@@ -179,7 +179,7 @@ public sealed partial class ClusterNode
     /// </summary>
     private async Task AskForConsentAsync()
     {
-        var consent = Topics.Calls.RevisedReceives!;
+        var consent = TopicService.Calls.RevisedReceives!;
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         while (await timer.WaitForNextTickAsync() && !System.WhenTerminated.IsCompleted)
         {

@@ -120,6 +120,8 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         };
         Peers = parts.Peers;
         _features.Start(system, this);
+        var refusals = new RefusalLog(Akka.Event.Logging.GetLogger(system, typeof(RefusalLog)));
+        (Topics, Sagas) = (new Topics(TopicService, refusals), new SagaClient(SagaService, refusals));
         _features.StartRegisters(system, _view, _fault, parts.Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
         _member = system.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
         WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, parts.Mark!);
@@ -158,6 +160,10 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     /// <summary>The addresses of the other members.</summary>
     internal PeerDirectory Peers { get; }
 
+    internal TopicService TopicService => _features.Topics;
+
+    internal SagaService SagaService => _features.Sagas;
+
     /// <summary>Leases of keys.</summary>
     internal KeyLeases Leases { get; }
 
@@ -194,13 +200,13 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     public IKeyValueStore Keys { get; }
 
     /// <summary>Topics and consumer groups.</summary>
-    public Topics Topics => _features.Topics;
+    public Topics Topics { get; }
 
     /// <summary>Registers: single keys that are replicated without a leader.</summary>
     public NodeRegisters Registers => _features.Registers;
 
     /// <summary>Sagas, and the definitions that this node knows.</summary>
-    public SagaClient Sagas => _features.Sagas;
+    public SagaClient Sagas { get; }
 
     /// <summary>The circuit breakers of this node.</summary>
     public CircuitBreakers Breakers => _features.Breakers;
@@ -240,7 +246,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     /// <inheritdoc />
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-        Sagas.StartsInCommands.TryExecute(command, cancellationToken) ?? _capacity.ExecuteAsync(command, cancellationToken);
+        SagaService.StartsInCommands.TryExecute(command, cancellationToken) ?? _capacity.ExecuteAsync(command, cancellationToken);
 
     /// <inheritdoc />
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
@@ -272,8 +278,8 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         var withCauses = Gate.ShowsCauses;
         var featureWarnings = ReadModels.Status().Where(model => model.Problem is not null)
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
-            .Concat(Sagas.Stranded.Warnings(withCauses))
-            .Concat(Sagas.Warnings?.Current(withCauses) ?? [])
+            .Concat(SagaService.Stranded.Warnings(withCauses))
+            .Concat(SagaService.Warnings?.Current(withCauses) ?? [])
             .Concat(_features.Warnings());
         var checkupWarnings = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
         return status with

@@ -27,8 +27,8 @@ internal sealed class NodeFeatures
     private readonly Signals _topicSignals = new();
     private BlockedProjections? _blocked;
     private readonly Signals _sagaSignals = new();
-    private Topics? _topics;
-    private SagaClient? _sagas;
+    private TopicService? _topics;
+    private SagaService? _sagas;
     private ReadModelQueries? _readModels;
     private SharedData? _shared;
     private SharedParts? _sharedParts;
@@ -59,9 +59,9 @@ internal sealed class NodeFeatures
     /// <summary>The file of <see cref="FatalCalls"/>; null in simulations.</summary>
     public string? CallsFile { get; init; }
 
-    public Topics Topics => _topics ?? throw NotStarted();
+    public TopicService Topics => _topics ?? throw NotStarted();
 
-    public SagaClient Sagas => _sagas ?? throw NotStarted();
+    public SagaService Sagas => _sagas ?? throw NotStarted();
 
     public CircuitBreakers Breakers { get; } = new();
 
@@ -80,7 +80,7 @@ internal sealed class NodeFeatures
     public void Start(ActorSystem system, ClusterNode replica)
     {
         var time = new SchedulerTime(system.Scheduler);
-        _topics = new Topics(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
+        _topics = new TopicService(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
         var log = Akka.Event.Logging.GetLogger(system, typeof(CodeCalls));
         var warnings = new SagaWarnings(time, log);
@@ -90,7 +90,7 @@ internal sealed class NodeFeatures
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
         };
-        _sagas = new SagaClient(replica.ForSagas, _registry, _sagaSignals, time)
+        _sagas = new SagaService(replica.ForSagas, _registry, _sagaSignals, time)
         {
             Calls = calls,
             Warnings = warnings,

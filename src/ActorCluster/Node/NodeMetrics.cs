@@ -42,7 +42,7 @@ internal sealed class NodeMetrics : IDisposable
     /// The saga steps that keep failing. Empty if this node is not the leader, because it would not learn of a step's next success.
     /// </summary>
     public IEnumerable<FailingStep> FailingSteps =>
-        _view.Member.LeaderRules is null ? [] : _node.Sagas.Registry.Failing.At(_node.System.Scheduler.Now.ToUnixTimeMilliseconds());
+        _view.Member.LeaderRules is null ? [] : _node.SagaService.Registry.Failing.At(_node.System.Scheduler.Now.ToUnixTimeMilliseconds());
 
     /// <summary>The names of the read models that an operator has paused.</summary>
     public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);

@@ -18,7 +18,7 @@ internal sealed class SagaHandover(ClusterNode node)
 
     /// <summary>The names of a node's definitions, without and with their versions.</summary>
     public static HashSet<string> DefinitionsOf(ClusterNode node) =>
-        [.. node.Sagas.Registry.Versions.SelectMany(each => new[] { each.Name, StrandedSagas.NameOf(each.Name, each.Version) })];
+        [.. node.SagaService.Registry.Versions.SelectMany(each => new[] { each.Name, StrandedSagas.NameOf(each.Name, each.Version) })];
 
     /// <param name="report">A voter's.</param>
     /// <param name="own">The leader's definitions.</param>
@@ -46,7 +46,7 @@ internal sealed class SagaHandover(ClusterNode node)
 
     private async Task<NodeId?> FindSuccessorAsync(long applied)
     {
-        var missing = node.Sagas.Stranded.Needed();
+        var missing = node.SagaService.Stranded.Needed();
         var own = missing.Count == 0 ? [] : DefinitionsOf(node);
         missing.ExceptWith(own);
         foreach (var voter in node.Members.Voters.Where(voter => missing.Count > 0 && voter != node.Name))

@@ -15,7 +15,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     private IActorRef? _running;
 
     public SagasActor(
-        IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaClient? client, CircuitBreakers? breakers)
+        IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaService? client, CircuitBreakers? breakers)
     {
         (_replica, _leader) = (replica, new SagaLeader(registry, settings, new SchedulerTime(Context.System.Scheduler), Term: 0));
         if (client is not null)
@@ -70,7 +70,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     /// <param name="replica">The replicated state.</param>
     /// <param name="registry">The definitions that this node knows.</param>
     /// <param name="settings">Attempts and times.</param>
-    /// <param name="signals">What <see cref="SagaClient"/> waits on.</param>
+    /// <param name="signals">What <see cref="SagaService"/> waits on.</param>
     /// <param name="client">Shows running calls and stranded sagas to the node; null without a node.</param>
     /// <param name="breakers">The node's.</param>
     public static Props Props(
@@ -78,7 +78,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         SagaRegistry registry,
         SagaSettings settings,
         Signals signals,
-        SagaClient? client = null,
+        SagaService? client = null,
         CircuitBreakers? breakers = null) =>
         Akka.Actor.Props.Create(() => new SagasActor(replica, registry, settings, signals, client, breakers));
 

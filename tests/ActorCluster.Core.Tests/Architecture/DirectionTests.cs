@@ -26,6 +26,7 @@ public sealed class DirectionTests
         ["View", "Journal", "Backups", "Breakers"],
         ["Replication", "Kv", "Events", "Sagas", "ReadModels", "Auth", "Shared"],
         ["StateMachine", "Registers"],
+        ["Compatibility"],
         ["Node", "Offline"],
         ["ActorStores"],
         ["Grpc"],

@@ -17,8 +17,8 @@ public sealed class LaggingNodeSpec : TestKit
     public LaggingNodeSpec()
     {
         var (current, settings) = (new FakeReplica(Sys), new EventSettings(TimeSpan.FromSeconds(30), 10, 1000));
-        _leader = new Topics(current, new Signals(), settings, TimeProvider.System);
-        _lagging = new Topics(new Lagging(current, new FakeReplica(Sys)), new Signals(), settings, TimeProvider.System);
+        _leader = new Topics(new(current, new Signals(), settings, TimeProvider.System));
+        _lagging = new Topics(new(new Lagging(current, new FakeReplica(Sys)), new Signals(), settings, TimeProvider.System));
     }
 
     [Fact]

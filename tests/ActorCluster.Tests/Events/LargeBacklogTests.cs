@@ -21,7 +21,7 @@ public sealed class LargeBacklogTests : TestKit
     {
         var replica = new FakeReplica(Sys);
         var settings = new EventSettings(TimeSpan.FromMinutes(10), MaxFetchEvents: 100, MaxFetchBytes: 1000);
-        var topics = new Topics(replica, new Signals(), settings, TimeProvider.System);
+        var topics = new Topics(new(replica, new Signals(), settings, TimeProvider.System));
         var gate = new UpgradeGate(
             () => Task.FromResult<IEnumerable<NodeId>>([new("n2")]), _ => Task.FromResult(formatOfPeer), replica.ExecuteAsync);
         topics.Calls.RevisedReceives = new MemberConsent(() => gate.HasConsentAsync(LogFormat.RevisedReceives), TimeProvider.System);

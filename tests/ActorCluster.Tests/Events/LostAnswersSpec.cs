@@ -23,7 +23,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
     public LostAnswersSpec()
     {
         _replica = new FakeReplica(Sys);
-        _topics = new Topics(_replica, new Signals(), Settings, TimeProvider.System);
+        _topics = new Topics(new(_replica, new Signals(), Settings, TimeProvider.System));
     }
 
     public async Task InitializeAsync()
@@ -37,7 +37,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
     [Fact]
     public async Task A_member_at_a_node_that_is_far_behind_uses_no_attempts()
     {
-        var behind = new Topics(new FarBehind(_replica, calls: 3), new Signals(), Settings, TimeProvider.System);
+        var behind = new Topics(new(new FarBehind(_replica, calls: 3), new Signals(), Settings, TimeProvider.System));
         await using var events = behind.ReceiveAsync("t", "g").GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(LocalCluster.Patience));
         Assert.Equal(1, events.Current.Delivery);
@@ -46,7 +46,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
     [Fact]
     public async Task A_subscription_waits_for_a_node_that_is_far_behind()
     {
-        var behind = new Topics(new FarBehind(_replica, calls: 1), new Signals(), Settings, TimeProvider.System);
+        var behind = new Topics(new(new FarBehind(_replica, calls: 1), new Signals(), Settings, TimeProvider.System));
         Assert.Equal(1, (await behind.SubscribeFromAsync("t", StartAt.First).FirstAsync()).Offset.Value);
     }
 
@@ -83,7 +83,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
     public async Task An_exclusive_member_that_is_canceled_in_a_fetch_releases_its_events_unless_the_group_is_deleted(bool isDeleted)
     {
         var replica = new CanceledOnce(_replica, () => isDeleted ? _topics.DeleteGroupAsync("t", "x") : Task.CompletedTask);
-        var events = new Topics(replica, new Signals(), Settings, TimeProvider.System).ConsumeAsync("t", "x");
+        var events = new Topics(new(replica, new Signals(), Settings, TimeProvider.System)).ConsumeAsync("t", "x");
 
         await Assert.ThrowsAsync<OperationCanceledException>(async () => await events.FirstAsync());
 

@@ -244,7 +244,7 @@ public sealed class CarelessHostSpec : IDisposable
     private Func<Task> LetStepFailAsync(ClusterNode node) => async () =>
     {
         _mayGoOn.SetResult();
-        await Eventually.HoldsAsync("the step has ended", () => node.Sagas.Calls.Running.All(call => call.IsCompleted));
+        await Eventually.HoldsAsync("the step has ended", () => node.SagaService.Calls.Running.All(call => call.IsCompleted));
         await node.Keys.PutAsync("a", "1");
     };
 

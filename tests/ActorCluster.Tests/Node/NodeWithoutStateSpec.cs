@@ -27,8 +27,8 @@ public sealed class NodeWithoutStateSpec : TestKit
         replica = new FakeReplica(Sys);
         slow = new SlowReplica(replica);
         var settings = new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20);
-        topics = new Topics(slow, new Signals(), settings, TimeProvider.System);
-        new Topics(replica, new Signals(), settings, TimeProvider.System).PublishAsync("t", [new NewEvent("", "k", Encoding.UTF8.GetBytes("{}"))]).Wait(Soon);
+        topics = new Topics(new(slow, new Signals(), settings, TimeProvider.System));
+        new Topics(new(replica, new Signals(), settings, TimeProvider.System)).PublishAsync("t", [new NewEvent("", "k", Encoding.UTF8.GetBytes("{}"))]).Wait(Soon);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class ProjectionClassSpec : FolderTestKit
         : base(SteppedNode.Dispatcher)
     {
         _replica = new FakeReplica(Sys);
-        _topics = new Topics(_replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System);
+        _topics = new Topics(new(_replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System));
     }
 
     [Fact]

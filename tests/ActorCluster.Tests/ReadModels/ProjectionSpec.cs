@@ -25,7 +25,7 @@ public sealed class ProjectionSpec : FolderTestKit
         : base(SteppedNode.Dispatcher)
     {
         replica = new FakeReplica(Sys);
-        topics = new Topics(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System);
+        topics = new Topics(new(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System));
     }
 
     private string Database => Path.Combine(Folder, "read-models.db");

@@ -23,7 +23,7 @@ public class SchedulerTimeSpec : TestKit
     {
         time = new SchedulerTime(Sys.Scheduler);
         var signals = new Signals();
-        topics = new Topics(new FakeReplica(Sys), signals, new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), time);
+        topics = new Topics(new(new FakeReplica(Sys), signals, new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), time));
         Sys.ActorOf(EventsActor.Props(signals), EventsActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
     }

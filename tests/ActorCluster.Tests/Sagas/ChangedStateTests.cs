@@ -43,7 +43,7 @@ public sealed class ChangedStateTests : IAsyncLifetime
         _changed.Sagas.Registry.Register(Paying(new Order<RenamedCharge>([])));
         (await _changed.Sagas.SignalAsync("s", "go")).EnsureSuccess();
         await WarnsAsync("no longer has 'charges.id'");
-        Assert.DoesNotContain("charges", Assert.Single(_changed.Sagas.Warnings!.Current(withCauses: false)));
+        Assert.DoesNotContain("charges", Assert.Single(_changed.SagaService.Warnings!.Current(withCauses: false)));
         Assert.Equal(SagaStatus.Completed, await EndAsync());
     }
 

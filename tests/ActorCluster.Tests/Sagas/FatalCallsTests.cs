@@ -58,7 +58,7 @@ public sealed class FatalCallsTests : IDisposable
 
         await cluster.StartNodesAsync([node.Name]);
         await Eventually.HoldsAsync("it warns", () => cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("during step 'pay'")));
-        Assert.Empty(cluster.Nodes[0].Sagas.Calls.Running);
+        Assert.Empty(cluster.Nodes[0].SagaService.Calls.Running);
     }
 
     [Fact]

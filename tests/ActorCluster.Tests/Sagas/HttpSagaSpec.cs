@@ -25,7 +25,7 @@ public sealed class HttpSagaSpec : TestKit
     private readonly TrialService _service = new();
     private readonly CircuitBreakers _breakers = new();
     private readonly FakeReplica _replica;
-    private readonly SagaClient _sagas;
+    private readonly SagaService _sagas;
 
     public HttpSagaSpec()
     {
@@ -34,7 +34,7 @@ public sealed class HttpSagaSpec : TestKit
         var settings = new SagaSettings([], 2, TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(10));
         var rule = new BreakerRule(1, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50));
         _breakers.Start(Sys, new BreakerSettings(rule, new Dictionary<string, BreakerRule>()));
-        _sagas = new SagaClient(_replica, new SagaRegistry(new HttpSteps(ServiceClient.Create(), _breakers)), signals, TimeProvider.System);
+        _sagas = new(_replica, new SagaRegistry(new HttpSteps(ServiceClient.Create(), _breakers)), signals, TimeProvider.System);
         Sys.ActorOf(SagasActor.Props(_replica, _sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
         Sys.EventStream.Publish(new LeadershipChanged(_replica.Name, new Term(1), IsSelf: true));

@@ -20,7 +20,7 @@ public class SagaInterventionsSpec : TestKit
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(10);
 
     private readonly FakeReplica _replica;
-    private readonly SagaClient _sagas;
+    private readonly SagaService _sagas;
     private readonly ConcurrentQueue<string> _calls = new();
     private bool _isDown = true;
 
@@ -30,7 +30,7 @@ public class SagaInterventionsSpec : TestKit
         var signals = new Signals();
         var hour = TimeSpan.FromHours(1);
         var settings = new SagaSettings([], 5, hour, hour, s_soon) { CompensateFor = TimeSpan.FromDays(1) };
-        _sagas = new SagaClient(_replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), signals, TimeProvider.System);
+        _sagas = new(_replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), signals, TimeProvider.System);
         Sys.ActorOf(SagasActor.Props(_replica, _sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
         Sys.EventStream.Publish(new LeadershipChanged(_replica.Name, new Term(1), IsSelf: true));

@@ -112,13 +112,13 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
     }
 
     /// <summary>Starts a saga whose first call never ends.</summary>
-    private async Task<SagaClient> StartAsync(TimeSpan keep = default)
+    private async Task<SagaService> StartAsync(TimeSpan keep = default)
     {
         var (replica, signals) = (new FakeReplica(Sys), new Signals());
         var registry = new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance));
         registry.Register(SagaDefinition.Named("order").Step("pay", PayAsync).WaitForSignal("go"));
         var settings = new SagaSettings([], 1, s_hour, s_hour, s_hour) { KeepEnded = keep };
-        var sagas = new SagaClient(replica, registry, signals, TimeProvider.System);
+        var sagas = new SagaService(replica, registry, signals, TimeProvider.System);
         await sagas.StartAsync("o-1", "order", "{}");
         Sys.ActorOf(SagasActor.Props(replica, registry, settings, signals), SagasActor.Name)
             .Tell(new LeadershipChanged(replica.Name, new Term(1), IsSelf: true));

@@ -20,7 +20,7 @@ public class SagaSpec : TestKit
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 
     private readonly FakeReplica replica;
-    private readonly SagaClient sagas;
+    private readonly SagaService sagas;
     private readonly ConcurrentQueue<string> calls = new();
 
     public SagaSpec()
@@ -31,7 +31,7 @@ public class SagaSpec : TestKit
         {
             CompensateFor = TimeSpan.FromMilliseconds(100),
         };
-        sagas = new SagaClient(replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), signals, TimeProvider.System);
+        sagas = new SagaService(replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), signals, TimeProvider.System);
         Sys.ActorOf(SagasActor.Props(replica, sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
     }

@@ -15,12 +15,12 @@ public sealed class SagaStarterTests : TestKit
     private const string Order = """{"name":"order","steps":[{"name":"pay","action":{"url":"http://h/{input.who}"}}]}""";
 
     private readonly FakeReplica _replica;
-    private readonly SagaClient _sagas;
+    private readonly SagaService _sagas;
 
     public SagaStarterTests()
     {
         _replica = new FakeReplica(Sys);
-        _sagas = new SagaClient(_replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), new Signals(), TimeProvider.System);
+        _sagas = new(_replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), new Signals(), TimeProvider.System);
         _sagas.Registry.Register(SagaDefinition.Named("refund").Step("pay", (_, _) => Task.FromResult("")));
     }
 
@@ -78,7 +78,7 @@ public sealed class SagaStarterTests : TestKit
     {
         Assert.Null((await _sagas.StartAsync("s", "refund", "{}")).Failure);
         var registry = new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance));
-        var later = new SagaClient(_replica, registry, new Signals(), TimeProvider.System);
+        var later = new SagaService(_replica, registry, new Signals(), TimeProvider.System);
 
         Assert.Null((await later.StartAsync("s", "refund", "{ }")).Failure);
         Assert.Equal(Failure.Types.Code.NotFound, (await later.StartAsync("s", "refund", "{")).Failure.Code);

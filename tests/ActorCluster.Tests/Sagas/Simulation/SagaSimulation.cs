@@ -30,7 +30,7 @@ public sealed class SagaSimulation
     private readonly SimulatedBooks _books;
     private readonly SagaRegistry _registry = new(s_http);
     private readonly SagaInvariants _invariants;
-    private readonly SagaClient _client;
+    private readonly SagaService _client;
     private SeededProcess? _leader;
     private int _started;
 
@@ -40,7 +40,7 @@ public sealed class SagaSimulation
         (_random, _loop) = (random, new SeededLoop(random, new SeededTrace(null)));
         (_log, _books) = (new SimulatedLog(_loop, bug), new SimulatedBooks(_loop, bug));
         _invariants = new SagaInvariants(_log, _books, _registry);
-        _client = new SagaClient(_log.For(null), _registry, new Signals(), new Clock(_loop));
+        _client = new SagaService(_log.For(null), _registry, new Signals(), new Clock(_loop));
         _registry.Register(Call(Call(Call(SagaDefinition.Named("plain").PublishingTo(Topic), "a"), "b"), "c"));
         _registry.Register(Draw("child", "plain", hasPivot: false));
         _registry.Register(Draw("parent", "child", hasPivot: false));

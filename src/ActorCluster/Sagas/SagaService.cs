@@ -5,8 +5,8 @@ using ActorCluster.Machine.Wire;
 
 namespace ActorCluster.Sagas;
 
-/// <summary>Sagas as a program at this node uses them. Safe for use by many threads at once.</summary>
-public sealed class SagaClient : ISagas
+/// <summary>Starts, changes and reads sagas for the protocols of this node. Safe for use by many threads at once.</summary>
+internal sealed class SagaService
 {
     private readonly IReplica replica;
     private readonly Signals signals;
@@ -14,7 +14,7 @@ public sealed class SagaClient : ISagas
     private readonly SagaStarter starter;
     private readonly SagaInterventions interventions;
 
-    internal SagaClient(IReplica replica, SagaRegistry registry, Signals signals, TimeProvider time)
+    public SagaService(IReplica replica, SagaRegistry registry, Signals signals, TimeProvider time)
     {
         this.replica = replica;
         this.signals = signals;
@@ -56,7 +56,6 @@ public sealed class SagaClient : ISagas
     public Task<Answer> StartAsync(string id, string definition, string input, CancellationToken cancellationToken = default) =>
         StartNamedAsync(id, definition, input, null, cancellationToken);
 
-    /// <inheritdoc/>
     public Task<Answer> StartWithAsync(
         string id, string definition, string input, SagaStartOptions options, CancellationToken cancellationToken = default)
     {
@@ -105,26 +104,21 @@ public sealed class SagaClient : ISagas
     public Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken = default) =>
         interventions.MarkUndoneAsync(id, step, cancellationToken);
 
-    /// <inheritdoc/>
     public Task<Answer> SkipAsync(string id, string step, string output = "", CancellationToken cancellationToken = default) =>
         SkipAsync(id, step, output, isOfAction: null, cancellationToken);
 
     internal Task<Answer> SkipAsync(string id, string step, string output, bool? isOfAction, CancellationToken cancellationToken) =>
         interventions.SkipAsync(id, step, output, isOfAction, cancellationToken);
 
-    /// <inheritdoc/>
     public Task<Answer> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>
         interventions.CancelAsync(id, reason, cancellationToken);
 
-    /// <inheritdoc/>
     public Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default) =>
         interventions.SignalAsync(id, name, data, cancellationToken);
 
-    /// <inheritdoc/>
     public Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default) =>
         interventions.MendAsync(id, mend, cancellationToken);
 
-    /// <inheritdoc/>
     public async Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default)
     {
         SagaState? child;
@@ -143,7 +137,6 @@ public sealed class SagaClient : ISagas
             : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), SagaCommands.Delete(id)), cancellationToken);
     }
 
-    /// <inheritdoc/>
     public Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>
         StartLikeAsync(id, earlier, input, null, cancellationToken);
 
@@ -199,7 +192,6 @@ public sealed class SagaClient : ISagas
         return ((SagasQueryResult)answer.Result!).Sagas;
     }
 
-    /// <inheritdoc/>
     public async Task<IReadOnlyList<SagaState>> SearchAsync(
         SagasQuery query, ReadDemand level, CancellationToken cancellationToken = default)
     {

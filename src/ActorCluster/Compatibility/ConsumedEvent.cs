@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Core.Events;
@@ -5,6 +6,7 @@ using ActorCluster.Core.Events;
 namespace ActorCluster.Events;
 
 /// <summary>An event that a consumer group was handed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConsumedEvent
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };

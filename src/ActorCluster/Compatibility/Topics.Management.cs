@@ -1,7 +1,5 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
-using ActorCluster.Machine;
-using ActorCluster.Telemetry;
 using Operation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.Events;
@@ -9,16 +7,11 @@ namespace ActorCluster.Events;
 /// <content>Calls that report a failure as a <see cref="CommandFailedException"/>. Reads are linearizable.</content>
 public sealed partial class Topics
 {
-    internal GroupCalls Calls { get; }
-
     /// <summary>Publishes to one topic or several: all events, or none.</summary>
     /// <returns>One result for each batch.</returns>
     /// <exception cref="CommandFailedException">It was refused, or its outcome is unknown.</exception>
-    public async Task<IReadOnlyList<Published>> PublishAllAsync(IEnumerable<Publish> batches, CancellationToken cancellationToken = default)
-    {
-        var answer = await ExecuteAsync([.. batches.Select(OperationOf)], cancellationToken);
-        return [.. answer.Results.Select(result => EventsTranslation.ToCore(result.Published))];
-    }
+    public Task<IReadOnlyList<Published>> PublishAllAsync(IEnumerable<Publish> batches, CancellationToken cancellationToken = default) =>
+        _service.PublishAllAsync(batches, cancellationToken);
 
     /// <summary>Writes a key and publishes, both only if the key has a version.</summary>
     /// <param name="key">The key.</param>
@@ -35,8 +28,8 @@ public sealed partial class Topics
         var keyBytes = Google.Protobuf.ByteString.CopyFromUtf8(key);
         put.Txn.Compare.Add(item: new() { Key = keyBytes, Version = version });
         put.Txn.Success.Add(item: new() { RequestPut = new() { Key = keyBytes, Value = Google.Protobuf.ByteString.CopyFrom(value.Span) } });
-        var publishes = batches.Select(batch => OperationOf(batch with { When = PublishWhen.TxnSucceeded }));
-        return (await ExecuteAsync([put, .. publishes], cancellationToken)).Results[0].Txn.Succeeded;
+        var publishes = batches.Select(batch => TopicService.OperationOf(batch with { When = PublishWhen.TxnSucceeded }));
+        return (await _service.ExecuteAsync([put, .. publishes], cancellationToken)).Results[0].Txn.Succeeded;
     }
 
     /// <summary>The events of a topic from a start on, until cancelled. The start is fixed when the enumeration begins.</summary>
@@ -47,7 +40,7 @@ public sealed partial class Topics
         var start = await Calls.RepeatAsync(
             _ => Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, from), Consistency.Linearizable, cancellationToken),
             cancellationToken);
-        await foreach (var page in PagesAsync(topic, start.Offset, skipsRemoved: from.Kind == StartKind.First, cancellationToken))
+        await foreach (var page in _service.PagesAsync(topic, start.Offset, skipsRemoved: from.Kind == StartKind.First, cancellationToken))
         {
             foreach (var each in page)
             {
@@ -78,7 +71,7 @@ public sealed partial class Topics
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
         new Client.EachLoop<ReceivedEvent>(() =>
-            new GroupReceiver(Calls, topic, group, member ?? $"{replica.Name.Name}-{Guid.NewGuid():N}", maxEvents)
+            new GroupReceiver(Calls, topic, group, member ?? _service.NewMemberName(), maxEvents)
                 .ReceiveAsync(cancellationToken));
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>
@@ -116,12 +109,4 @@ public sealed partial class Topics
     /// <summary>Deletes a group. Its dead-letter topic stays.</summary>
     public Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         Calls.ChangeAsync(new DeleteGroup(topic, group), cancellationToken);
-
-    private static Operation OperationOf(Publish publish) =>
-        new() { Publish = EventsTranslation.ToWire(publish with { Trace = publish.Trace ?? Traces.Current }) };
-
-    private async Task<Machine.Wire.Answer> ExecuteAsync(Operation[] operations, CancellationToken cancellationToken) =>
-        (operations.Length == 0
-            ? Failures.Invalid("publish at least one event")
-            : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operations), cancellationToken)).EnsureSuccess();
 }

@@ -1,21 +1,23 @@
+using System.ComponentModel;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 
 namespace ActorCluster.Sagas;
 
-/// <summary>Sagas, for programs that have them injected. <see cref="SagaClient"/> says more of each.</summary>
+/// <summary>Sagas, for programs that have them injected.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISagas
 {
-    /// <inheritdoc cref="SagaClient.StartAsync(string, string, string, CancellationToken)"/>
+    /// <inheritdoc cref="SagaService.StartAsync(string, string, string, CancellationToken)"/>
     Task<Answer> StartAsync(string id, string definition, string input, CancellationToken cancellationToken = default);
 
-    /// <inheritdoc cref="SagaClient.StartAsync(string, ReadOnlyMemory{byte}, string, CancellationToken)"/>
+    /// <inheritdoc cref="SagaService.StartAsync(string, ReadOnlyMemory{byte}, string, CancellationToken)"/>
     Task<Answer> StartAsync(string id, ReadOnlyMemory<byte> definitionJson, string input, CancellationToken cancellationToken = default);
 
-    /// <inheritdoc cref="SagaClient.RetryAsync"/>
+    /// <inheritdoc cref="SagaService.RetryAsync"/>
     Task<Answer> RetryAsync(string id, CancellationToken cancellationToken = default);
 
-    /// <inheritdoc cref="SagaClient.MarkUndoneAsync"/>
+    /// <inheritdoc cref="SagaService.MarkUndoneAsync"/>
     Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -84,12 +86,12 @@ public interface ISagas
     Task<IReadOnlyList<SagaState>> SearchAsync(SagasQuery query, ReadDemand level, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <inheritdoc cref="SagaClient.FindAsync"/>
+    /// <inheritdoc cref="SagaService.FindAsync"/>
     Task<SagaState?> FindAsync(string id, ReadDemand level, CancellationToken cancellationToken = default);
 
-    /// <inheritdoc cref="SagaClient.ListAsync"/>
+    /// <inheritdoc cref="SagaService.ListAsync"/>
     Task<IReadOnlyList<SagaState>> ListAsync(SagaStatus? status, int limit, ReadDemand level, CancellationToken cancellationToken = default);
 
-    /// <inheritdoc cref="SagaClient.WhenEndedAsync"/>
+    /// <inheritdoc cref="SagaService.WhenEndedAsync"/>
     Task<SagaState?> WhenEndedAsync(string id, CancellationToken cancellationToken = default);
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Core.Events;
@@ -10,6 +11,7 @@ namespace ActorCluster.Events;
 /// An event that a member of a group holds. Each call is repeated until the cluster has taken it. An acknowledgement or extension
 /// throws a <see cref="CommandFailedException"/> if the member has lost the event meanwhile.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReceivedEvent : IHeldEvent
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };

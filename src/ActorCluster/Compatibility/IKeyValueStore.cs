@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Kv;
@@ -6,6 +7,7 @@ namespace ActorCluster.Kv;
 /// The key-value store as a program at this node uses it: the same keys that etcd's clients see. Safe for use by many threads at once.
 /// Transactions, and writes together with events and sagas, go through <see cref="ClusterNode.ExecuteAsync"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IKeyValueStore
 {
     /// <summary>A key's pair; null where there is none.</summary>

@@ -8,8 +8,8 @@ using ActorCluster.Telemetry;
 
 namespace ActorCluster.Events;
 
-/// <summary>Topics and consumer groups as a program at this node uses them. Safe for use by many threads at once.</summary>
-public sealed partial class Topics : ITopics
+/// <summary>Topics and consumer groups for the protocols of this node. Safe for use by many threads at once.</summary>
+internal sealed class TopicService
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(200);
 
@@ -22,7 +22,7 @@ public sealed partial class Topics : ITopics
     private readonly EventSettings settings;
     private readonly TimeProvider time;
 
-    internal Topics(IReplica replica, Signals signals, EventSettings settings, TimeProvider time, long webhookBytes = long.MaxValue)
+    public TopicService(IReplica replica, Signals signals, EventSettings settings, TimeProvider time, long webhookBytes = long.MaxValue)
     {
         this.replica = replica;
         this.signals = signals;
@@ -31,9 +31,28 @@ public sealed partial class Topics : ITopics
         Calls = new GroupCalls(replica, signals, settings, time, webhookBytes);
     }
 
-    /// <summary>Appends events to a topic. The answer holds one result, <see cref="Wire.Published"/>, or a failure.</summary>
-    public Task<Answer> PublishAsync(string topic, IEnumerable<NewEvent> events, CancellationToken cancellationToken = default) =>
-        PublishAsync(EventsTranslation.ToWire(new Publish(topic, [.. events])), cancellationToken);
+    public GroupCalls Calls { get; }
+
+    public EventSettings Settings => settings;
+
+    public bool IsStopped => signals.IsClosed;
+
+    public string NewMemberName() => $"{replica.Name.Name}-{Guid.NewGuid():N}";
+
+    /// <summary>Publishes to one topic or several: all events, or none.</summary>
+    public async Task<IReadOnlyList<Published>> PublishAllAsync(IEnumerable<Publish> batches, CancellationToken cancellationToken = default)
+    {
+        var answer = await ExecuteAsync([.. batches.Select(OperationOf)], cancellationToken);
+        return [.. answer.Results.Select(result => EventsTranslation.ToCore(result.Published))];
+    }
+
+    public static Operation OperationOf(Publish publish) =>
+        new() { Publish = EventsTranslation.ToWire(publish with { Trace = publish.Trace ?? Traces.Current }) };
+
+    public async Task<Answer> ExecuteAsync(Operation[] operations, CancellationToken cancellationToken) =>
+        (operations.Length == 0
+            ? Failures.Invalid("publish at least one event")
+            : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operations), cancellationToken)).EnsureSuccess();
 
     /// <summary>Appends events to a topic, in the trace in which the caller is.</summary>
     internal async Task<Answer> PublishAsync(Wire.Publish publish, CancellationToken cancellationToken)
@@ -50,30 +69,6 @@ public sealed partial class Topics : ITopics
         if (answer.Failure is { } failure)
             span.Fail(failure.Code.ToString(), failure.Message);
         return answer;
-    }
-
-    /// <summary>
-    /// The events of a topic from an offset on, first those that are there, then what is published later, until cancelled. Read from this
-    /// node's own state, once it has one; holds one page of events in memory, however far behind the reader is. To resume, give the offset
-    /// after the last one that was done.
-    /// </summary>
-    /// <param name="topic">A topic that has no events yet is waited for.</param>
-    /// <param name="from">The first offset wanted, from 1.</param>
-    /// <param name="cancellationToken">Ends the subscription.</param>
-    /// <exception cref="ArgumentException">The topic is no name, or the offset is less than 1.</exception>
-    /// <exception cref="EventsRemovedException">Retention has removed the next event.</exception>
-    /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
-    public async IAsyncEnumerable<Event> SubscribeAsync(
-        string topic, Offset from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        await foreach (var page in PagesAsync(topic, from, skipsRemoved: false, cancellationToken))
-        {
-            foreach (var each in page)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                yield return each;
-            }
-        }
     }
 
     /// <summary>
@@ -130,30 +125,9 @@ public sealed partial class Topics : ITopics
     }
 
     /// <summary>
-    /// The next events of a consumer group, until cancelled. Acknowledge each one when it is done. An event that was not acknowledged is
-    /// handed out again, here or to another member: each event comes at least once. While the cluster has no leader, it waits.
-    /// </summary>
-    /// <param name="topic">The topic; it need not exist yet.</param>
-    /// <param name="group">The group, which begins at the first event.</param>
-    /// <param name="cancellationToken">Ends it, with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="CommandFailedException">A name is wrong.</exception>
-    /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
-    public IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default) =>
-        new Client.EachLoop<ConsumedEvent>(() =>
-            new GroupConsumer(this, signals, settings, time, topic, group, member: $"{replica.Name.Name}-{Guid.NewGuid():N}")
-                .ConsumeAsync(cancellationToken));
-
-    /// <summary>
     /// Hands the next events to a member of a consumer group, waiting for some. Goes through the log only where this node's own state
     /// has something to hand out. The answer holds one result, <see cref="Wire.Fetched"/>, or a failure.
     /// </summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="group">The group.</param>
-    /// <param name="member">Who asks; the same name again gets its own events again.</param>
-    /// <param name="maxEvents">At most so many; the settings' max-fetch-events is the upper bound.</param>
-    /// <param name="redeliverAfter">How long the events are this member's alone; null: the settings' redeliver-after.</param>
-    /// <param name="wait">How long to wait while there is nothing, or while another member has the group's events.</param>
-    /// <param name="cancellationToken">Gives up waiting; events may have been handed out and will be again after redeliver-after.</param>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     public async Task<Answer> FetchAsync(
         string topic, string group, string member, int maxEvents, TimeSpan wait, TimeSpan? redeliverAfter = null,

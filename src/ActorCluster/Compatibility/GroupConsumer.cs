@@ -10,7 +10,7 @@ namespace ActorCluster.Events;
 /// they are acknowledged: what fails can be repeated.
 /// </summary>
 internal sealed class GroupConsumer(
-    Topics topics, Signals signals, EventSettings settings, TimeProvider time, string topic, string group, string member)
+    TopicService topics, EventSettings settings, TimeProvider time, string topic, string group, string member)
 {
     private readonly Client.ExclusiveRules _rules = new(settings.RedeliverAfter, time);
 
@@ -65,7 +65,7 @@ internal sealed class GroupConsumer(
     /// <summary>Lets other members have what this one was handed and has not done: it fetches that again for a moment only.</summary>
     private async Task ReleaseAsync()
     {
-        if (!(_rules.HoldsEvents || _rules.MayHoldEvents) || signals.IsClosed)
+        if (!(_rules.HoldsEvents || _rules.MayHoldEvents) || topics.IsStopped)
         {
             return;
         }

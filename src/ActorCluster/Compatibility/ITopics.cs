@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
 using ActorCluster.Machine.Wire;
@@ -5,6 +6,7 @@ using ActorCluster.Machine.Wire;
 namespace ActorCluster.Events;
 
 /// <summary>Topics and consumer groups, for programs that have them injected. <see cref="Topics"/> says more of each.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITopics
 {
     /// <inheritdoc cref="Topics.PublishAsync(string, IEnumerable{NewEvent}, CancellationToken)"/>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Events;
 
 /// <summary>Runs a member of a consumer group with a handler.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReceivedEvents
 {
     /// <inheritdoc cref="Client.ReceivedEvents.HandleAsync"/>

@@ -1,0 +1,86 @@
+using System.ComponentModel;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Machine.Wire;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>Sagas as a program at this node uses them. Safe for use by many threads at once.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class SagaClient : ISagas
+{
+    private readonly SagaService _service;
+    private readonly RefusalLog _refusals;
+
+    internal SagaClient(SagaService service, RefusalLog refusals) => (_service, _refusals) = (service, refusals);
+
+    /// <summary>The definitions that this node knows.</summary>
+    public SagaRegistry Registry => _service.Registry;
+
+    /// <inheritdoc/>
+    public Task<Answer> StartAsync(string id, string definition, string input, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.StartAsync(id, definition, input, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> StartWithAsync(
+        string id, string definition, string input, SagaStartOptions options, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.StartWithAsync(id, definition, input, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> StartAsync(
+        string id, ReadOnlyMemory<byte> definitionJson, string input, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.StartAsync(id, definitionJson, input, cancellationToken));
+
+    /// <inheritdoc cref="SagaService.ExecuteAsync"/>
+    public Task<Answer> ExecuteAsync(IReadOnlyList<Operation> operations, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync("command", _service.ExecuteAsync(operations, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.RetryAsync(id, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.MarkUndoneAsync(id, step, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> SkipAsync(string id, string step, string output = "", CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.SkipAsync(id, step, output, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.CancelAsync(id, reason, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.SignalAsync(id, name, data, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.MendAsync(id, mend, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.DeleteAsync(id, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>
+        _refusals.WatchAsync(id, _service.StartLikeAsync(id, earlier, input, cancellationToken));
+
+    /// <inheritdoc/>
+    public Task<SagaState?> FindAsync(string id, ReadDemand level, CancellationToken cancellationToken = default) =>
+        _service.FindAsync(id, level, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<SagaState>> ListAsync(
+        SagaStatus? status, int limit, ReadDemand level, CancellationToken cancellationToken = default) =>
+        _service.ListAsync(status, limit, level, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<SagaState>> SearchAsync(
+        SagasQuery query, ReadDemand level, CancellationToken cancellationToken = default) =>
+        _service.SearchAsync(query, level, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<SagaState?> WhenEndedAsync(string id, CancellationToken cancellationToken = default) =>
+        _service.WhenEndedAsync(id, cancellationToken);
+}
