@@ -5,7 +5,7 @@ namespace ActorCluster.Client;
 /// <summary>
 /// A cluster, for programs that run no node. One object serves all threads of a program; make it once.
 /// </summary>
-public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
+public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDisposable
 {
     private readonly ClusterCalls _calls;
 
@@ -21,9 +21,14 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
     /// <summary>Connects with the first call, with TLS or as a user.</summary>
     /// <exception cref="FormatException">An endpoint is no address, a PEM file is wrong, or a user has no password.</exception>
     public ActorClusterClient(ActorClusterClientOptions options)
+        : this(options.ToCalls())
     {
-        var retryFor = options.RetryFor == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : options.RetryFor ?? TimeSpan.FromSeconds(10);
-        _calls = new ClusterCalls(Endpoints.Parse(options.Endpoints), retryFor, options.ToCredentials());
+    }
+
+    /// <summary>A client over any transport. It disposes of the calls.</summary>
+    internal ActorClusterClient(ClusterCalls calls)
+    {
+        _calls = calls;
         Keys = new KeysClient(_calls);
         Leases = new LeasesClient(_calls);
         Locks = new LocksClient(_calls);
@@ -34,35 +39,47 @@ public sealed class ActorClusterClient : IAsyncDisposable, IDisposable
         Shared = new SharedClient(_calls);
     }
 
-    /// <summary>Keys and values.</summary>
+    /// <inheritdoc cref="IActorCluster.Keys" />
     public KeysClient Keys { get; }
 
-    /// <summary>Keys that disappear when their owner does.</summary>
+    /// <inheritdoc cref="IActorCluster.Leases" />
     public LeasesClient Leases { get; }
 
-    /// <summary>Locks across processes.</summary>
+    /// <inheritdoc cref="IActorCluster.Locks" />
     public LocksClient Locks { get; }
 
-    /// <summary>Events and consumer groups.</summary>
+    /// <inheritdoc cref="IActorCluster.Topics" />
     public TopicsClient Topics { get; }
 
-    /// <summary>Sagas.</summary>
+    /// <inheritdoc cref="IActorCluster.Sagas" />
     public SagasClient Sagas { get; }
 
-    /// <summary>Single keys without a leader.</summary>
+    /// <inheritdoc cref="IActorCluster.Registers" />
     public RegistersClient Registers { get; }
 
-    /// <summary>Counters, flags, sets and maps that a node reads and writes also if it is cut off from the others.</summary>
+    /// <inheritdoc cref="IActorCluster.Shared" />
     public SharedClient Shared { get; }
 
-    /// <summary>Queries with parameters, and the control of read models.</summary>
+    /// <inheritdoc cref="IActorCluster.ReadModels" />
     public ReadModelsClient ReadModels { get; }
 
-    /// <summary>Queries the read models, which are SQL tables of events.</summary>
-    /// <param name="sql">One SELECT.</param>
-    /// <param name="level">How fresh the answer must be; null: linearizable.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ActorClusterException">The query is wrong, or no node can answer it.</exception>
+    IKeysClient IActorCluster.Keys => Keys;
+
+    ILeasesClient IActorCluster.Leases => Leases;
+
+    ILocksClient IActorCluster.Locks => Locks;
+
+    ITopicsClient IActorCluster.Topics => Topics;
+
+    ISagasClient IActorCluster.Sagas => Sagas;
+
+    IRegistersClient IActorCluster.Registers => Registers;
+
+    ISharedClient IActorCluster.Shared => Shared;
+
+    IReadModelsClient IActorCluster.ReadModels => ReadModels;
+
+    /// <inheritdoc />
     public Task<QueryTable> QueryAsync(string sql, ReadLevel? level = null, CancellationToken cancellationToken = default) =>
         ReadModels.QueryAsync(sql, level: level, cancellationToken: cancellationToken);
 

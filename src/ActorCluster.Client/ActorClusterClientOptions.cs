@@ -30,5 +30,11 @@ public sealed class ActorClusterClientOptions
     /// <summary>The user's password. It travels with every request, so use TLS.</summary>
     public string? Password { get; init; }
 
+    internal ClusterCalls ToCalls()
+    {
+        var retryFor = RetryFor == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : RetryFor ?? ClusterCalls.DefaultRetryFor;
+        return new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials());
+    }
+
     internal Credentials ToCredentials() => new(Credentials.TlsOf(new PemFiles(CertFile, KeyFile, CaFile)), User, Password);
 }

@@ -1,7 +1,7 @@
 namespace ActorCluster.Client;
 
-/// <summary>A lock that this process has taken. Dispose it to release it.</summary>
-public sealed class HeldLock : IAsyncDisposable
+/// <inheritdoc cref="IHeldLock" />
+public sealed class HeldLock : IHeldLock
 {
     private readonly KeysClient _keys;
     private readonly KeyLease _lease;
@@ -13,21 +13,16 @@ public sealed class HeldLock : IAsyncDisposable
         _watching = WatchKeyAsync();
     }
 
-    /// <summary>The key that exists while the lock is held.</summary>
+    /// <inheritdoc />
     public Bytes Key { get; }
 
-    /// <summary>
-    /// The fencing token: the create revision of <see cref="Key"/>. Each later holder has a greater one, so another system can refuse
-    /// a holder that was paused and has lost the lock.
-    /// </summary>
+    /// <inheritdoc />
     public long Token { get; }
 
-    /// <summary>Canceled when the lock may have gone to another process. Hand it to the work that needs the lock.</summary>
+    /// <inheritdoc />
     public CancellationToken Lost => _lease.Lost;
 
-    /// <summary>Writes a key only if the lock is still held at that moment.</summary>
-    /// <returns>Whether it was written.</returns>
-    /// <inheritdoc cref="KeysClient.PutAsync" />
+    /// <inheritdoc />
     public Task<bool> PutIfHeldAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
         _keys.PutIfHeldAsync(this, key, value, cancellationToken);
 

@@ -4,8 +4,8 @@ using ActorCluster.Client.Wire.Keys;
 
 namespace ActorCluster.Client;
 
-/// <summary>A lease. Its keys are deleted when it is disposed, or when it was not renewed for its time to live.</summary>
-public sealed class KeyLease : IAsyncDisposable
+/// <inheritdoc cref="IKeyLease" />
+public sealed class KeyLease : IKeyLease
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
@@ -22,7 +22,7 @@ public sealed class KeyLease : IAsyncDisposable
 
     /// <summary>The time counts from the request, not from the answer: the lease is lost here before it ends in the cluster.</summary>
     private long _askedAt;
-    private volatile bool _isObserved;
+    private volatile int _observed;
     private bool _hasEnded;
     private Task? _callbacks;
 
@@ -32,20 +32,18 @@ public sealed class KeyLease : IAsyncDisposable
         _keeping = keepAlive ? KeepAsync() : Task.CompletedTask;
     }
 
-    /// <summary>Its ID. Command lines show it in hexadecimal.</summary>
+    /// <inheritdoc />
     public long Id { get; }
 
-    /// <summary>How long it lasts without a renewal.</summary>
+    /// <inheritdoc />
     public TimeSpan TimeToLive { get; }
 
-    /// <summary>
-    /// Canceled when the lease may have ended: no renewal was confirmed in time, a renewal has found it revoked, or it was disposed.
-    /// </summary>
+    /// <inheritdoc />
     public CancellationToken Lost
     {
         get
         {
-            if (!Interlocked.Exchange(ref _isObserved, true))
+            if (Interlocked.Exchange(ref _observed, 1) == 0)
             {
                 WatchTime();
             }
@@ -61,13 +59,11 @@ public sealed class KeyLease : IAsyncDisposable
 
     internal TimeSpan Left => TimeToLive - Stopwatch.GetElapsedTime(Volatile.Read(ref _askedAt));
 
-    /// <summary>Writes a key that is deleted when this lease ends.</summary>
-    /// <inheritdoc cref="KeysClient.PutAsync" />
+    /// <inheritdoc />
     public Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
         new KeysClient(_calls).PutLeasedAsync(key, value, Id, cancellationToken);
 
-    /// <summary>Ends the lease now and deletes its keys. A lease that has ended already is no error.</summary>
-    /// <exception cref="ActorClusterException">No node can answer. The lease runs out by itself.</exception>
+    /// <inheritdoc />
     public async Task RevokeAsync(CancellationToken cancellationToken = default)
     {
         End();
@@ -132,7 +128,7 @@ public sealed class KeyLease : IAsyncDisposable
         // The thread pool may be starved. A callback's exception stays with the task, as no caller is there to take it.
         try
         {
-            _ = _isObserved
+            _ = _observed == 1
                 ? Task.Factory.StartNew(_lost.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 : _lost.CancelAsync();
         }

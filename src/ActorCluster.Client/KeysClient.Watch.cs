@@ -7,14 +7,7 @@ namespace ActorCluster.Client;
 /// <content>Watches.</content>
 public sealed partial class KeysClient
 {
-    /// <summary>The changes of a key or a prefix, each once and in order. If its node is lost, the watch goes on at another one.</summary>
-    /// <param name="key">The key, or how the keys begin.</param>
-    /// <param name="options">Null: this one key, from now on.</param>
-    /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="ActorClusterException">
-    /// The next revision is compacted or the cluster was restored from a backup (<see cref="ErrorCodes.Compacted"/>), or no node could be
-    /// reached for a while.
-    /// </exception>
+    /// <inheritdoc />
     public async IAsyncEnumerable<KeyChange> WatchAsync(
         Bytes key, WatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -61,8 +54,13 @@ public sealed partial class KeysClient
         if (now.Kvs is [var found] && found.CreateRevision == createRevision)
         {
             var watch = new WatchCreation { Key = found.Key, StartRevision = now.Header.Revision + 1 };
-            var changes = FollowAsync(watch, now.Header.ClusterId, cancellationToken);
-            await changes.FirstAsync(change => change.IsDeletion, cancellationToken).ConfigureAwait(false);
+            await foreach (var change in FollowAsync(watch, now.Header.ClusterId, cancellationToken).ConfigureAwait(false))
+            {
+                if (change.IsDeletion)
+                {
+                    return;
+                }
+            }
         }
     }
 

@@ -5,8 +5,8 @@ using Google.Protobuf;
 
 namespace ActorCluster.Client;
 
-/// <summary>Keys and values: texts or bytes.</summary>
-public sealed partial class KeysClient
+/// <inheritdoc cref="IKeysClient" />
+public sealed partial class KeysClient : IKeysClient
 {
     private const int PageSize = 200;
 
@@ -14,71 +14,37 @@ public sealed partial class KeysClient
 
     internal KeysClient(ClusterCalls calls) => _calls = calls;
 
-    /// <summary>Reads a key; null: it does not exist.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="level">How fresh the answer must be; null: linearizable.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    /// <inheritdoc />
     public async Task<KeyValue?> GetAsync(Bytes key, ReadLevel? level = null, CancellationToken cancellationToken = default)
     {
         var answer = await RangeAsync(new RangeRequest { Key = Wire(key) }, level, cancellationToken).ConfigureAwait(false);
         return answer.Kvs.Select(Found).FirstOrDefault();
     }
 
-    /// <summary>
-    /// Reads all keys that begin with <paramref name="prefix"/>, in order, page by page. All pages show the keys as they were when the
-    /// first one was read.
-    /// </summary>
-    /// <param name="prefix">How the keys begin; empty: all keys.</param>
-    /// <param name="level">How fresh the first page must be; null: linearizable.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ActorClusterException">No node can answer, or a compaction has passed the first page's revision.</exception>
+    /// <inheritdoc />
     public IAsyncEnumerable<KeyValue> ListAsync(Bytes prefix, ReadLevel? level = null, CancellationToken cancellationToken = default) =>
         ListAsync(PagesOf(prefix), level, cancellationToken);
 
-    /// <summary>Writes a key.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="value">Its new value.</param>
-    /// <param name="cancellationToken">Gives up. The write may be done nevertheless.</param>
-    /// <returns>The store's revision, for <see cref="ReadLevel.Since"/>.</returns>
-    /// <exception cref="OutcomeUnknownException">It may or may not be written.</exception>
-    /// <exception cref="ActorClusterException">It was not written.</exception>
+    /// <inheritdoc />
     public Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
         PutLeasedAsync(key, value, lease: 0, cancellationToken);
 
-    /// <summary>Writes a key only if it has a certain version.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="value">Its new value.</param>
-    /// <param name="version">The version that it must have; 0: it must not exist.</param>
-    /// <param name="cancellationToken">Gives up. The write may be done nevertheless.</param>
-    /// <exception cref="OutcomeUnknownException">It may or may not be written.</exception>
-    /// <exception cref="ActorClusterException">It was not written.</exception>
+    /// <inheritdoc />
     public Task<ConditionalWrite> PutIfVersionAsync(Bytes key, Bytes value, long version, CancellationToken cancellationToken = default) =>
         WriteIfAsync(key, version, new Operation { Put = new PutRequest { Key = Wire(key), Value = Wire(value) } }, cancellationToken);
 
-    /// <summary>Writes a key only if it does not exist.</summary>
-    /// <inheritdoc cref="PutIfVersionAsync" />
+    /// <inheritdoc />
     public Task<ConditionalWrite> PutIfNewAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
         PutIfVersionAsync(key, value, version: 0, cancellationToken);
 
-    /// <summary>Deletes a key.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="cancellationToken">Gives up. The key may be deleted nevertheless.</param>
-    /// <returns>Whether it was there.</returns>
-    /// <exception cref="OutcomeUnknownException">It may or may not be deleted.</exception>
-    /// <exception cref="ActorClusterException">It was not deleted.</exception>
+    /// <inheritdoc />
     public async Task<bool> DeleteAsync(Bytes key, CancellationToken cancellationToken = default)
     {
         var request = new DeleteRequest { Key = Wire(key) };
         return (await WriteAsync("DeleteRange", request, DeleteResponse.Parser, cancellationToken).ConfigureAwait(false)).Deleted > 0;
     }
 
-    /// <summary>Deletes a key only if it has a certain version.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="version">The version that it must have.</param>
-    /// <param name="cancellationToken">Gives up. The key may be deleted nevertheless.</param>
-    /// <exception cref="OutcomeUnknownException">It may or may not be deleted.</exception>
-    /// <exception cref="ActorClusterException">It was not deleted.</exception>
+    /// <inheritdoc />
     public Task<ConditionalWrite> DeleteIfVersionAsync(Bytes key, long version, CancellationToken cancellationToken = default) =>
         WriteIfAsync(key, version, new Operation { Delete = new DeleteRequest { Key = Wire(key) } }, cancellationToken);
 

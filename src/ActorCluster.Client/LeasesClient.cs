@@ -5,18 +5,14 @@ using Google.Protobuf;
 
 namespace ActorCluster.Client;
 
-/// <summary>Leases: keys that disappear when their owner does, or after a time.</summary>
-public sealed class LeasesClient
+/// <inheritdoc cref="ILeasesClient" />
+public sealed class LeasesClient : ILeasesClient
 {
     private readonly ClusterCalls _calls;
 
     internal LeasesClient(ClusterCalls calls) => _calls = calls;
 
-    /// <summary>Creates a lease.</summary>
-    /// <param name="timeToLive">How long it lasts without a renewal. Rounded up to whole seconds, and to at least two.</param>
-    /// <param name="keepAlive">Whether it is renewed in the background until it is disposed.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    /// <inheritdoc cref="ILeasesClient.GrantAsync" />
     public Task<KeyLease> GrantAsync(TimeSpan timeToLive, bool keepAlive = true, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
@@ -26,12 +22,15 @@ public sealed class LeasesClient
         return BeginAsync("LeaseGrant", request, keepAlive, cancellationToken);
     }
 
-    /// <summary>Renews a lease that exists, now and in the background until it is disposed.</summary>
-    /// <param name="id">The lease's <see cref="KeyLease.Id"/>.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ActorClusterException">The lease has ended (<see cref="ErrorCodes.NotFound"/>), or no node can answer.</exception>
+    /// <inheritdoc cref="ILeasesClient.KeepAliveAsync" />
     public Task<KeyLease> KeepAliveAsync(long id, CancellationToken cancellationToken = default) =>
         BeginAsync("LeaseKeepAlive", new LeaseRequest { Id = id }, keepAlive: true, cancellationToken);
+
+    async Task<IKeyLease> ILeasesClient.GrantAsync(TimeSpan timeToLive, bool keepAlive, CancellationToken cancellationToken) =>
+        await GrantAsync(timeToLive, keepAlive, cancellationToken).ConfigureAwait(false);
+
+    async Task<IKeyLease> ILeasesClient.KeepAliveAsync(long id, CancellationToken cancellationToken) =>
+        await KeepAliveAsync(id, cancellationToken).ConfigureAwait(false);
 
     private async Task<KeyLease> BeginAsync(string method, IMessage request, bool keepAlive, CancellationToken cancellation)
     {

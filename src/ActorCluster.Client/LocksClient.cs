@@ -3,8 +3,8 @@ using ActorCluster.Client.Wire.Keys;
 
 namespace ActorCluster.Client;
 
-/// <summary>Locks across processes, granted in the order of asking. They exclude etcd's locks and elections of the same name.</summary>
-public sealed class LocksClient
+/// <inheritdoc cref="ILocksClient" />
+public sealed class LocksClient : ILocksClient
 {
     private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
@@ -14,12 +14,7 @@ public sealed class LocksClient
 
     internal LocksClient(ClusterCalls calls) => _calls = calls;
 
-    /// <summary>Waits until the lock is free and takes it. A lock is not reentrant.</summary>
-    /// <param name="name">The lock. It uses the keys that begin with this name and a slash.</param>
-    /// <param name="timeToLive">How long the lock outlasts this process; null: 10 seconds.</param>
-    /// <param name="value">What observers of the election of this name see of the holder.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <exception cref="ActorClusterException">No node could answer for the time to live.</exception>
+    /// <inheritdoc cref="ILocksClient.AcquireAsync" />
     public async Task<HeldLock> AcquireAsync(
         Bytes name, TimeSpan? timeToLive = null, Bytes value = default, CancellationToken cancellationToken = default)
     {
@@ -42,6 +37,9 @@ public sealed class LocksClient
                 : new ActorClusterException(ErrorCodes.Unavailable, $"the lease was lost while waiting for the lock '{name}'");
         }
     }
+
+    async Task<IHeldLock> ILocksClient.AcquireAsync(Bytes name, TimeSpan? timeToLive, Bytes value, CancellationToken cancellationToken) =>
+        await AcquireAsync(name, timeToLive, value, cancellationToken).ConfigureAwait(false);
 
     /// <summary>The same lease keeps its place in the queue at the next node. The loss of the lease ends the attempts.</summary>
     private async Task<LeaderKey> WaitAsync(CampaignRequest request, CancellationToken cancellation)

@@ -3,11 +3,8 @@ using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
-/// <summary>
-/// Counters, flags, sets and maps that every node reads and writes at once, also if it is cut off from all others. The copies of the nodes
-/// converge as soon as they hear each other. A name has 1 to 200 letters, digits and <c>. - _ :</c>.
-/// </summary>
-public sealed class SharedClient
+/// <inheritdoc cref="ISharedClient" />
+public sealed class SharedClient : ISharedClient
 {
     private const string Route = "/v1/shared";
 
@@ -15,21 +12,19 @@ public sealed class SharedClient
 
     internal SharedClient(ClusterCalls calls) => _calls = calls;
 
-    /// <summary>The counter with this name; it is 0 until it is changed.</summary>
+    /// <inheritdoc cref="ISharedClient.Counter" />
     public SharedCounter Counter(string name) => new(this, PathOf(SharedKind.Counter, name));
 
-    /// <summary>The flag with this name.</summary>
+    /// <inheritdoc cref="ISharedClient.Flag" />
     public SharedFlag Flag(string name) => new(this, PathOf(SharedKind.Flag, name));
 
-    /// <summary>The set with this name; it is empty until something is added.</summary>
+    /// <inheritdoc cref="ISharedClient.Set" />
     public SharedSet Set(string name) => new(this, PathOf(SharedKind.Set, name));
 
-    /// <summary>The map with this name; it is empty until something is set.</summary>
+    /// <inheritdoc cref="ISharedClient.Map" />
     public SharedMap Map(string name) => new(this, PathOf(SharedKind.Map, name));
 
-    /// <summary>Everything that the node knows of, by kind and name.</summary>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    /// <inheritdoc />
     public async Task<IReadOnlyList<SharedName>> NamesAsync(CancellationToken cancellationToken = default)
     {
         var request = new ApiRequest(HttpMethod.Get, Route);
@@ -37,6 +32,14 @@ public sealed class SharedClient
         return [.. answer.GetProperty("names").EnumerateArray().Select(each => new SharedName(
             Enum.Parse<SharedKind>(each.GetProperty("kind").GetString()!, ignoreCase: true), each.GetProperty("name").GetString()!))];
     }
+
+    ISharedCounter ISharedClient.Counter(string name) => Counter(name);
+
+    ISharedFlag ISharedClient.Flag(string name) => Flag(name);
+
+    ISharedSet ISharedClient.Set(string name) => Set(name);
+
+    ISharedMap ISharedClient.Map(string name) => Map(name);
 
     internal async Task<SharedAnswer<T>> ReadAsync<T>(
         string path, SharedDemand demand, Func<JsonElement, T> valueOf, CancellationToken cancellationToken)

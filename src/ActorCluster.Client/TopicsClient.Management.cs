@@ -12,8 +12,7 @@ public sealed partial class TopicsClient
     internal static JsonSerializerOptions BodyOptions { get; } =
         new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
-    /// <summary>Publishes to one topic or several: all events, or none.</summary>
-    /// <returns>One result for each batch.</returns>
+    /// <inheritdoc />
     public async Task<IReadOnlyList<PublishedBatch>> PublishAllAsync(
         IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
     {
@@ -27,8 +26,7 @@ public sealed partial class TopicsClient
         return answer.GetProperty("batches").Deserialize<PublishedBatch[]>(BodyOptions)!;
     }
 
-    /// <summary>Writes a key and publishes, both only if the key has a version (0: it must not exist).</summary>
-    /// <returns>False if the key has another version; then nothing has changed.</returns>
+    /// <inheritdoc />
     public async Task<bool> PutAndPublishAsync(
         Bytes key, Bytes value, long version, IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
     {
@@ -38,7 +36,7 @@ public sealed partial class TopicsClient
         return PublishBodies.HasSucceeded(answer);
     }
 
-    /// <summary>As <see cref="SubscribeAsync"/>, from any start. The start is fixed when the enumeration begins.</summary>
+    /// <inheritdoc />
     public async IAsyncEnumerable<Event> SubscribeFromAsync(
         string topic, TopicStart from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -51,22 +49,12 @@ public sealed partial class TopicsClient
         }
     }
 
-    /// <summary>
-    /// Joins a consumer group, and gives the events of this member's keys until cancelled. Members work at the same time, and each event is
-    /// settled on its own. A key's next event comes once the one before it is acknowledged.
-    /// </summary>
-    /// <param name="topic">The topic; it need not exist yet.</param>
-    /// <param name="group">The group; a new one begins at the first event.</param>
-    /// <param name="member">A name that no other running member has; null: a random one. A restart under it keeps the keys.</param>
-    /// <param name="cancellationToken">Leaves the group.</param>
+    /// <inheritdoc />
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
         ReceiveAsync(topic, group, BatchRules.DefaultMaxEvents, member, cancellationToken);
 
-    /// <summary>
-    /// Joins a consumer group as a member that holds at most <paramref name="maxEvents"/> events, not 100. Give 1 for long jobs: then no
-    /// event without a key waits at a busy member while another one is idle.
-    /// </summary>
+    /// <inheritdoc />
     [OverloadResolutionPriority(-1)]
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
@@ -74,33 +62,32 @@ public sealed partial class TopicsClient
             new GroupReceiver(_calls, PathOf(topic, group), member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}", maxEvents)
                 .ReceiveAsync(cancellationToken));
 
-    /// <summary>Creates a topic, or replaces its settings. What they do not keep is removed at once.</summary>
+    /// <inheritdoc />
     public Task ConfigureAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Put, PathOf(topic), settings, Repetition.Idempotent, cancellationToken);
 
-    /// <summary>All topics, ordered by name.</summary>
+    /// <inheritdoc />
     public Task<IReadOnlyList<TopicSummary>> ListAsync(CancellationToken cancellationToken = default) =>
         ReadAsync<IReadOnlyList<TopicSummary>>("/v1/topics", "topics", cancellationToken);
 
-    /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
+    /// <inheritdoc />
     public Task DeleteAsync(string topic, CancellationToken cancellationToken = default) =>
         _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic)), Repetition.OnlyIfNotDone, cancellationToken);
 
-    /// <summary>Creates a group at <paramref name="from"/>, or replaces its settings and leaves it where it is.</summary>
+    /// <inheritdoc />
     public Task ConfigureGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from}", settings, Repetition.Idempotent, cancellationToken);
 
-    /// <summary>The groups of a topic with their lag and members, ordered by name.</summary>
+    /// <inheritdoc />
     public Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>
         ReadAsync<IReadOnlyList<GroupSummary>>($"{PathOf(topic)}/groups", "groups", cancellationToken);
 
-    /// <summary>Moves a group, forwards or back. Its members cannot settle what they hold any more.</summary>
+    /// <inheritdoc />
     public Task SeekAsync(string topic, string group, TopicStart to, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, $"{PathOf(topic, group)}/seek", new { to = to.ToString() }, Repetition.OnlyIfNotDone, cancellationToken);
 
-    /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
-    /// <returns>How many. A dead letter whose event and copy are both removed is forgotten, and not counted.</returns>
+    /// <inheritdoc />
     public async Task<int> RedriveAsync(
         string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
         CancellationToken cancellationToken = default)
@@ -111,7 +98,7 @@ public sealed partial class TopicsClient
         return answer.GetProperty("count").GetInt32();
     }
 
-    /// <summary>Deletes a group. Its dead-letter topic stays.</summary>
+    /// <inheritdoc />
     public Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic, group)), Repetition.OnlyIfNotDone, cancellationToken);
 

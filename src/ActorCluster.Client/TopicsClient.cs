@@ -4,31 +4,19 @@ using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
-/// <summary>Topics, which are lists of events, and the groups that consume them.</summary>
-public sealed partial class TopicsClient
+/// <inheritdoc cref="ITopicsClient" />
+public sealed partial class TopicsClient : ITopicsClient
 {
     private readonly ClusterCalls _calls;
     private readonly PublishBatcher _batcher;
 
     internal TopicsClient(ClusterCalls calls) => (_calls, _batcher) = (calls, new PublishBatcher(SendBatchAsync));
 
-    /// <summary>Publishes an event. Calls for one topic that are made at the same time share a request.</summary>
-    /// <param name="topic">The topic, which begins with its first event.</param>
-    /// <param name="event">The event.</param>
-    /// <param name="cancellationToken">Gives up. The event may be published nevertheless.</param>
-    /// <returns>The event's offset.</returns>
-    /// <exception cref="OutcomeUnknownException">It may or may not be published.</exception>
-    /// <exception cref="ActorClusterException">It was not published.</exception>
+    /// <inheritdoc />
     public Task<long> PublishAsync(string topic, NewEvent @event, CancellationToken cancellationToken = default) =>
         PublishAsync(topic, [@event], cancellationToken);
 
-    /// <summary>Publishes several events together: all of them, or none.</summary>
-    /// <param name="topic">The topic, which begins with its first event.</param>
-    /// <param name="events">The events, at least one.</param>
-    /// <param name="cancellationToken">Gives up. The events may be published nevertheless.</param>
-    /// <returns>The last event's offset.</returns>
-    /// <exception cref="OutcomeUnknownException">They may or may not be published.</exception>
-    /// <exception cref="ActorClusterException">They were not published.</exception>
+    /// <inheritdoc />
     public async Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default)
     {
         // A collection that changes between two looks would move the offsets of other callers.
@@ -41,16 +29,7 @@ public sealed partial class TopicsClient
             : await _batcher.PublishAsync(topic, events, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// The events of a topic, first those that are there, then each one as it is published, until cancelled. If the node is lost, the
-    /// stream goes on at the next one, without a gap and without a duplicate.
-    /// </summary>
-    /// <param name="topic">The topic; it need not exist yet.</param>
-    /// <param name="from">The first offset. To go on later, give the offset after the last one that was done.</param>
-    /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="ActorClusterException">
-    /// The topic is no name, the next event was removed, the cluster was restored from a backup, or no node can be reached.
-    /// </exception>
+    /// <inheritdoc />
     public async IAsyncEnumerable<Event> SubscribeAsync(
         string topic, long from = 1, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -87,19 +66,11 @@ public sealed partial class TopicsClient
         }
     }
 
-    /// <inheritdoc cref="ConsumeAsync(string, string, ConsumerOptions, CancellationToken)" />
+    /// <inheritdoc />
     public IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         ConsumeAsync(topic, group, new ConsumerOptions(), cancellationToken);
 
-    /// <summary>
-    /// The next events of a consumer group, until cancelled. Acknowledge each one when it is done. An event that was not acknowledged is
-    /// handed out again, here or to another member: each event comes at least once.
-    /// </summary>
-    /// <param name="topic">The topic; it need not exist yet.</param>
-    /// <param name="group">The group, which begins at the first event.</param>
-    /// <param name="options">How this program takes part.</param>
-    /// <param name="cancellationToken">Ends it, with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="ActorClusterException">A name is wrong, or no node could be reached for a while.</exception>
+    /// <inheritdoc />
     public async IAsyncEnumerable<ConsumedEvent> ConsumeAsync(
         string topic, string group, ConsumerOptions options, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

@@ -7,8 +7,10 @@ namespace ActorCluster.Client.Wire;
 /// <summary>Calls to a cluster: they go to one endpoint as long as it answers, then to the next.</summary>
 internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
 {
+    public static readonly TimeSpan DefaultRetryFor = TimeSpan.FromSeconds(10);
+
     private readonly HttpMessageInvoker _http;
-    private readonly OpenConnections _connections;
+    private readonly OpenConnections? _connections;
     private readonly NodeCalls[] _nodes;
     private int _turn;
 
@@ -21,6 +23,14 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
         _http = new HttpMessageInvoker(credentials.Apply(handler));
         SilentEndpoints.Watch(handler);
         _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http, limit))];
+        RetryFor = retryFor;
+    }
+
+    /// <summary>Calls to a node in this process, which <paramref name="transport"/> delivers without a connection.</summary>
+    public ClusterCalls(HttpMessageHandler transport, TimeSpan retryFor)
+    {
+        _http = new HttpMessageInvoker(transport);
+        _nodes = [new NodeCalls("http://in-process", _http, answersWithin: null)];
         RetryFor = retryFor;
     }
 
@@ -59,6 +69,6 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
     public void Dispose()
     {
         _http.Dispose();
-        _connections.Dispose();
+        _connections?.Dispose();
     }
 }

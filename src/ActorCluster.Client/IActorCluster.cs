@@ -1,0 +1,43 @@
+namespace ActorCluster.Client;
+
+/// <summary>
+/// The API of a cluster. <c>AddActorCluster()</c> provides it from a node in this process, and <c>AddActorClusterClient()</c> over the
+/// network. One instance serves all threads.
+/// </summary>
+/// <remarks>
+/// A failed call throws <see cref="ActorClusterException"/>. Its subclass <see cref="OutcomeUnknownException"/> means that a write may
+/// have been applied; any other means that it was not. A canceled write may have been applied too.
+/// </remarks>
+public interface IActorCluster
+{
+    /// <summary>Keys and values.</summary>
+    IKeysClient Keys { get; }
+
+    /// <summary>Keys that disappear when their owner does.</summary>
+    ILeasesClient Leases { get; }
+
+    /// <summary>Locks across processes.</summary>
+    ILocksClient Locks { get; }
+
+    /// <summary>Events and consumer groups.</summary>
+    ITopicsClient Topics { get; }
+
+    /// <summary>Sagas.</summary>
+    ISagasClient Sagas { get; }
+
+    /// <summary>Single keys without a leader.</summary>
+    IRegistersClient Registers { get; }
+
+    /// <summary>Counters, flags, sets and maps that a node reads and writes also if it is cut off from the others.</summary>
+    ISharedClient Shared { get; }
+
+    /// <summary>Queries with parameters, and the control of read models.</summary>
+    IReadModelsClient ReadModels { get; }
+
+    /// <summary>Queries the read models, which are SQL tables of events.</summary>
+    /// <param name="sql">One SELECT.</param>
+    /// <param name="level">How fresh the answer must be; null: linearizable.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="ActorClusterException">The query is wrong, or no node can answer it.</exception>
+    Task<QueryTable> QueryAsync(string sql, ReadLevel? level = null, CancellationToken cancellationToken = default);
+}

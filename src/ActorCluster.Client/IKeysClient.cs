@@ -1,0 +1,70 @@
+namespace ActorCluster.Client;
+
+/// <summary>Keys and values: texts or bytes.</summary>
+public interface IKeysClient
+{
+    /// <summary>Reads a key; null: it does not exist.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="level">How fresh the answer must be; null: linearizable.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    Task<KeyValue?> GetAsync(Bytes key, ReadLevel? level = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Reads all keys that begin with <paramref name="prefix"/>, in order, page by page. All pages show the keys as they were when the
+    /// first one was read.
+    /// </summary>
+    /// <param name="prefix">How the keys begin; empty: all keys.</param>
+    /// <param name="level">How fresh the first page must be; null: linearizable.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="ActorClusterException">No node can answer, or a compaction has passed the first page's revision.</exception>
+    IAsyncEnumerable<KeyValue> ListAsync(Bytes prefix, ReadLevel? level = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Writes a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">Its new value.</param>
+    /// <param name="cancellationToken">Gives up. The write may be done nevertheless.</param>
+    /// <returns>The store's revision, for <see cref="ReadLevel.Since"/>.</returns>
+    /// <exception cref="OutcomeUnknownException">It may or may not be written.</exception>
+    /// <exception cref="ActorClusterException">It was not written.</exception>
+    Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default);
+
+    /// <summary>Writes a key only if it has a certain version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">Its new value.</param>
+    /// <param name="version">The version that it must have; 0: it must not exist.</param>
+    /// <param name="cancellationToken">Gives up. The write may be done nevertheless.</param>
+    /// <exception cref="OutcomeUnknownException">It may or may not be written.</exception>
+    /// <exception cref="ActorClusterException">It was not written.</exception>
+    Task<ConditionalWrite> PutIfVersionAsync(Bytes key, Bytes value, long version, CancellationToken cancellationToken = default);
+
+    /// <summary>Writes a key only if it does not exist.</summary>
+    /// <inheritdoc cref="PutIfVersionAsync" />
+    Task<ConditionalWrite> PutIfNewAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">Gives up. The key may be deleted nevertheless.</param>
+    /// <returns>Whether it was there.</returns>
+    /// <exception cref="OutcomeUnknownException">It may or may not be deleted.</exception>
+    /// <exception cref="ActorClusterException">It was not deleted.</exception>
+    Task<bool> DeleteAsync(Bytes key, CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes a key only if it has a certain version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="version">The version that it must have.</param>
+    /// <param name="cancellationToken">Gives up. The key may be deleted nevertheless.</param>
+    /// <exception cref="OutcomeUnknownException">It may or may not be deleted.</exception>
+    /// <exception cref="ActorClusterException">It was not deleted.</exception>
+    Task<ConditionalWrite> DeleteIfVersionAsync(Bytes key, long version, CancellationToken cancellationToken = default);
+
+    /// <summary>The changes of a key or a prefix, each once and in order. If its node is lost, the watch goes on at another one.</summary>
+    /// <param name="key">The key, or how the keys begin.</param>
+    /// <param name="options">Null: this one key, from now on.</param>
+    /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ActorClusterException">
+    /// The next revision is compacted or the cluster was restored from a backup (<see cref="ErrorCodes.Compacted"/>), or no node could be
+    /// reached for a while.
+    /// </exception>
+    IAsyncEnumerable<KeyChange> WatchAsync(Bytes key, WatchOptions? options = null, CancellationToken cancellationToken = default);
+}

@@ -1,0 +1,111 @@
+using System.Runtime.CompilerServices;
+
+namespace ActorCluster.Client;
+
+/// <summary>Topics, which are lists of events, and the groups that consume them.</summary>
+public interface ITopicsClient
+{
+    /// <summary>Publishes an event. Calls for one topic that are made at the same time share a request.</summary>
+    /// <param name="topic">The topic, which begins with its first event.</param>
+    /// <param name="event">The event.</param>
+    /// <param name="cancellationToken">Gives up. The event may be published nevertheless.</param>
+    /// <returns>The event's offset.</returns>
+    /// <exception cref="OutcomeUnknownException">It may or may not be published.</exception>
+    /// <exception cref="ActorClusterException">It was not published.</exception>
+    Task<long> PublishAsync(string topic, NewEvent @event, CancellationToken cancellationToken = default);
+
+    /// <summary>Publishes several events together: all of them, or none.</summary>
+    /// <param name="topic">The topic, which begins with its first event.</param>
+    /// <param name="events">The events, at least one.</param>
+    /// <param name="cancellationToken">Gives up. The events may be published nevertheless.</param>
+    /// <returns>The last event's offset.</returns>
+    /// <exception cref="OutcomeUnknownException">They may or may not be published.</exception>
+    /// <exception cref="ActorClusterException">They were not published.</exception>
+    Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// The events of a topic, first those that are there, then each one as it is published, until cancelled. If the node is lost, the
+    /// stream goes on at the next one, without a gap and without a duplicate.
+    /// </summary>
+    /// <param name="topic">The topic; it need not exist yet.</param>
+    /// <param name="from">The first offset. To go on later, give the offset after the last one that was done.</param>
+    /// <param name="cancellationToken">Ends the stream, with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ActorClusterException">
+    /// The topic name is invalid, the next event was removed, the cluster was restored from a backup, or no node can be reached.
+    /// </exception>
+    IAsyncEnumerable<Event> SubscribeAsync(string topic, long from = 1, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="ConsumeAsync(string, string, ConsumerOptions, CancellationToken)" />
+    IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// The next events of a consumer group, until cancelled. Acknowledge each one when it is done. An event that was not acknowledged is
+    /// handed out again, here or to another member: each event comes at least once.
+    /// </summary>
+    /// <param name="topic">The topic; it need not exist yet.</param>
+    /// <param name="group">The group, which begins at the first event.</param>
+    /// <param name="options">How this program takes part.</param>
+    /// <param name="cancellationToken">Ends it, with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ActorClusterException">A name is wrong, or no node could be reached for a while.</exception>
+    IAsyncEnumerable<ConsumedEvent> ConsumeAsync(
+        string topic, string group, ConsumerOptions options, CancellationToken cancellationToken = default);
+
+    /// <summary>Publishes to one topic or several: all events, or none.</summary>
+    /// <returns>One result for each batch.</returns>
+    Task<IReadOnlyList<PublishedBatch>> PublishAllAsync(IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default);
+
+    /// <summary>Writes a key and publishes, both only if the key has a version (0: it must not exist).</summary>
+    /// <returns>False if the key has another version; then nothing has changed.</returns>
+    Task<bool> PutAndPublishAsync(
+        Bytes key, Bytes value, long version, IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default);
+
+    /// <summary>As <see cref="SubscribeAsync"/>, from any start. The start is fixed when the enumeration begins.</summary>
+    IAsyncEnumerable<Event> SubscribeFromAsync(string topic, TopicStart from, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Joins a consumer group, and gives the events of this member's keys until cancelled. Members work at the same time, and each event is
+    /// settled on its own. A key's next event comes once the one before it is acknowledged.
+    /// </summary>
+    /// <param name="topic">The topic; it need not exist yet.</param>
+    /// <param name="group">The group; a new one begins at the first event.</param>
+    /// <param name="member">A name that no other running member has; null: a random one. A restart under it keeps the keys.</param>
+    /// <param name="cancellationToken">Leaves the group.</param>
+    IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        string topic, string group, string? member = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Joins a consumer group as a member that holds at most <paramref name="maxEvents"/> events, not 100. Give 1 for long jobs: then no
+    /// event without a key waits at a busy member while another one is idle.
+    /// </summary>
+    [OverloadResolutionPriority(-1)]
+    IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Creates a topic, or replaces its settings. What they do not keep is removed at once.</summary>
+    Task ConfigureAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default);
+
+    /// <summary>All topics, ordered by name.</summary>
+    Task<IReadOnlyList<TopicSummary>> ListAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
+    Task DeleteAsync(string topic, CancellationToken cancellationToken = default);
+
+    /// <summary>Creates a group at <paramref name="from"/>, or replaces its settings and leaves it where it is.</summary>
+    Task ConfigureGroupAsync(
+        string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default);
+
+    /// <summary>The groups of a topic with their lag and members, ordered by name.</summary>
+    Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default);
+
+    /// <summary>Moves a group, forwards or back. Its members cannot settle what they hold any more.</summary>
+    Task SeekAsync(string topic, string group, TopicStart to, CancellationToken cancellationToken = default);
+
+    /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
+    /// <returns>How many. A dead letter whose event and copy are both removed is forgotten, and not counted.</returns>
+    Task<int> RedriveAsync(
+        string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
+        CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes a group. Its dead-letter topic stays.</summary>
+    Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default);
+}
