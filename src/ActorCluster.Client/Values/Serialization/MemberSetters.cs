@@ -1,0 +1,167 @@
+using System.Collections;
+using System.Collections.Specialized;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorCluster.Client;
+
+/// <summary>Lets the reader fill members that have no public setter, and makes it fail for a value that it cannot put anywhere.</summary>
+internal static class MemberSetters
+{
+    public static void Complete(JsonPropertyInfo property, bool isSetByConstructor)
+    {
+        if (isSetByConstructor || property is not { Get: not null, AttributeProvider: MemberInfo member }
+            || TypeFields.IsIgnored(member) || TypeFields.IsPopulated(property))
+        {
+            return;
+        }
+
+        var storage = TypeFields.StorageOf(member);
+        var set = property.Set ?? (member is PropertyInfo { CanWrite: true } writable ? PrivateSetter(writable, storage) : null);
+        if (storage is not null && TypeFields.IsCollection(storage.FieldType) && TypeFields.IsCollection(property.PropertyType))
+        {
+            var isDirect = TypeFields.IsAutomatic(member) && !property.IsExtensionData;
+            property.Set = set is null ? CollectionSetter(property, storage)
+                : isDirect && !storage.FieldType.IsArray ? (owner, items) => set(owner, WithComparerOf(storage.GetValue(owner), items))
+                : set;
+        }
+        else if (property.Set is null && (set ?? FieldSetter(property, member, storage)) is { } added)
+        {
+            property.Set = added;
+        }
+    }
+
+    /// <summary>
+    /// A getter such as <c>Total => _cents / 100m</c> shows data that the reader cannot restore. Its value in the JSON is compared with
+    /// the finished object's. Getters that only combine other members are ignored.
+    /// </summary>
+    public static void GuardComputed(JsonTypeInfo contract)
+    {
+        var hidden = TypeFields.Hidden(contract);
+        foreach (var property in contract.Properties)
+        {
+            if (property is not { Get: not null, AttributeProvider: MemberInfo member } || TypeFields.IsRead(property)
+                || TypeFields.IsIgnored(member) || !hidden.Any(field => TypeFields.Exposes(member, field)))
+            {
+                continue;
+            }
+
+            if (contract.Type.IsValueType)
+            {
+                property.Set = (owner, value) => Require(property, owner, value);
+                continue;
+            }
+
+            ConditionalWeakTable<object, object?> expected = [];
+            property.Set = expected.AddOrUpdate;
+            contract.OnDeserialized += owner =>
+            {
+                if (expected.TryGetValue(owner, out var value) && expected.Remove(owner))
+                {
+                    Require(property, owner, value);
+                }
+            };
+        }
+    }
+
+    private static void Require(JsonPropertyInfo property, object owner, object? value)
+    {
+        var found = property.Get!(owner);
+        if (!Equals(found, value) && !JsonElement.DeepEquals(JsonOf(found, property), JsonOf(value, property)))
+        {
+            throw new NotSupportedException(
+                $"{property.DeclaringType.Name}.{TypeFields.NameOf(property)} cannot be restored: give it a setter, or [JsonIgnore].");
+        }
+    }
+
+    private static JsonElement JsonOf(object? value, JsonPropertyInfo property) =>
+        JsonSerializer.SerializeToElement(value, property.PropertyType, property.Options);
+
+    private static Action<object, object?> PrivateSetter(PropertyInfo member, FieldInfo? storage)
+    {
+        var unset = TypeFields.DefaultOf(member.PropertyType);
+        var validates = !TypeFields.IsAutomatic(member);
+        return (owner, value) =>
+        {
+            // A setter may reject the null or the zero that its member has until it is first set.
+            if (validates && storage is not null && Equals(value, unset) && Equals(storage.GetValue(owner), unset))
+            {
+                return;
+            }
+
+            try
+            {
+                member.SetValue(owner, value);
+            }
+            catch (TargetInvocationException failure) when (failure.InnerException is { } cause)
+            {
+                throw new JsonException($"{member.DeclaringType!.Name}.{member.Name} refuses its value: {cause.Message}", cause);
+            }
+        };
+    }
+
+    private static Action<object, object?>? FieldSetter(JsonPropertyInfo property, MemberInfo member, FieldInfo? storage)
+    {
+        if (storage is null || !storage.FieldType.IsAssignableFrom(property.PropertyType))
+        {
+            return null;
+        }
+
+        return TypeFields.IsAutomatic(member) ? storage.SetValue : SetAndConfirm;
+
+        // The getter may do more than return its field.
+        void SetAndConfirm(object owner, object? value)
+        {
+            storage.SetValue(owner, value);
+            Require(property, owner, value);
+        }
+    }
+
+    /// <summary>Replaces a get-only collection. Adding to it would repeat the items of its initializer at each read.</summary>
+    private static Action<object, object?> CollectionSetter(JsonPropertyInfo property, FieldInfo storage) => (owner, items) =>
+    {
+        if (items is not null && !storage.FieldType.IsInstanceOfType(items))
+        {
+            items = JsonOf(items, property).Deserialize(storage.FieldType, property.Options);
+        }
+
+        // The constructor may have subscribed to an observable collection.
+        var present = storage.GetValue(owner);
+        if (present is IList list and INotifyCollectionChanged && list is { IsReadOnly: false, Count: 0 })
+        {
+            foreach (var item in items as IEnumerable ?? Array.Empty<object>())
+            {
+                list.Add(item);
+            }
+        }
+        else
+        {
+            storage.SetValue(owner, WithComparerOf(present, items) ?? present);
+        }
+    };
+
+    /// <summary>A set or a dictionary takes the comparer of the member's initializer, unless that would merge two of its keys.</summary>
+    private static object? WithComparerOf(object? initial, object? read)
+    {
+        if (initial is null or IList || read is not IEnumerable items
+            || initial.GetType() is not { Namespace: "System.Collections.Generic" or "System.Collections.Concurrent" } type
+            || ComparerOf(initial) is not { } comparer || comparer.Equals(ComparerOf(read)))
+        {
+            return read;
+        }
+
+        try
+        {
+            var copy = (IEnumerable)Activator.CreateInstance(type, items, comparer)!;
+            return copy.Cast<object>().Count() == items.Cast<object>().Count() ? copy : read;
+        }
+        catch (TargetInvocationException duplicateKey) when (duplicateKey.InnerException is ArgumentException)
+        {
+            return read;
+        }
+
+        static object? ComparerOf(object collection) => collection.GetType().GetProperty("Comparer")?.GetValue(collection);
+    }
+}

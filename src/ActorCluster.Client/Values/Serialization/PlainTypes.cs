@@ -1,0 +1,67 @@
+using System.Buffers.Binary;
+using System.Reflection;
+using System.Reflection.Emit;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorCluster.Client;
+
+/// <summary>Recognizes the types whose values always come back equal, so that writing them needs no comparison.</summary>
+internal static class PlainTypes
+{
+    private static readonly Type[] s_collections =
+    [
+        typeof(List<>), typeof(IList<>), typeof(IReadOnlyList<>), typeof(ICollection<>), typeof(IReadOnlyCollection<>),
+        typeof(IEnumerable<>), typeof(Dictionary<,>), typeof(IDictionary<,>), typeof(IReadOnlyDictionary<,>),
+    ];
+
+    public static bool Includes(JsonTypeInfo contract) => Includes(contract.Type, contract.Options, []);
+
+    private static bool Includes(Type type, JsonSerializerOptions options, HashSet<Type> seen)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (!seen.Add(type))
+        {
+            return true;
+        }
+
+        var contract = options.GetTypeInfo(type);
+        return contract.Kind switch
+        {
+            JsonTypeInfoKind.None => type.IsEnum || (TypeFields.IsOfFramework(type) && type != typeof(object) && !type.IsGenericType),
+            JsonTypeInfoKind.Object => contract is { PolymorphismOptions: null, OnDeserialized: null }
+                && ValueContracts.ConstructionProblem(contract) is null && TypeFields.Hidden(contract).Length == 0
+                && contract.Properties.Where(TypeFields.IsRead).All(IsPlain),
+            _ => (type.IsArray || (type.IsGenericType && s_collections.Contains(type.GetGenericTypeDefinition())))
+                && (contract.KeyType is not { } key || (options.DictionaryKeyPolicy is null && Includes(key, options, seen)))
+                && Includes(contract.ElementType!, options, seen),
+        };
+
+        bool IsPlain(JsonPropertyInfo property) =>
+            property is { Get: not null, CustomConverter: null, AttributeProvider: MemberInfo member }
+            && TypeFields.IsAutomatic(member) && !TypeFields.IsPopulated(property)
+            && (property.AssociatedParameter is not { } parameter || IsStoredUnchanged(parameter, member, contract))
+            && Includes(property.PropertyType, options, seen);
+    }
+
+    /// <summary>The constructor of a record has the instructions for <c>this.Member = parameter</c>, with nothing between them.</summary>
+    private static bool IsStoredUnchanged(JsonParameterInfo parameter, MemberInfo member, JsonTypeInfo contract)
+    {
+        if (TypeFields.IsGenerated(contract.Type))
+        {
+            return true;
+        }
+
+        if (contract.Type.GetMethod("<Clone>$") is null || TypeFields.StorageOf(member) is not { } storage
+            || (contract.ConstructorAttributeProvider as ConstructorInfo)?.GetMethodBody()?.GetILAsByteArray() is not { } code)
+        {
+            return false;
+        }
+
+        var (self, argument) = ((byte)OpCodes.Ldarg_0.Value, (byte)(parameter.Position + 1));
+        byte[] load = argument <= 3 ? [(byte)(self + argument)] : [(byte)OpCodes.Ldarg_S.Value, argument];
+        byte[] store = [self, .. load, (byte)OpCodes.Stfld.Value, 0, 0, 0, 0];
+        BinaryPrimitives.WriteInt32LittleEndian(store.AsSpan(^sizeof(int)), storage.MetadataToken);
+        return code.AsSpan().IndexOf(store) >= 0;
+    }
+}

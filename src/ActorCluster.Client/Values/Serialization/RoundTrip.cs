@@ -1,0 +1,206 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorCluster.Client;
+
+/// <summary>A part of a value that does not come back.</summary>
+/// <param name="Path">From the value to the part, such as <c>.Lines[2].Price</c>.</param>
+/// <param name="Reason">What happens to the part.</param>
+internal sealed record ValueLoss(string Path, string Reason)
+{
+    public ValueLoss Under(string step) => this with { Path = step + Path };
+}
+
+/// <summary>Reads one value back from its JSON, and finds the first difference.</summary>
+/// <param name="values">The serializer that wrote it.</param>
+/// <param name="mustBeReadable">
+/// False if another type may read the JSON, as with events. A type that fails to read is accepted then if the JSON has all its data.
+/// </param>
+internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
+{
+    private static readonly ValueLoss s_changed = new("", "it would come back with another value");
+    private static readonly ValueLoss s_hidden = new("", "the JSON does not keep it; add [JsonInclude], [JsonIgnore] or a converter");
+
+    /// <summary>The objects in comparison and those found equal. Private fields and preserved references can form cycles.</summary>
+    private readonly HashSet<object> _compared = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<object> _written = new(ReferenceEqualityComparer.Instance);
+
+    public ValueLoss? Of(object value, JsonTypeInfo contract, Bytes json)
+    {
+        object? copy;
+        try
+        {
+            copy = JsonSerializer.Deserialize(json.Span, contract);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // Constructors and converters throw all kinds, and will do so for the reader too.
+            return mustBeReadable ? new("", $"it cannot be read back: {cause.Message}") : OfParts(value, contract);
+        }
+
+        return Compare(value, copy, contract.Options);
+    }
+
+    private static ValueLoss? First(IEnumerable<ValueLoss?> losses) => losses.FirstOrDefault(loss => loss is not null);
+
+    /// <summary>A query or an iterator is not run a second time, because it may give other items.</summary>
+    private static List<object?>? ItemsOf(object value) =>
+        value is IEnumerable items and not (IEnumerator or IQueryable or string) ? [.. items.Cast<object?>()] : null;
+
+    private static bool IsUnordered(object items) => items is IDictionary || items.GetType().GetInterfaces().Append(items.GetType()).Any(
+        each => each.IsGenericType && each.GetGenericTypeDefinition() is var kind
+            && (kind == typeof(ISet<>) || kind == typeof(ConcurrentBag<>)));
+
+    /// <summary>The public data that a collection class has beside its items, such as the total of a page.</summary>
+    private static IEnumerable<FieldInfo> BesideItems(Type type) => TypeFields.Data(type).Where(field =>
+        !TypeFields.IsOfFramework(field.DeclaringType!) && !TypeFields.IsGenerated(field.DeclaringType!)
+        && !TypeFields.IsCollection(field.FieldType) && (field.IsPublic || TypeFields.IsGenerated(field)));
+
+    private ValueLoss? Alone(object? part) =>
+        part is null or JsonElement or JsonNode or IEnumerator or IQueryable || !_written.Add(part)
+            ? null
+            : Of(part, values.ContractOf(part.GetType()), values.WriteUnverified(part, part.GetType()));
+
+    private ValueLoss? OfParts(object value, JsonTypeInfo contract)
+    {
+        var isCollection = ValueConverters.ElementOf(contract) is not null;
+        if (contract.Kind == JsonTypeInfoKind.None && !isCollection)
+        {
+            return null;
+        }
+
+        var members = contract.Properties.Where(property => property.Get is not null).ToList();
+        var lost = (isCollection ? BesideItems(contract.Type) : TypeFields.Hidden(contract)).FirstOrDefault(field =>
+            !members.Exists(member => TypeFields.Exposes(member.AttributeProvider, field))
+            && !Equals(field.GetValue(value), TypeFields.DefaultOf(field.FieldType)));
+        return lost is not null ? s_hidden.Under($".{TypeFields.NameOf(lost)}")
+            : isCollection ? First((ItemsOf(value) ?? []).Select((item, index) => Alone(item)?.Under($"[{index}]")))
+            : First(members.Where(member => member.CustomConverter is null)
+                .Select(member => Alone(member.Get!(value))?.Under($".{TypeFields.NameOf(member)}")));
+    }
+
+    /// <summary>Without <paramref name="options"/> no contract describes the values, and their fields are compared.</summary>
+    private ValueLoss? Compare(object? value, object? copy, JsonSerializerOptions? options)
+    {
+        if (ReferenceEquals(value, copy) || value is JsonElement or JsonNode or JsonDocument)
+        {
+            return null;
+        }
+
+        if (value is null || copy is null)
+        {
+            return value is not null && _compared.Contains(value) ? null : s_changed;
+        }
+
+        var type = value.GetType();
+        if (copy is JsonElement or JsonNode)
+        {
+            return mustBeReadable && !TypeFields.IsOfFramework(type) && !TypeFields.IsGenerated(type) && !type.IsEnum
+                ? new("", $"a {type.Name} that is declared as object would come back as a JsonElement")
+                : Alone(value);
+        }
+
+        if (type.IsPrimitive || type.IsEnum || value is string or decimal)
+        {
+            return value.Equals(copy) || (options is not null && !TypeFields.IsOfFramework(options.GetConverter(type).GetType())
+                && !ValueConverters.Made(options.GetConverter(type))) ? null : s_changed;
+        }
+
+        if (!_compared.Add(value))
+        {
+            return null;
+        }
+
+        var loss = value is IEnumerable && copy is IEnumerable ? CompareItems(value, copy, options)
+            : type != copy.GetType() && !type.Assembly.IsDynamic ? new("", $"a {type.Name} would come back as a {copy.GetType().Name}")
+            : CompareMembers(value, copy, options?.GetTypeInfo(copy.GetType()));
+        if (loss is not null)
+        {
+            _compared.Remove(value);
+        }
+
+        return loss;
+    }
+
+    private ValueLoss? CompareMembers(object value, object copy, JsonTypeInfo? contract)
+    {
+        if (contract is not { Kind: JsonTypeInfoKind.Object })
+        {
+            // An application's converter for a framework type, such as one that rounds times, does so on purpose.
+            var isOnPurpose = contract is not null && TypeFields.IsOfFramework(contract.Type)
+                && (contract.Type.IsGenericType || !TypeFields.IsOfFramework(contract.Converter.GetType()));
+            return isOnPurpose || value.Equals(copy) ? null : CompareFields(value, copy, TypeFields.Data(copy.GetType()));
+        }
+
+        foreach (var property in contract.Properties)
+        {
+            if (property.Get is not { } get || !TypeFields.IsRead(property)
+                || (property.CustomConverter is not null && TypeFields.IsOfFramework(property.PropertyType)))
+            {
+                continue;
+            }
+
+            var part = get(value);
+            var isEmptyExtension = property.IsExtensionData && part is null or ICollection { Count: 0 };
+            if (!isEmptyExtension && Compare(part, get(copy), property.CustomConverter is null ? contract.Options : null) is { } loss
+                && !(property.AttributeProvider is MemberInfo member && TypeFields.IsIgnored(member)))
+            {
+                return loss.Under($".{TypeFields.NameOf(property)}");
+            }
+        }
+
+        return CompareFields(value, copy, TypeFields.Hidden(contract).Where(field => !IsCachedHash(field)));
+
+        bool IsCachedHash(FieldInfo field) => field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase)
+            && (Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType) == typeof(int) && value.Equals(copy);
+    }
+
+    private ValueLoss? CompareFields(object value, object copy, IEnumerable<FieldInfo> fields) =>
+        fields.FirstOrDefault(field => Compare(field.GetValue(value), field.GetValue(copy), null) is not null) is { } lost
+            ? s_hidden.Under($".{TypeFields.NameOf(lost)}")
+            : null;
+
+    private ValueLoss? CompareItems(object value, object copy, JsonSerializerOptions? options)
+    {
+        if (value is byte[] bytes && copy is byte[] others)
+        {
+            return bytes.AsSpan().SequenceEqual(others) ? null : s_changed;
+        }
+
+        if (ItemsOf(value) is not { } items || ItemsOf(copy) is not { } copies)
+        {
+            return null;
+        }
+
+        if (items.Count != copies.Count)
+        {
+            return new("", $"its {items.Count} items would come back as {copies.Count}");
+        }
+
+        var loss = Pairwise(items, copies);
+        if (loss is not null && (IsUnordered(value) || IsUnordered(copy)))
+        {
+            loss = Pairwise(Sorted(items), Sorted(copies));
+        }
+
+        return loss ?? (value.GetType() == copy.GetType() ? CompareFields(value, copy, BesideItems(value.GetType())) : null);
+
+        ValueLoss? Pairwise(List<object?> left, List<object?> right) => First(left.Select((item, index) =>
+            (EntryOf(item) is { } entry && EntryOf(right[index]) is { } other
+                ? Compare(entry.Key, other.Key, options) ?? Compare(entry.Value, other.Value, options)
+                : Compare(item, right[index], options))?.Under($"[{index}]")));
+
+        List<object?> Sorted(List<object?> all) =>
+            [.. all.OrderBy(item => $"{values.WriteUnverified(EntryOf(item)?.Key ?? item, typeof(object))}", StringComparer.Ordinal)];
+    }
+
+    /// <summary>A source-generated resolver has no contract for the pairs of a dictionary.</summary>
+    private static DictionaryEntry? EntryOf(object? item) =>
+        item?.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>)
+            ? new DictionaryEntry(type.GetProperty("Key")!.GetValue(item)!, type.GetProperty("Value")!.GetValue(item))
+            : item as DictionaryEntry?;
+}

@@ -1,0 +1,98 @@
+using System.Buffers.Binary;
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorCluster.Client;
+
+/// <summary>Relates the fields in which a type keeps its data to the members that JSON shows.</summary>
+internal static class TypeFields
+{
+    public const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private static readonly ConcurrentDictionary<Type, FieldInfo[]> s_data = new();
+    private static readonly ConditionalWeakTable<JsonTypeInfo, FieldInfo[]> s_hidden = [];
+
+    /// <summary>All fields, including those of base classes.</summary>
+    public static IEnumerable<FieldInfo> All(Type? type) => type is null ? [] : type.GetFields(Declared).Concat(All(type.BaseType));
+
+    /// <summary>The fields that are part of the value: no locks, services, delegates or ignored members.</summary>
+    public static FieldInfo[] Data(Type type) => s_data.GetOrAdd(type, static type => [.. All(type).Where(IsData)]);
+
+    /// <summary>The data fields that no member of the JSON is known to fill. The contract must have all its setters.</summary>
+    public static FieldInfo[] Hidden(JsonTypeInfo contract) => s_hidden.GetValue(contract, static contract =>
+    [
+        .. Data(contract.Type).Where(field => !IsLeftOut(field, contract) && !contract.Properties.Any(property =>
+            IsRead(property) && property.AttributeProvider is MemberInfo member && Backs(field, member))),
+    ]);
+
+    public static bool IsRead(JsonPropertyInfo property) =>
+        property.Set is not null || property.AssociatedParameter is not null || IsPopulated(property);
+
+    public static bool IsPopulated(JsonPropertyInfo property) =>
+        property is { Get: not null, PropertyType: { IsValueType: false, IsArray: false } } && property.PropertyType != typeof(string)
+        && (property.ObjectCreationHandling ?? property.DeclaringType.GetCustomAttribute<JsonObjectCreationHandlingAttribute>()?.Handling
+            ?? property.Options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate;
+
+    /// <summary>The field behind a member: the compiler's, or one such as <c>_lines</c> for <c>Lines</c>; null if there is none.</summary>
+    public static FieldInfo? StorageOf(MemberInfo member) => member as FieldInfo
+        ?? member.DeclaringType!.GetFields(Declared).FirstOrDefault(field => Backs(field, member) && Exposes(member, field));
+
+    public static bool IsAutomatic(MemberInfo member) => member is FieldInfo || IsGenerated(member.DeclaringType!)
+        || (member is PropertyInfo property && property.GetAccessors(nonPublic: true).All(IsGenerated));
+
+    public static bool IsGenerated(MemberInfo member) => member.IsDefined(typeof(CompilerGeneratedAttribute));
+
+    public static bool IsOfFramework(Type type) => $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+
+    public static bool IsCollection(Type type) => type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable));
+
+    public static bool IsIgnored(MemberInfo member) => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
+        is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting or JsonIgnoreCondition.WhenReading;
+
+    /// <summary>The name in the source code: <c>Total</c> for <c>&lt;Total&gt;k__BackingField</c>.</summary>
+    public static string NameOf(FieldInfo field) => field.Name[0] == '<' ? field.Name[1..field.Name.IndexOf('>')] : field.Name;
+
+    public static string NameOf(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
+
+    public static object? DefaultOf(Type type) =>
+        type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
+
+    /// <summary>Whether the code of a member's getter mentions a field. Generic code has other tokens, so there the name decides.</summary>
+    public static bool Exposes(ICustomAttributeProvider? member, FieldInfo field)
+    {
+        if (member is not PropertyInfo property || field.DeclaringType!.IsGenericType
+            || property.GetMethod?.GetMethodBody()?.GetILAsByteArray() is not { } code)
+        {
+            return member is MemberInfo named && Backs(field, named);
+        }
+
+        Span<byte> token = stackalloc byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(token, field.MetadataToken);
+        return property.Module == field.Module && code.AsSpan().IndexOf(token) >= 0;
+    }
+
+    private static bool Backs(FieldInfo field, MemberInfo member) => field.Name == member.Name
+        || (NameOf(field) is ['m', '_', .. var rest] ? rest : NameOf(field).TrimStart('_'))
+            .Equals(member.Name, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The application's resolver has removed the public property of this field from the contract.</summary>
+    private static bool IsLeftOut(FieldInfo field, JsonTypeInfo contract) =>
+        contract.Kind == JsonTypeInfoKind.Object
+        && contract.Type.GetProperties().FirstOrDefault(each => each.GetMethod is { IsPublic: true } && Backs(field, each)) is { } member
+        && !contract.Properties.Any(property => NameOf(property) == member.Name);
+
+    private static bool IsData(FieldInfo field)
+    {
+        var type = field.FieldType;
+        var isService = type == typeof(object) || type.IsPointer || (type.IsAbstract && !IsCollection(type))
+            || type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(IDisposable))
+            || type.Namespace is "System.Threading" or "System.Diagnostics" or "System.Text.RegularExpressions"
+            || type == typeof(Random) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>));
+        return !isService && !IsIgnored(field) && !field.IsDefined(typeof(NonSerializedAttribute))
+            && !field.DeclaringType!.GetProperties(Declared).Any(property => IsIgnored(property) && Exposes(property, field));
+    }
+}

@@ -1,0 +1,175 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorCluster.Client;
+
+/// <summary>Completes the contracts of System.Text.Json where they would silently drop or change a part of a value.</summary>
+internal static class ValueContracts
+{
+    public static void Complete(JsonTypeInfo contract)
+    {
+        if (contract is { Kind: JsonTypeInfoKind.Enumerable, OnDeserialized: null } && IsStack(contract.Type))
+        {
+            contract.OnDeserialized = Reverse;
+        }
+
+        if (contract.Kind != JsonTypeInfoKind.Object || Nullable.GetUnderlyingType(contract.Type) is not null)
+        {
+            return;
+        }
+
+        CompleteFields(contract);
+        ReplaceConstructor(contract);
+        var blank = new Lazy<object?>(() => BlankOf(contract), LazyThreadSafetyMode.PublicationOnly);
+        foreach (var property in contract.Properties)
+        {
+            MemberSetters.Complete(property, isSetByConstructor: contract.CreateObject is null && property.AssociatedParameter is not null);
+            WriteClearedValue(property, blank);
+        }
+
+        MemberSetters.GuardComputed(contract);
+        RefuseSubclasses(contract);
+    }
+
+    /// <summary>Why the reader cannot create an instance; null if it can.</summary>
+    public static string? ConstructionProblem(JsonTypeInfo contract)
+    {
+        if (contract is not { Kind: JsonTypeInfoKind.Object, CreateObject: null, PolymorphismOptions: null }
+            || Nullable.GetUnderlyingType(contract.Type) is not null)
+        {
+            return null;
+        }
+
+        if (contract.Type.IsAbstract || contract.ConstructorAttributeProvider is not ConstructorInfo constructor)
+        {
+            return $"{contract.Type.Name} cannot be read: add {(contract.Type.IsAbstract ? "[JsonDerivedType]" : "[JsonConstructor]")}";
+        }
+
+        var unbound = constructor.GetParameters().FirstOrDefault(parameter =>
+            !contract.Properties.Any(property => property.AssociatedParameter?.Position == parameter.Position));
+        return unbound is null ? null : $"{contract.Type.Name} cannot be read: no member matches the constructor's '{unbound.Name}'";
+    }
+
+    /// <summary>Adds the public fields that the resolver has left out, and removes those that hold code instead of data.</summary>
+    private static void CompleteFields(JsonTypeInfo contract)
+    {
+        foreach (var field in contract.Type.GetFields(BindingFlags.Instance | BindingFlags.Public))
+        {
+            var name = field.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name
+                ?? contract.Options.PropertyNamingPolicy?.ConvertName(field.Name) ?? field.Name;
+            var present = contract.Properties.FirstOrDefault(each =>
+                each.Name.Equals(name, StringComparison.OrdinalIgnoreCase) || TypeFields.NameOf(each) == field.Name);
+            var isCode = field.FieldType.IsAssignableTo(typeof(Delegate)) || field.FieldType.Namespace == "System.Threading";
+            if (isCode && present is { AttributeProvider: FieldInfo })
+            {
+                contract.Properties.Remove(present);
+            }
+            else if (!isCode && present is null && !contract.Options.IncludeFields && !TypeFields.IsIgnored(field))
+            {
+                var added = contract.CreateJsonPropertyInfo(field.FieldType, name);
+                added.Get = field.GetValue;
+                added.AttributeProvider = field;
+                contract.Properties.Add(added);
+            }
+        }
+    }
+
+    /// <summary>Without a usable public constructor, a private one serves. None is needed if the JSON has a member for each field.</summary>
+    private static void ReplaceConstructor(JsonTypeInfo contract)
+    {
+        var type = contract.Type;
+        if (type.IsAbstract || TypeFields.IsOfFramework(type) || ConstructionProblem(contract) is null)
+        {
+            return;
+        }
+
+        var stored = contract.Properties.Where(property => property.Get is not null)
+            .Select(property => property.AttributeProvider).OfType<MemberInfo>().Select(TypeFields.StorageOf);
+        if (type.GetConstructor(TypeFields.Declared, Type.EmptyTypes) is { } constructor)
+        {
+            contract.CreateObject = () => constructor.Invoke(null);
+        }
+        else if (!TypeFields.All(type).Except(stored).Any())
+        {
+            contract.CreateObject = () => RuntimeHelpers.GetUninitializedObject(type);
+        }
+    }
+
+    /// <summary>A null or a zero that the options leave out would come back as the value of the member's initializer.</summary>
+    private static void WriteClearedValue(JsonPropertyInfo property, Lazy<object?> blank)
+    {
+        var condition = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
+            ?? (property.ShouldSerialize is null ? property.Options.DefaultIgnoreCondition : JsonIgnoreCondition.Never);
+        if (condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull
+            && property is { Get: { } get, IsExtensionData: false } && TypeFields.IsRead(property)
+            && property.PropertyType != typeof(JsonElement))
+        {
+            var omitted = condition == JsonIgnoreCondition.WhenWritingNull ? null : TypeFields.DefaultOf(property.PropertyType);
+            property.ShouldSerialize = (_, value) =>
+                !Equals(value, omitted) || property.IsRequired || blank.Value is not { } initial || !Equals(get(initial), omitted);
+        }
+    }
+
+    /// <summary>The instance that JSON without members gives; null if the type refuses that.</summary>
+    private static object? BlankOf(JsonTypeInfo contract)
+    {
+        try
+        {
+            return contract.CreateObject?.Invoke() ?? JsonSerializer.Deserialize("{}"u8, contract);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // Constructors reject missing arguments with any exception. All members are written then.
+            return null;
+        }
+    }
+
+    private static void RefuseSubclasses(JsonTypeInfo contract)
+    {
+        var declared = contract.Type;
+        if (declared.IsSealed
+            || contract.PolymorphismOptions is { UnknownDerivedTypeHandling: not JsonUnknownDerivedTypeHandling.FailSerialization })
+        {
+            return;
+        }
+
+        ConcurrentDictionary<Type, string?> problems = new();
+        contract.OnSerializing += value =>
+        {
+            if (value.GetType() != declared && problems.GetOrAdd(value.GetType(), SubclassProblem, contract) is { } problem)
+            {
+                throw new JsonException(problem);
+            }
+        };
+    }
+
+    /// <summary>A proxy stands for its base class. An abstract type that shows all data loses nothing, and reading it fails.</summary>
+    private static string? SubclassProblem(Type actual, JsonTypeInfo declared)
+    {
+        var lost = TypeFields.Data(actual).Where(field => !field.DeclaringType!.IsAssignableFrom(declared.Type))
+            .Select(field => TypeFields.NameOf(field).TrimStart('_'))
+            .Except(declared.Properties.Select(TypeFields.NameOf), StringComparer.OrdinalIgnoreCase).ToList();
+        var members = lost.Count == 0 ? "" : $", without {string.Join(", ", lost)}";
+        return actual.Assembly.IsDynamic || (declared.Type.IsAbstract && lost.Count == 0)
+            ? null
+            : $"a {actual.Name} would be kept only as a {declared.Type.Name}{members}; add [JsonDerivedType]";
+    }
+
+    private static bool IsStack(Type? type) => type is not null
+        && ((type.IsGenericType ? type.GetGenericTypeDefinition() : type) is var kind
+            && (kind == typeof(Stack) || kind == typeof(Stack<>) || kind == typeof(ConcurrentStack<>) || IsStack(type.BaseType)));
+
+    /// <summary>A stack is written from the top, and read by pushing.</summary>
+    private static void Reverse(object stack)
+    {
+        var items = ((IEnumerable)stack).Cast<object?>().ToList();
+        var push = stack.GetType().GetMethod(nameof(Stack.Push))!;
+        stack.GetType().GetMethod(nameof(Stack.Clear))!.Invoke(stack, null);
+        items.ForEach(item => push.Invoke(stack, [item]));
+    }
+}
