@@ -32,7 +32,7 @@ public sealed class ActorClusterClientOptions
 
     internal ClusterCalls ToCalls()
     {
-        var retryFor = RetryFor == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : RetryFor ?? ClusterCalls.DefaultRetryFor;
+        var retryFor = ClusterCalls.RetryTime(RetryFor);
         return new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials());
     }
 

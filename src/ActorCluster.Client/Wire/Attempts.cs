@@ -136,7 +136,7 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
 
         // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done.
         var saysNothing = failure.IsWorthRepeating || failure.MayBeDone
-            || failure.Code is ErrorCodes.NoSpace or ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied;
+            || failure.Code is ErrorCodes.Unavailable or ErrorCodes.NoSpace or ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied;
         return MayBeDone && saysNothing ? new OutcomeUnknownException(message)
             : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
     }

@@ -7,7 +7,7 @@ namespace ActorCluster.Client.Wire;
 /// <summary>Calls to a cluster: they go to one endpoint as long as it answers, then to the next.</summary>
 internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
 {
-    public static readonly TimeSpan DefaultRetryFor = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DefaultRetryFor = TimeSpan.FromSeconds(10);
 
     private readonly HttpMessageInvoker _http;
     private readonly OpenConnections? _connections;
@@ -42,6 +42,9 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
 
     /// <summary>Counts up each time that calls move on to the next endpoint.</summary>
     public int Turn => Volatile.Read(ref _turn);
+
+    /// <summary>The <see cref="RetryFor"/> for an application's option, which may be missing or infinite.</summary>
+    public static TimeSpan RetryTime(TimeSpan? asked) => asked == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : asked ?? DefaultRetryFor;
 
     /// <summary>The endpoint whose turn it is.</summary>
     public NodeCalls NodeAt(int turn) => _nodes[turn % _nodes.Length];

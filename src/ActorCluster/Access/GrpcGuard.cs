@@ -24,7 +24,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
             return Task.CompletedTask;
         }
 
-        return node.Gate.IsOpen || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
+        return node.Gate.IsOpenTo(context) || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
     }
 
     private void Refuse(HttpContext context, GrpcException refusal, TimeSpan after)

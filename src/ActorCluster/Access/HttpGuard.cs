@@ -55,7 +55,7 @@ internal sealed class HttpGuard(ClusterNode node)
     {
         // Taken before the check, which may wait: a change meanwhile must start the guard, too.
         var authChanged = node.View.Auth.Current.WhenReplaced;
-        return !rule.NeedsLogin || node.Gate.IsOpen || (rule.IsDiagnosis && !node.View.Auth.Current.State.IsEnabled)
+        return !rule.NeedsLogin || node.Gate.IsOpenTo(context) || (rule.IsDiagnosis && !node.View.Auth.Current.State.IsEnabled)
             ? AnswerAsync(context, rule, authChanged, next)
             : CheckAsync(context, rule, certificate, authChanged, next);
     }

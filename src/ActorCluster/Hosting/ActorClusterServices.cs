@@ -18,12 +18,12 @@ namespace ActorCluster.Hosting;
 public static class ActorClusterServices
 {
     /// <summary>The name of the node's health check.</summary>
-    public const string HealthCheck = "actorcluster";
+    public const string HealthCheck = ClusterHealthCheck.Name;
 
     /// <summary>
     /// Adds a node that starts and stops with the host. Without any settings it is a cluster of one. It logs to the host, and has a health
-    /// check named <see cref="HealthCheck"/>. Services can have these injected: <see cref="IKeyValueStore"/>, <see cref="ITopics"/>,
-    /// <see cref="ISagas"/>, <see cref="IReadModels"/>, <see cref="ICircuitBreakers"/>, <see cref="SharedData"/>, <see cref="ClusterNode"/>.
+    /// check named <see cref="HealthCheck"/>. Services can have these injected: <see cref="Client.IActorCluster"/> and its parts,
+    /// which call the node in-process with every permission, <see cref="ICircuitBreakers"/> and <see cref="ClusterNode"/>.
     /// </summary>
     /// <param name="services">The host's.</param>
     /// <param name="configure">Says where the settings are, and adds sagas and projections.</param>
@@ -39,6 +39,7 @@ public static class ActorClusterServices
         configure?.Invoke(options);
         services.AddSingleton(options);
         services.AddSingleton(provider => new HostedNode(options, provider));
+        services.AddClusterApi(provider => provider.GetRequiredService<HostedNode>().Node.CreateClient());
         Add(node => node);
         Add<IKeyValueStore>(node => node.Keys);
         Add<ITopics>(node => node.Topics);

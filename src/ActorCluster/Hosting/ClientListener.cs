@@ -1,7 +1,5 @@
-using ActorCluster.Access;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
-using ActorCluster.Page;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -19,7 +17,6 @@ namespace ActorCluster.Hosting;
 /// </summary>
 public sealed class ClientListener : IAsyncDisposable
 {
-    private const int OverheadBytes = 64 * 1024;
     private static readonly TimeSpan CloseConnectionsWithin = TimeSpan.FromSeconds(1);
 
     private readonly WebApplication _web;
@@ -59,12 +56,7 @@ public sealed class ClientListener : IAsyncDisposable
 
     private static WebApplication Build(ClusterNode node, NodeSettings settings)
     {
-        var largest = settings.Requests.MaxBytes + OverheadBytes;
-
-        // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>().AddRoutingCore();
-        GrpcServices.Add(builder.Services, node, largest);
+        var builder = ClientPipeline.CreateBuilder(node);
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
 
         // By default each connection reads a megabyte ahead, before its request is given room.
@@ -78,7 +70,7 @@ public sealed class ClientListener : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             kestrel.RequestHeaderEncodingSelector = name => AuthorityEncoding.Of(name) ?? CloudEventBodies.EncodingOf(name);
-            kestrel.Limits.MaxRequestBodySize = largest;
+            kestrel.Limits.MaxRequestBodySize = ClientPipeline.MaxBodyBytes(node);
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
             kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
@@ -86,27 +78,6 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
             ClientPorts.Listen(kestrel, settings, node.System.Log);
         });
-        var web = builder.Build();
-        var answers = new AnswerLimit(settings.Memory.JsonBytes);
-        var grpc = new GrpcEndpoint(
-            KvService.Of(node), KvService.ReadsOf(node), largest, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
-        web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
-        web.Use(JsonGateway.AnswerAsync);
-        web.Use(new GrpcGuard(node, largest).PassAsync);
-        web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
-        web.UseRouting();
-        HttpApi.Map(web, node);
-        PageRoutes.Map(web, node, ownsRoot: true);
-        web.Use(new HttpGuard(node).PassAsync);
-        GrpcServices.Map(web);
-        return web;
-    }
-
-    /// <summary>Leaves the signals to the process. The default lifetime would catch them and end only the streams.</summary>
-    private sealed class OwnedLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+        return ClientPipeline.Build(builder, node);
     }
 }

@@ -50,14 +50,17 @@ internal sealed class AccessGate
     private bool KnowsUsers =>
         _node.WhenServing.IsCompletedSuccessfully || _view.WhenRecovered is { IsCompletedSuccessfully: true, Result: true };
 
+    /// <summary>Whether this request passes unchecked.</summary>
+    public bool IsOpenTo(HttpContext context) => IsOpen || OwnCaller.HasSent(context);
+
     /// <summary>Whether an answer to an admitted request may show any data.</summary>
-    public bool MayReadAll(HttpContext context) => IsOpen || context.Features.Get<Caller>() is { Grants.IsRoot: true };
+    public bool MayReadAll(HttpContext context) => IsOpenTo(context) || context.Features.Get<Caller>() is { Grants.IsRoot: true };
 
     /// <summary>The permissions by which a request was admitted; null while authentication is off.</summary>
     public Grants? GrantsOf(HttpContext context) => context.Features.Get<Caller>()?.Grants;
 
     /// <summary>Whether an answer must leave out causes of failures and URLs of services: they can quote data or hold keys.</summary>
-    public bool HidesDetails(HttpContext context) => !ShowsCauses && !(MayReadAll(context) && KnowsUsers);
+    public bool HidesDetails(HttpContext context) => !ShowsCauses && !OwnCaller.HasSent(context) && !(MayReadAll(context) && KnowsUsers);
 
     /// <summary>Admits a request, and notes its caller in it.</summary>
     /// <param name="context">The request.</param>
@@ -114,7 +117,7 @@ internal sealed class AccessGate
         {
             var auth = _view.Current;
             var now = caller is not null && caller.Login.HoldsIn(auth.State) ? auth.GrantsOf(caller.Login.User) : null;
-            if (auth.State.IsEnabled && (isUnchecked || (held is not null && now?.Include(held) != true)))
+            if (Checks(stream, auth) && (isUnchecked || (held is not null && now?.Include(held) != true)))
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, "the permissions of this stream have changed: open it again");
             }
@@ -124,13 +127,15 @@ internal sealed class AccessGate
         }
     }
 
+    private static bool Checks(HttpContext context, AppliedAuth auth) => auth.State.IsEnabled && !OwnCaller.HasSent(context);
+
     /// <summary>A refusal gets a second look if this node may not yet have applied what was just granted at another.</summary>
     private async ValueTask JudgeAsync(HttpContext context, bool mayBeBehind, Func<AppliedAuth, ValueTask> judge)
     {
         var auth = _view.Current;
         try
         {
-            await (auth.State.IsEnabled ? judge(auth) : default);
+            await (Checks(context, auth) ? judge(auth) : default);
         }
         catch (AccessRefusedException) when (mayBeBehind && _node.View.Member.Leader is not null)
         {

@@ -1,0 +1,78 @@
+using System.Text.Json;
+using ActorCluster.Client;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+// The namespace of AddActorCluster, so that an application keeps its usings when it moves between embedded and remote.
+namespace ActorCluster.Hosting;
+
+/// <summary>
+/// Provides <see cref="IActorCluster"/> and its parts, such as <see cref="IKeysClient"/>, over the network, with a health check named
+/// "actorcluster". Invalid settings fail the host's start; an unreachable cluster does not. The last registration wins.
+/// </summary>
+public static class ActorClusterClientServices
+{
+    /// <summary>
+    /// Adds a client with the host's configuration: the connection string <c>ActorCluster</c>, and the section
+    /// <c>ActorClusterClient</c>, whose values take precedence.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="json">How the application's values are serialized; null: the defaults.</param>
+    public static IServiceCollection AddActorClusterClient(this IServiceCollection services, JsonSerializerOptions? json = null) =>
+        services.AddActorClusterClient(provider => ClientConfiguration.OfHost(provider.GetService<IConfiguration>()).ToOptions(json));
+
+    /// <summary>Adds a client of the given nodes.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="connectionString">
+    /// Endpoints, such as <c>n1:2379,n2:2379</c>, or properties of <see cref="ActorClusterClientOptions"/>, such as
+    /// <c>Endpoints=n1:2379,n2:2379;User=shop;Password=secret</c>.
+    /// </param>
+    /// <param name="json">How the application's values are serialized; null: the defaults.</param>
+    /// <exception cref="FormatException">The connection string is invalid.</exception>
+    public static IServiceCollection AddActorClusterClient(
+        this IServiceCollection services, string connectionString, JsonSerializerOptions? json = null) =>
+        services.AddActorClusterClient(new ClientConfiguration().Add(connectionString).ToOptions(json));
+
+    /// <summary>Adds a client with settings from a configuration.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="configuration">A section with properties of <see cref="ActorClusterClientOptions"/>, or a whole configuration.</param>
+    /// <param name="json">How the application's values are serialized; null: the defaults.</param>
+    public static IServiceCollection AddActorClusterClient(
+        this IServiceCollection services, IConfiguration configuration, JsonSerializerOptions? json = null) =>
+        services.AddActorClusterClient(_ => configuration is IConfigurationSection section
+            ? new ClientConfiguration().Add(section).ToOptions(json)
+            : ClientConfiguration.OfHost(configuration).ToOptions(json));
+
+    /// <summary>Adds a client with these options.</summary>
+    public static IServiceCollection AddActorClusterClient(this IServiceCollection services, ActorClusterClientOptions options) =>
+        services.AddActorClusterClient(_ => options);
+
+    /// <summary>Adds a client whose options depend on other services.</summary>
+    public static IServiceCollection AddActorClusterClient(
+        this IServiceCollection services, Func<IServiceProvider, ActorClusterClientOptions> options)
+    {
+        services.AddClusterApi(provider => new ActorClusterClient(options(provider)));
+        ClusterHealthCheck.AddTo(services);
+        return services.AddHostedService<SettingsCheck>();
+    }
+
+    /// <summary>The parts come from the registered root, so a test that replaces the root replaces them too.</summary>
+    internal static void AddClusterApi(this IServiceCollection services, Func<IServiceProvider, IActorCluster> create)
+    {
+        services.AddSingleton(create);
+        foreach (var part in typeof(IActorCluster).GetProperties())
+        {
+            services.TryAddSingleton(part.PropertyType, provider => part.GetValue(provider.GetRequiredService<IActorCluster>())!);
+        }
+    }
+
+    /// <summary>Creates the client when the host starts, so that invalid settings do not wait for the first request.</summary>
+    private sealed class SettingsCheck(IServiceProvider services) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.FromResult(services.GetRequiredService<IActorCluster>());
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

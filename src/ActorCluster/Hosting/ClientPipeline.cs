@@ -1,0 +1,53 @@
+using ActorCluster.Access;
+using ActorCluster.Grpc;
+using ActorCluster.Http;
+using ActorCluster.Page;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace ActorCluster.Hosting;
+
+/// <summary>The middleware, routes and gRPC services that answer a node's clients, over the network and in-process alike.</summary>
+internal static class ClientPipeline
+{
+    private const int OverheadBytes = 64 * 1024;
+
+    public static int MaxBodyBytes(ClusterNode node) => node.Settings.Requests.MaxBytes + OverheadBytes;
+
+    public static WebApplicationBuilder CreateBuilder(ClusterNode node)
+    {
+        // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>().AddRoutingCore();
+        GrpcServices.Add(builder.Services, node, MaxBodyBytes(node));
+        return builder;
+    }
+
+    public static WebApplication Build(WebApplicationBuilder builder, ClusterNode node)
+    {
+        var (settings, largest) = (node.Settings, MaxBodyBytes(node));
+        var web = builder.Build();
+        var answers = new AnswerLimit(settings.Memory.JsonBytes);
+        var grpc = new GrpcEndpoint(
+            KvService.Of(node), KvService.ReadsOf(node), largest, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
+        web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
+        web.Use(JsonGateway.AnswerAsync);
+        web.Use(new GrpcGuard(node, largest).PassAsync);
+        web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
+        web.UseRouting();
+        HttpApi.Map(web, node);
+        PageRoutes.Map(web, node, ownsRoot: true);
+        web.Use(new HttpGuard(node).PassAsync);
+        GrpcServices.Map(web);
+        return web;
+    }
+
+    /// <summary>Leaves the signals to the process. The default lifetime would catch them and end only the streams.</summary>
+    private sealed class OwnedLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

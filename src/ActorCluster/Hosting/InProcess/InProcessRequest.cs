@@ -1,0 +1,45 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Http.Headers;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ActorCluster.Hosting.InProcess;
+
+/// <summary>A client's request in the form in which Kestrel would present it.</summary>
+internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFeature
+{
+    public InProcessRequest(HttpRequestMessage message, byte[] body, int maxBodyBytes)
+    {
+        var url = message.RequestUri!;
+        (Protocol, Scheme, Method) = (HttpProtocol.Http2, url.Scheme, message.Method.Method);
+        (Path, QueryString) = (PathString.FromUriComponent(url.AbsolutePath).Value!, url.Query);
+        Add(message.Headers);
+        if (message.Content is { } content)
+        {
+            Add(content.Headers);
+        }
+
+        Headers.ContentLength = body.Length;
+        Reader = body.Length <= maxBodyBytes ? PipeReader.Create(new ReadOnlySequence<byte>(body)) : TooLarge();
+        Body = Reader.AsStream();
+    }
+
+    public PipeReader Reader { get; }
+
+    /// <summary>A body that fails at its first read, where each protocol turns the failure into its own refusal.</summary>
+    private static PipeReader TooLarge()
+    {
+        var pipe = new Pipe();
+        pipe.Writer.Complete(new BadHttpRequestException("the body is too large", StatusCodes.Status413PayloadTooLarge));
+        return pipe.Reader;
+    }
+
+    private void Add(HttpHeaders headers)
+    {
+        foreach (var (name, values) in headers.NonValidated)
+        {
+            Headers[name] = values.ToString();
+        }
+    }
+}

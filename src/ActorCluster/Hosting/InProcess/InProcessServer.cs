@@ -1,0 +1,91 @@
+using System.Runtime.CompilerServices;
+using ActorCluster.Client;
+using ActorCluster.Client.Wire;
+using Akka.Event;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Hosting.InProcess;
+
+/// <summary>
+/// Runs a node's <see cref="ClientPipeline"/> without a listener. It lives as long as the node, and so serves a host's services while
+/// they start and stop.
+/// </summary>
+internal sealed class InProcessServer
+{
+    private static readonly ConditionalWeakTable<ClusterNode, InProcessServer> Servers = [];
+
+    private readonly ClusterNode _node;
+    private readonly CancellationTokenSource _stopped = new();
+    private readonly Lazy<RequestDelegate> _pipeline;
+
+    private InProcessServer(ClusterNode node) => (_node, _pipeline) = (node, new Lazy<RequestDelegate>(Build));
+
+    public static InProcessServer Of(ClusterNode node) => Servers.GetValue(node, static node => new InProcessServer(node));
+
+    /// <summary>Begins to answer a request.</summary>
+    /// <param name="request">Its method, URL and headers.</param>
+    /// <param name="body">Its body.</param>
+    /// <param name="closed">Aborts the call, like a closed connection.</param>
+    /// <exception cref="CallFailedException">The node has stopped. It never comes back, so the call is not repeated.</exception>
+    public InProcessCall Begin(HttpRequestMessage request, byte[] body, CancellationToken closed)
+    {
+        if (_node.System.WhenTerminated.IsCompleted)
+        {
+            var cause = _node.Failed is { } failure ? $": {failure.What}" : "";
+            throw new CallFailedException(ErrorCodes.Unavailable, $"the node '{_node.Name}' in this process has stopped{cause}");
+        }
+
+        var call = new InProcessCall(new InProcessRequest(request, body, ClientPipeline.MaxBodyBytes(_node)));
+
+        // As over the network, the node must not run in the caller's synchronization context, ambient transaction or culture.
+        ThreadPool.UnsafeQueueUserWorkItem(begun => _ = AnswerAsync(begun, closed), call, preferLocal: false);
+        return call;
+    }
+
+    private async Task AnswerAsync(InProcessCall call, CancellationToken closed)
+    {
+        using var atClose = closed.Register(call.Abort);
+        using var atStop = _stopped.Token.Register(call.Abort);
+        try
+        {
+            await _pipeline.Value(call.Context);
+            await call.CompleteAsync();
+        }
+        catch (Exception cause)
+        {
+            if (!call.IsAborted)
+            {
+                _node.System.Log.Error(cause, "{0} failed", call.Context.Request.Path);
+            }
+
+            call.Abort();
+        }
+        finally
+        {
+            await call.ReleaseAsync();
+        }
+    }
+
+    private RequestDelegate Build()
+    {
+        var builder = ClientPipeline.CreateBuilder(_node);
+        builder.WebHost.UseKestrelCore(); // An application cannot be built without a server. This one is never started.
+        var web = ClientPipeline.Build(builder, _node);
+        var pipeline = web.UseEndpoints(_ => { }).Build();
+        _ = StopWithNodeAsync(web);
+        return context =>
+        {
+            context.RequestServices = web.Services;
+            return pipeline(context);
+        };
+    }
+
+    private async Task StopWithNodeAsync(WebApplication web)
+    {
+        await _node.System.WhenTerminated;
+        await _stopped.CancelAsync();
+        await web.DisposeAsync();
+    }
+}

@@ -1,0 +1,112 @@
+using System.Buffers;
+using System.IO.Pipelines;
+
+namespace ActorCluster.Hosting.InProcess;
+
+/// <summary>
+/// The body of an in-process response. A slow reader holds the writer back. After an abort, flushes no longer wait and reads fail, so
+/// that a part of a response never looks like the whole.
+/// </summary>
+/// <param name="beforeFlush">Sends the headers.</param>
+internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
+{
+    private static readonly PipeOptions Options = new(useSynchronizationContext: false);
+
+    private readonly Pipe _pipe = new(Options);
+    private readonly CancellationTokenSource _aborted = new();
+    private volatile bool _isComplete;
+
+    public CancellationToken Aborted => _aborted.Token;
+
+    public override bool CanGetUnflushedBytes => true;
+
+    public override long UnflushedBytes => _pipe.Writer.UnflushedBytes;
+
+    /// <summary>The client's end. Disposing of it aborts a response that is not complete.</summary>
+    public Stream OpenRead() => new ReadingEnd(this);
+
+    /// <summary>Wakes both sides. It completes neither end, because their threads may still be using the pipe's pooled buffers.</summary>
+    public void Abort()
+    {
+        if (!_isComplete)
+        {
+            _ = _aborted.CancelAsync();
+            _pipe.Reader.CancelPendingRead();
+            _pipe.Writer.CancelPendingFlush();
+        }
+    }
+
+    public override void Advance(int bytes) => _pipe.Writer.Advance(bytes);
+
+    public override Memory<byte> GetMemory(int sizeHint = 0) => _pipe.Writer.GetMemory(sizeHint);
+
+    public override Span<byte> GetSpan(int sizeHint = 0) => _pipe.Writer.GetSpan(sizeHint);
+
+    public override void CancelPendingFlush() => _pipe.Writer.CancelPendingFlush();
+
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        beforeFlush();
+        return _aborted.IsCancellationRequested
+            ? new(new FlushResult(isCanceled: false, isCompleted: true))
+            : _pipe.Writer.FlushAsync(cancellationToken);
+    }
+
+    public override void Complete(Exception? exception = null)
+    {
+        _isComplete = true;
+        _pipe.Writer.Complete(exception);
+    }
+
+    private async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        var read = _aborted.IsCancellationRequested ? default : await _pipe.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+        if (_aborted.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new IOException("the call was aborted before its response ended");
+        }
+
+        var count = (int)Math.Min(read.Buffer.Length, buffer.Length);
+        var taken = read.Buffer.Slice(0, count);
+        taken.CopyTo(buffer.Span);
+        _pipe.Reader.AdvanceTo(taken.End);
+        return count;
+    }
+
+    private sealed class ReadingEnd(ResponsePipe pipe) : Stream
+    {
+        public override bool CanRead => true;
+
+        public override bool CanSeek => false;
+
+        public override bool CanWrite => false;
+
+        public override long Length => throw new NotSupportedException();
+
+        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            pipe.ReadAsync(buffer, cancellationToken);
+
+        public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+            pipe.ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+        public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer, offset, count).GetAwaiter().GetResult();
+
+        public override void Flush() => throw new NotSupportedException();
+
+        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+        public override void SetLength(long value) => throw new NotSupportedException();
+
+        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        protected override void Dispose(bool disposing)
+        {
+            pipe.Abort();
+            base.Dispose(disposing);
+        }
+    }
+}
