@@ -32,6 +32,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Keys = new KeysClient(_calls);
         Leases = new LeasesClient(_calls);
         Locks = new LocksClient(_calls);
+        Elections = new ElectionsClient(Keys, Locks);
         Topics = new TopicsClient(_calls);
         Sagas = new SagasClient(_calls);
         Registers = new RegistersClient(_calls);
@@ -47,6 +48,9 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
 
     /// <inheritdoc cref="IActorCluster.Locks" />
     public LocksClient Locks { get; }
+
+    /// <inheritdoc />
+    public IElectionsClient Elections { get; }
 
     /// <inheritdoc cref="IActorCluster.Topics" />
     public TopicsClient Topics { get; }

@@ -19,6 +19,9 @@ public interface IActorCluster
     /// <summary>Locks across processes.</summary>
     ILocksClient Locks { get; }
 
+    /// <summary>Leader elections among an application's processes.</summary>
+    IElectionsClient Elections { get; }
+
     /// <summary>Events and consumer groups.</summary>
     ITopicsClient Topics { get; }
 

@@ -58,6 +58,36 @@ public interface IKeysClient
     /// <exception cref="ActorClusterException">It was not deleted.</exception>
     Task<ConditionalWrite> DeleteIfVersionAsync(Bytes key, long version, CancellationToken cancellationToken = default);
 
+    /// <summary>Reads a key, a prefix or a range in one response, as it is now or as it was at an earlier revision.</summary>
+    /// <exception cref="ActorClusterException">The revision is compacted or in the future, or no node can answer.</exception>
+    Task<KeyPage> ReadAsync(KeyQuery query, ReadLevel? level = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Counts the keys that begin with a prefix, without transferring them.</summary>
+    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    Task<long> CountAsync(Bytes prefix, ReadLevel? level = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Writes a key that is deleted when the lease with this ID ends.</summary>
+    /// <returns>The store's revision.</returns>
+    /// <exception cref="OutcomeUnknownException">The key may or may not be written.</exception>
+    /// <exception cref="ActorClusterException">The key was not written, for example because the lease has ended.</exception>
+    Task<long> PutWithLeaseAsync(Bytes key, Bytes value, long lease, CancellationToken cancellationToken = default);
+
+    /// <summary>Atomically deletes the keys that begin with a prefix, and returns their number.</summary>
+    /// <exception cref="ArgumentException">The prefix is empty: an unset variable must not delete every key.</exception>
+    /// <exception cref="OutcomeUnknownException">The keys may or may not be deleted.</exception>
+    /// <exception cref="ActorClusterException">No key was deleted.</exception>
+    Task<long> DeletePrefixAsync(Bytes prefix, CancellationToken cancellationToken = default);
+
+    /// <summary>Atomically deletes the keys from one key up to, but not including, another one, and returns their number.</summary>
+    /// <exception cref="ArgumentException">The end is empty.</exception>
+    /// <exception cref="OutcomeUnknownException">The keys may or may not be deleted.</exception>
+    /// <exception cref="ActorClusterException">No key was deleted.</exception>
+    Task<long> DeleteRangeAsync(Bytes from, Bytes end, CancellationToken cancellationToken = default);
+
+    /// <summary>Discards the history before a revision. Reads and watches of earlier revisions fail from then on.</summary>
+    /// <exception cref="ActorClusterException">The revision is compacted already or in the future, or no node can answer.</exception>
+    Task CompactAsync(long revision, CancellationToken cancellationToken = default);
+
     /// <summary>The changes of a key or a prefix, each once and in order. If its node is lost, the watch goes on at another one.</summary>
     /// <param name="key">The key, or how the keys begin.</param>
     /// <param name="options">Null: this one key, from now on.</param>

@@ -15,7 +15,26 @@ public interface ILeasesClient
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="ActorClusterException">The lease has ended (<see cref="ErrorCodes.NotFound"/>), or no node can answer.</exception>
     Task<IKeyLease> KeepAliveAsync(long id, CancellationToken cancellationToken = default);
+
+    /// <summary>Describes a lease without renewing it; null if it has ended or never existed.</summary>
+    /// <exception cref="ActorClusterException">No node can answer, or the user may not read the lease's keys.</exception>
+    Task<LeaseSummary?> GetAsync(long id, CancellationToken cancellationToken = default);
+
+    /// <summary>The IDs of all leases, in the order in which they would expire.</summary>
+    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    Task<IReadOnlyList<long>> ListAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Ends any process's lease now and deletes its keys. A lease that has ended already is no error.</summary>
+    /// <exception cref="ActorClusterException">No node can answer.</exception>
+    Task RevokeAsync(long id, CancellationToken cancellationToken = default);
 }
+
+/// <summary>The state of a lease.</summary>
+/// <param name="Id">Its ID.</param>
+/// <param name="TimeToLive">How long it lasts without a renewal.</param>
+/// <param name="Remaining">The time until it expires, in whole seconds.</param>
+/// <param name="Keys">The keys that are deleted with it.</param>
+public sealed record LeaseSummary(long Id, TimeSpan TimeToLive, TimeSpan Remaining, IReadOnlyList<Bytes> Keys);
 
 /// <summary>A lease. Its keys are deleted when it is disposed, or when it was not renewed for its time to live.</summary>
 public interface IKeyLease : IAsyncDisposable

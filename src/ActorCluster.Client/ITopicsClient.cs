@@ -87,6 +87,24 @@ public interface ITopicsClient
     /// <summary>All topics, ordered by name.</summary>
     Task<IReadOnlyList<TopicSummary>> ListAsync(CancellationToken cancellationToken = default);
 
+    /// <summary>Describes a topic; null if it does not exist.</summary>
+    Task<TopicSummary?> GetAsync(string topic, CancellationToken cancellationToken = default);
+
+    /// <summary>Describes a consumer group; null if it does not exist.</summary>
+    Task<GroupSummary?> GetGroupAsync(string topic, string group, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads the events that a topic has when the enumeration begins, page by page, and then ends.</summary>
+    /// <param name="topic">The topic. One that does not exist has no events.</param>
+    /// <param name="from">Where to begin.</param>
+    /// <param name="key">Only events with this key; null: all. The node scans the topic for them.</param>
+    /// <param name="type">Only events of this type; null: all.</param>
+    /// <param name="level">How fresh the first page must be; null: linearizable.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="ActorClusterException">Retention has removed the next event, or no node can answer.</exception>
+    IAsyncEnumerable<Event> ReadAsync(
+        string topic, TopicStart from = default, string? key = null, string? type = null, ReadLevel? level = null,
+        CancellationToken cancellationToken = default);
+
     /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
     Task DeleteAsync(string topic, CancellationToken cancellationToken = default);
 

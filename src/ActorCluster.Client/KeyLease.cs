@@ -61,7 +61,7 @@ public sealed class KeyLease : IKeyLease
 
     /// <inheritdoc />
     public Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
-        new KeysClient(_calls).PutLeasedAsync(key, value, Id, cancellationToken);
+        new KeysClient(_calls).PutWithLeaseAsync(key, value, Id, cancellationToken);
 
     /// <inheritdoc />
     public async Task RevokeAsync(CancellationToken cancellationToken = default)
@@ -77,18 +77,7 @@ public sealed class KeyLease : IKeyLease
         }
 
         await callbacks.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        try
-        {
-            var request = new LeaseRequest { Id = Id };
-            await _calls
-                .CallAsync("/etcdserverpb.Lease/LeaseRevoke", request, LeaseResponse.Parser, Repetition.Idempotent, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (ActorClusterException gone) when (gone.Code == ErrorCodes.NotFound)
-        {
-            // That is what the caller wants.
-        }
-
+        await new LeasesClient(_calls).RevokeAsync(Id, cancellationToken).ConfigureAwait(false);
         await callbacks.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 

@@ -27,7 +27,7 @@ public sealed partial class KeysClient : IKeysClient
 
     /// <inheritdoc />
     public Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
-        PutLeasedAsync(key, value, lease: 0, cancellationToken);
+        PutWithLeaseAsync(key, value, lease: 0, cancellationToken);
 
     /// <inheritdoc />
     public Task<ConditionalWrite> PutIfVersionAsync(Bytes key, Bytes value, long version, CancellationToken cancellationToken = default) =>
@@ -48,38 +48,31 @@ public sealed partial class KeysClient : IKeysClient
     public Task<ConditionalWrite> DeleteIfVersionAsync(Bytes key, long version, CancellationToken cancellationToken = default) =>
         WriteIfAsync(key, version, new Operation { Delete = new DeleteRequest { Key = Wire(key) } }, cancellationToken);
 
-    internal async Task<long> PutLeasedAsync(Bytes key, Bytes value, long lease, CancellationToken cancellationToken)
+    /// <inheritdoc />
+    public async Task<long> PutWithLeaseAsync(Bytes key, Bytes value, long lease, CancellationToken cancellationToken = default)
     {
         var request = new PutRequest { Key = Wire(key), Value = Wire(value), Lease = lease };
         return (await WriteAsync("Put", request, PutResponse.Parser, cancellationToken).ConfigureAwait(false)).Header.Revision;
     }
 
-    internal async Task<bool> PutIfHeldAsync(HeldLock held, Bytes key, Bytes value, CancellationToken cancellationToken)
+    internal async Task<bool> PutIfHeldAsync(IHeldLock held, Bytes key, Bytes value, CancellationToken cancellationToken)
     {
+        // The lock's own key keeps its lease. Without it, the lock would never be released.
+        var put = new PutRequest { Key = Wire(key), Value = Wire(value), IgnoreLease = key == held.Key };
         var request = new TxnRequest
         {
             Compare = { new VersionCheck { Key = Wire(held.Key), Target = 1, CreateRevision = held.Token } },
-            Success = { new Operation { Put = new PutRequest { Key = Wire(key), Value = Wire(value) } } },
+            Success = { new Operation { Put = put } },
         };
         return (await WriteAsync("Txn", request, TxnResponse.Parser, cancellationToken).ConfigureAwait(false)).Succeeded;
     }
-
-    private static ByteString Zero { get; } = ByteString.CopyFrom(0);
 
     internal static ByteString Wire(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes.Memory);
 
     private static KeyValue Found(StoredKey key) =>
         new(key.Key.Memory, key.Value.Memory, key.Version, key.CreateRevision, key.ModRevision);
 
-    /// <summary>The first key behind all that begin with a prefix. "ab" ends before "ac"; one zero means that there is no end.</summary>
-    private static ByteString EndOf(ReadOnlySpan<byte> prefix)
-    {
-        var counting = prefix.TrimEnd((byte)0xFF);
-        return counting.IsEmpty ? Zero : ByteString.CopyFrom([.. counting[..^1], (byte)(counting[^1] + 1)]);
-    }
-
-    private static RangeRequest PagesOf(Bytes prefix) =>
-        new() { Key = prefix.Span.IsEmpty ? Zero : Wire(prefix), RangeEnd = EndOf(prefix.Span), Limit = PageSize };
+    private static RangeRequest PagesOf(Bytes prefix) => RequestOf(KeyQuery.Prefix(prefix) with { Limit = PageSize });
 
     private async IAsyncEnumerable<KeyValue> ListAsync(
         RangeRequest first, ReadLevel? level, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Client;
 
@@ -25,6 +26,42 @@ public sealed class LeasesClient : ILeasesClient
     /// <inheritdoc cref="ILeasesClient.KeepAliveAsync" />
     public Task<KeyLease> KeepAliveAsync(long id, CancellationToken cancellationToken = default) =>
         BeginAsync("LeaseKeepAlive", new LeaseRequest { Id = id }, keepAlive: true, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task<LeaseSummary?> GetAsync(long id, CancellationToken cancellationToken = default)
+    {
+        var request = new LeaseRequest { Id = id, WithKeys = true };
+        var lease = await _calls
+            .CallAsync("/etcdserverpb.Lease/LeaseTimeToLive", request, LeaseDescription.Parser, Repetition.Read, cancellationToken)
+            .ConfigureAwait(false);
+        Bytes[] keys = [.. lease.Keys.Select(key => new Bytes(key.Memory))];
+        return lease.Ttl < 0 ? null : new LeaseSummary(id, TimeSpan.FromSeconds(lease.GrantedTtl), TimeSpan.FromSeconds(lease.Ttl), keys);
+    }
+
+    /// <inheritdoc />
+    public async Task<IReadOnlyList<long>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        var all = await _calls
+            .CallAsync("/etcdserverpb.Lease/LeaseLeases", new Empty(), LeaseList.Parser, Repetition.Read, cancellationToken)
+            .ConfigureAwait(false);
+        return [.. all.Leases.Select(lease => lease.Id)];
+    }
+
+    /// <inheritdoc />
+    public async Task RevokeAsync(long id, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var request = new LeaseRequest { Id = id };
+            await _calls
+                .CallAsync("/etcdserverpb.Lease/LeaseRevoke", request, LeaseResponse.Parser, Repetition.Idempotent, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (ActorClusterException gone) when (gone.Code == ErrorCodes.NotFound)
+        {
+            // That is what the caller wants.
+        }
+    }
 
     async Task<IKeyLease> ILeasesClient.GrantAsync(TimeSpan timeToLive, bool keepAlive, CancellationToken cancellationToken) =>
         await GrantAsync(timeToLive, keepAlive, cancellationToken).ConfigureAwait(false);

@@ -1,0 +1,73 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <content>Reads that do not wait for new events.</content>
+public sealed partial class TopicsClient
+{
+    private const int EventsPerPage = 500;
+
+    /// <inheritdoc />
+    public async Task<TopicSummary?> GetAsync(string topic, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var found = await GetJsonAsync(PathOf(topic), level: null, cancellationToken).ConfigureAwait(false);
+            return found.Deserialize<TopicSummary>(BodyOptions);
+        }
+        catch (ActorClusterException missing) when (missing.Code == ErrorCodes.NotFound)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc />
+    public async Task<GroupSummary?> GetGroupAsync(string topic, string group, CancellationToken cancellationToken = default)
+    {
+        var found = await GetJsonAsync(PathOf(topic, group), level: null, cancellationToken).ConfigureAwait(false);
+        return found.GetProperty("exists").GetBoolean() ? found.Deserialize<GroupSummary>(BodyOptions) : null;
+    }
+
+    /// <inheritdoc />
+    public async IAsyncEnumerable<Event> ReadAsync(
+        string topic, TopicStart from = default, string? key = null, string? type = null, ReadLevel? level = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var path = $"{PathOf(topic)}/events?stream=false&max={EventsPerPage}{Filter("key", key)}{Filter("type", type)}";
+        long? end = null;
+        while (true)
+        {
+            var page = await GetJsonAsync($"{path}&from={from}", level, cancellationToken).ConfigureAwait(false);
+            var (last, next) = (page.GetProperty("lastOffset").GetInt64(), page.GetProperty("nextOffset").GetInt64());
+            end ??= last;
+            if (last < end)
+            {
+                // The read has moved to a node that is behind. If a linearizable read is behind too, events were lost.
+                level = level is not null ? null : throw new ActorClusterException(
+                    ErrorCodes.Compacted, $"topic '{topic}' now ends before offset {end}; perhaps the cluster was restored from a backup");
+                continue;
+            }
+
+            var events = page.GetProperty("events").EnumerateArray().Select(json => Event.Of(json));
+            foreach (var each in events.TakeWhile(each => each.Offset <= end))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                yield return each;
+            }
+
+            if (next > end)
+            {
+                yield break;
+            }
+
+            from = TopicStart.Offset(next);
+        }
+
+        static string Filter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
+    }
+
+    private Task<JsonElement> GetJsonAsync(string path, ReadLevel? level, CancellationToken cancellation) =>
+        _calls.SendAsync(new ApiRequest(HttpMethod.Get, path, Level: level), Repetition.Read, cancellation);
+}
