@@ -15,7 +15,8 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     public void Registers_are_linearizable_under_every_seed()
     {
         var met = new Coverage();
-        for (ulong seed = 1; seed <= 300; seed++)
+        var seeds = Tier.Pick(30U, 300U);
+        for (ulong seed = 1; seed <= seeds; seed++)
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000, Protocol: "registers"));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");
@@ -23,20 +24,20 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         }
 
         output.WriteLine(met.ToString());
-        Assert.True(met[Met.RegisterWritten] > 5_000 && met[Met.RegisterRead] > 5_000);
+        Assert.True(met[Met.RegisterWritten] > 16 * seeds && met[Met.RegisterRead] > 16 * seeds);
     }
 
     [Fact]
     public void A_contended_register_is_linearizable_while_its_acceptors_restart()
     {
-        for (ulong seed = 1; seed <= 100; seed++)
+        for (ulong seed = 1; seed <= Tier.Pick(10UL, 100UL); seed++)
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000, Protocol: "contended-register"));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");
         }
     }
 
-    [Theory]
+    [Theory, Long]
     [MemberData(nameof(Bugs))]
     public void A_planted_bug_is_found(string bug)
     {

@@ -21,7 +21,7 @@ public sealed class SimulatorSpecs(ITestOutputHelper output)
     public void A_cluster_keeps_every_promise_under_every_seed()
     {
         var met = new Coverage();
-        for (ulong seed = 1; seed <= 600; seed++)
+        for (ulong seed = 1; seed <= Tier.Pick(40UL, 600UL); seed++)
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");
@@ -29,6 +29,11 @@ public sealed class SimulatorSpecs(ITestOutputHelper output)
         }
 
         output.WriteLine(met.ToString());
+        if (!Tier.Current.IsLong)
+        {
+            return; // A few seeds do not meet the rarer situations.
+        }
+
         Assert.Empty(met.Below(30).Except([.. Rare, .. Coverage.OfRegisters]));
         Assert.Empty(met.Below(10).Except(Coverage.OfRegisters));
         Assert.Empty(met.FaultsBelow(30));
@@ -56,7 +61,7 @@ public sealed class SimulatorSpecs(ITestOutputHelper output)
 
     public static TheoryData<string> Bugs => [.. PlantedBugs.Names];
 
-    [Theory]
+    [Theory, Long]
     [MemberData(nameof(Bugs))]
     public void A_planted_bug_is_found(string bug)
     {

@@ -7,6 +7,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Access;
 
 /// <summary>Sends the same random calls of the Auth service to a node and to etcd, and compares answers, codes and texts.</summary>
+[Long]
 public sealed class AuthBesideEtcdTests
 {
     private const int Seed = 1;

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
 
+[Long]
 public sealed class BankTests
 {
     /// <summary>The sample checks each of its claims, and gives up by itself.</summary>

@@ -4,7 +4,6 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
 
-[Collection("Mostly waits")]
 public sealed class PausedHolderTests : MultiProcessSpec
 {
     [Fact]

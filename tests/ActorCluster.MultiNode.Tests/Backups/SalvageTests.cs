@@ -5,7 +5,7 @@ namespace ActorCluster.MultiNode.Tests.Backups;
 
 public sealed class SalvageTests
 {
-    [Theory]
+    [Theory, Long]
     [InlineData(100_000)]
     [InlineData(10)]
     public async Task The_folder_of_the_last_member_becomes_a_new_cluster(int snapshotEntries)

@@ -4,6 +4,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Demo;
 
 /// <summary>The demo, as README shows it.</summary>
+[Long]
 public sealed class DemoSpec
 {
     [Theory]

@@ -4,6 +4,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Events;
 
+[Long]
 public sealed class EventFilesSpec
 {
     private const int Count = 1500;

@@ -9,7 +9,8 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
 /// <summary>What programs in Go, C# and JavaScript rely on in the answers of etcd, beyond what etcdctl looks at.</summary>
-public sealed class EtcdWireSpec(SharedCluster shared) : IClassFixture<SharedCluster>
+[Collection(nameof(SteadyCluster))]
+public sealed class EtcdWireSpec(SteadyCluster shared)
 {
     private static readonly ByteString Key = ByteString.CopyFromUtf8("wire");
 

@@ -7,7 +7,8 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
-public sealed class GatewayTests(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+[Collection(nameof(SteadyCluster))]
+public sealed class GatewayTests(SteadyCluster shared) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
     {

@@ -4,7 +4,8 @@ using static ActorCluster.MultiNode.Tests.Grpc.EtcdCalls;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
-public sealed class LockTests(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+[Collection(nameof(SteadyCluster))]
+public sealed class LockTests(SteadyCluster shared) : IDisposable
 {
     private readonly EtcdCalls _one = new(shared.Cluster.Nodes[0].Client);
     private readonly EtcdCalls _other = new(shared.Cluster.Nodes[2].Client);

@@ -3,7 +3,9 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
-public sealed class NodeClientTests(SharedCluster shared) : IClassFixture<SharedCluster>
+[Long]
+[Collection(nameof(SteadyCluster))]
+public sealed class NodeClientTests(SteadyCluster shared)
 {
     [FactNeeding("etcd3")]
     public async Task The_client_for_Node_watches_locks_and_elects()

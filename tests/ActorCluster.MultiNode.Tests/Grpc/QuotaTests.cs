@@ -5,6 +5,7 @@ using static Etcdserverpb.AlarmRequest.Types;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
+[Long]
 public sealed class QuotaTests
 {
     [Fact]

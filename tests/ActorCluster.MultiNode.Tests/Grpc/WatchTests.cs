@@ -5,7 +5,8 @@ using static ActorCluster.MultiNode.Tests.Grpc.EtcdCalls;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
-public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+[Collection(nameof(SteadyCluster))]
+public sealed class WatchTests(SteadyCluster shared) : IDisposable
 {
     private static readonly WatchRequest Progress = new() { ProgressRequest = new() };
 
@@ -97,7 +98,7 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
         Assert.Equal(last, slow.ResponseStream.Current.CompactRevision);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task An_idle_watch_hears_of_progress_and_of_a_lost_leader_if_it_asks()
     {
         await using var cluster = await LocalCluster.StartAsync("actorcluster.keys.watch-progress-interval = 100ms", restart: false);
@@ -118,7 +119,7 @@ public sealed class WatchTests(SharedCluster shared) : IClassFixture<SharedClust
         Assert.Equal(revision, (await NextAsync(idle.ResponseStream)).Header.Revision);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_request_for_progress_without_a_majority_does_not_end_the_stream()
     {
         await using var cluster = await LocalCluster.StartAsync(restart: false);

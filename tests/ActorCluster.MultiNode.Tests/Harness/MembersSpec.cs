@@ -20,7 +20,6 @@ namespace ActorCluster.MultiNode.Tests.Harness;
 
 /// <summary>A spec with three members, each embedded in a process of its own.</summary>
 /// <param name="settings">HOCON on top of what names the members.</param>
-[Collection("Mostly waits")]
 public abstract class MembersSpec(string settings = "") : MultiProcessSpec
 {
     private static readonly TimeSpan RequestPatience = TimeSpan.FromSeconds(20);

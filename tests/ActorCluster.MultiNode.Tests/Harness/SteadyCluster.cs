@@ -2,6 +2,10 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 
+/// <summary>Classes that need only keys of their own share one cluster, and run one after the other.</summary>
+[CollectionDefinition(nameof(SteadyCluster))]
+public sealed class SteadyClusterCollection : ICollectionFixture<SteadyCluster>;
+
 /// <summary>A <see cref="SharedCluster"/> for specs that rely on who leads, and kill no node.</summary>
 public sealed class SteadyCluster : IAsyncLifetime
 {

@@ -13,6 +13,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Hosting;
 
 /// <summary>A node that may open fewer files than it is asked to hold connections.</summary>
+[Long]
 public sealed class FewOpenFilesTests : IAsyncLifetime
 {
     private const int Limit = 700;

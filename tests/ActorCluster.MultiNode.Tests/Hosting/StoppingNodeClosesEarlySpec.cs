@@ -10,6 +10,7 @@ namespace ActorCluster.MultiNode.Tests.Hosting;
 /// A node that stopped closed its clients' connections right behind its GOAWAY: a request that crossed it met a closed connection, and its client could not tell
 /// whether it was carried out.
 /// </summary>
+[Long]
 public sealed class StoppingNodeClosesEarlySpec
 {
     private const int FrameHeader = 9;

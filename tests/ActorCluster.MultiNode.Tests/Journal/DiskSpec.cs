@@ -8,6 +8,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Journal;
 
 /// <summary>A disk that fills up: a small file system of its own for one node's data. Takes root, for the mount.</summary>
+[Long]
 public sealed class DiskSpec
 {
     [FactNeeding("mount")]

@@ -5,7 +5,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Journal;
 
 /// <summary>Which plugin a node journals with, by its settings.</summary>
-[Collection("Mostly waits")]
+[Long]
 public sealed class JournalPluginSpec
 {
     private static readonly string[] ForOtherDatabases = ["Akka.Persistence.Sql.dll", "linq2db.dll", "Npgsql.dll"];

@@ -5,7 +5,7 @@ using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 namespace ActorCluster.MultiNode.Tests.Nodes;
 
 /// <summary><c>actorcluster up</c> in a folder that has a cluster.</summary>
-[Collection("Mostly waits")]
+[Long]
 public sealed class UpSpec : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("actorcluster-up-").FullName;

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace ActorCluster.MultiNode.Tests.Page;
 
 /// <summary>Three processes die one after the other, while a browser and a terminal watch the last of them.</summary>
+[Long]
 public sealed class FailingClusterTests(Chromium browser, ITestOutputHelper output) : IClassFixture<Chromium>
 {
     [FactNeeding("chromium")]

@@ -33,7 +33,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await page.ShowsAsync("compensated", Status);
     }
 
-    [FactNeeding("chromium")]
+    [FactNeeding("chromium"), Long]
     public async Task A_waiting_saga_is_signaled_skipped_and_canceled()
     {
         await host.PostAsync("/v1/sagas", """
@@ -54,7 +54,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await page.ShowsAsync("canceled: a&b #1+1");
     }
 
-    [FactNeeding("chromium")]
+    [FactNeeding("chromium"), Long]
     public async Task Keys_are_found_by_keyboard_in_pages_and_a_refresh_keeps_what_is_typed()
     {
         const string Prefix = "a+b %2F?#é/";
@@ -73,7 +73,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await Expect(page.Locator("tbody a")).ToHaveTextAsync([Prefix + 60]);
     }
 
-    [FactNeeding("chromium")]
+    [FactNeeding("chromium"), Long]
     public async Task Keys_that_differ_in_invisible_characters_look_different()
     {
         string[] keys = ["k", "k\r\n", "k ", "k é", "k\u200b", "k\ufeff"];
@@ -82,7 +82,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await Expect(page.Locator("tbody a")).ToHaveTextAsync(["k", @"k\u000d\u000a", @"k\u0020", "k é", @"k\u200b", @"k\ufeff"]);
     }
 
-    [FactNeeding("chromium")]
+    [FactNeeding("chromium"), Long]
     public async Task A_slow_button_says_that_it_waits_and_its_failure_outlasts_the_dialog()
     {
         await host.PostAsync("/v1/breakers/slow/isolate", "");
@@ -118,7 +118,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         Assert.InRange(await page.EvaluateAsync<int>("document.documentElement.scrollWidth"), 1, 360);
     }
 
-    [FactNeeding("chromium")]
+    [FactNeeding("chromium"), Long]
     public async Task A_dead_letter_is_redriven_and_the_tail_shows_new_events()
     {
         const string Group = "/v1/topics/mail/groups/sender";
@@ -155,7 +155,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await Expect(page.Locator("[aria-label=Latency] .line").First).ToBeAttachedAsync();
     }
 
-    [FactNeeding("chromium")]
+    [FactNeeding("chromium"), Long]
     public async Task A_read_model_is_paused_resumed_and_rebuilt()
     {
         var page = await browser.OpenAsync($"{host.Own}/#/models");
@@ -184,7 +184,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await page.ShowsAsync("such table: absent");
     }
 
-    [FactNeeding("chromium")]
+    [FactNeeding("chromium"), Long]
     public async Task A_shared_address_outlasts_the_login_and_a_button_needs_its_permission()
     {
         await host.StartStuckSagaAsync("guarded");

@@ -42,7 +42,7 @@ public sealed class ReadModelProcessesTests(PostgresServer server)
             await RunAsync(cluster, "query", "select $a a, $b b, null c", "-p", "a==1", "-p", "b:=-2", "-o", "csv"));
     }
 
-    [FactNeeding("postgres")]
+    [FactNeeding("postgres"), Long]
     public async Task With_PostgreSQL_each_event_counts_once_through_takeovers_a_crash_of_the_server_and_a_rebuild()
     {
         var database = server.NewDatabase();

@@ -30,7 +30,7 @@ public sealed class RegistersSpec
         Assert.Empty(load.Judge().Select(violation => $"{violation.What}: {string.Join("; ", violation.Operations)}"));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task RegistersOutliveAFullStopAndAChangeOfAllMembersThatCan()
     {
         await using var cluster = await LocalCluster.StartAsync();
@@ -54,7 +54,7 @@ public sealed class RegistersSpec
         Assert.Equal("again", await ValueAsync("r0", n4.Client));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task TheCommandLineSaysWhatItFound()
     {
         await using var cluster = await LocalCluster.StartAsync();

@@ -7,6 +7,7 @@ using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>How the processes of a new cluster come to be one.</summary>
+[Long]
 public sealed class BootstrapSpec
 {
     [Fact]

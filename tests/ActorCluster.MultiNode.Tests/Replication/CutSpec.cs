@@ -10,6 +10,7 @@ namespace ActorCluster.MultiNode.Tests.Replication;
 /// linearizable read from what it had. The cut lasts until gossip has given the other side up, and ends in no quarantine. Remoting
 /// itself makes the cuts, so that this needs nothing of the machine.
 /// </summary>
+[Long]
 public sealed class CutSpec() : MembersSpec("""
     # No patience with system messages that cannot be delivered: they would end in a quarantine, after minutes of a cut.
     akka.remote { initial-system-message-delivery-timeout = 1s, dot-netty.tcp.applied-adapters = ["trttl"] }

@@ -30,7 +30,7 @@ public sealed class DurabilitySpec
         await AssertAllAsync(cluster, Puts);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task AnyTwoStartAfterAFullStop()
     {
         await using var cluster = await LocalCluster.StartAsync();
@@ -52,7 +52,7 @@ public sealed class DurabilitySpec
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task AnAcknowledgedPutSurvivesThatAllNodesAreKilledAtOnce()
     {
         await using var cluster = await LocalCluster.StartAsync();

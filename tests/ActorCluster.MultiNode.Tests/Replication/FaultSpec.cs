@@ -7,7 +7,7 @@ namespace ActorCluster.MultiNode.Tests.Replication;
 /// <summary>Nodes that die, stop and are stopped under load: what the clients have recorded stays linearizable, and every read keeps its promise.</summary>
 public sealed class FaultSpec
 {
-    [Fact]
+    [Fact, Long]
     public async Task NodesThatAreKilledInALoopCostNoPromise()
     {
         await using var cluster = await FaultCluster.StartAsync(settings: OrderLoad.Settings + FaultCluster.FewEntries);
@@ -51,7 +51,7 @@ public sealed class FaultSpec
     /// By no level of read: whoever asked it while it stood still, after others had written, is answered as it goes on. Mostly the others' messages are there first and it leads no
     /// more by then; <see cref="PartitionSpec"/> shows the same where they are not.
     /// </summary>
-    [Fact]
+    [Fact, Long]
     public async Task ALeaderThatWasStoppedBeyondItsTimeoutAndGoesOnAnswersNothingStale()
     {
         await using var cluster = await FaultCluster.StartAsync();
@@ -74,7 +74,7 @@ public sealed class FaultSpec
         Assert.All(Enum.GetValues<ReadLevel>(), level => Assert.True(load.CountAnswered(level) > 20, $"only {load.CountAnswered(level)} {level} reads"));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task ARollingRestartFailsNoRequest()
     {
         await using var cluster = await FaultCluster.StartAsync();
@@ -93,7 +93,7 @@ public sealed class FaultSpec
         Assert.True(FailuresOf(load).Count == 0, string.Join('\n', load.Errors));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task AfterAFullStopUnderLoadTheNodesStartInAnyOrder()
     {
         await using var cluster = await FaultCluster.StartAsync();

@@ -5,7 +5,7 @@ using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>The members change under load: what the clients have recorded stays linearizable, and every read keeps its promise.</summary>
-[Collection("Mostly waits")]
+[Long]
 public sealed class GrowthSpec
 {
     [Fact]

@@ -4,7 +4,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>A member takes no part with data that are not its own last ones: it says so and ends, and the others go on.</summary>
-[Collection("Mostly waits")]
+[Long]
 public sealed class IdentitySpec
 {
     [Fact]

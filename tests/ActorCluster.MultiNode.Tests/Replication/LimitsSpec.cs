@@ -10,6 +10,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>A leader whose followers stand still takes no more than it may hold, and says so at once; nothing that it took is lost.</summary>
+[Long]
 public sealed class LimitsSpec
 {
     /// <summary>A leader that is heard by nobody steps down after three seconds: all that is asked for here is asked for before.</summary>

@@ -4,7 +4,6 @@ using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>Members that come and go, in processes of their own: with this program's commands and with etcd's own client.</summary>
-[Collection("Mostly waits")]
 public sealed class MembershipSpec
 {
     [Fact]
@@ -53,7 +52,7 @@ public sealed class MembershipSpec
         Assert.Contains("has a vote already", (await ToolAsync(1, "member", "promote", "n4", "--endpoints", all)).Error);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task ALeaderThatIsRemovedAnswersAndStops()
     {
         await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings);
@@ -69,7 +68,7 @@ public sealed class MembershipSpec
     }
 
     /// <summary>etcd's client names no member: the node at the peer URL says its name when it joins.</summary>
-    [FactNeeding("etcdctl")]
+    [FactNeeding("etcdctl"), Long]
     public async Task EtcdctlAddsListsPromotesUpdatesAndRemovesMembers()
     {
         await using var cluster = await LocalCluster.StartAsync();

@@ -6,7 +6,7 @@ using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>Nodes of two clusters do not serve as one.</summary>
-[Collection("Mostly waits")]
+[Long]
 public sealed class OtherClusterSpec
 {
     [Fact]

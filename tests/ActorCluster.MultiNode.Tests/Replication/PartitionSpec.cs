@@ -7,6 +7,7 @@ namespace ActorCluster.MultiNode.Tests.Replication;
 /// Cuts in a real network, one namespace for each node, under load: the clients reach every node all the time. Takes root;
 /// <see cref="Specs.CutSpec"/> shows the same everywhere, with remoting's own cuts.
 /// </summary>
+[Long]
 public sealed class PartitionSpec
 {
     [FactNeeding("ip")]

@@ -12,6 +12,7 @@ namespace ActorCluster.MultiNode.Tests.Replication;
 /// A member is removed while it is cut off: gossip forgets it, and the others do not talk to its process any more. Once it is back it
 /// does not stay deaf: it asks them over their clients' addresses, learns that it was removed, and its node ends.
 /// </summary>
+[Long]
 public sealed class QuarantinedSpec() : MembersSpec("""akka.remote.dot-netty.tcp.applied-adapters = ["trttl"]""")
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -45,7 +45,7 @@ public sealed class ReadLevelsSpec
         Assert.Equal((GrpcStatusCode.InvalidArgument, "actorcluster-consistency is 'fresh'; it must be one of: linearizable, local, lease, bounded"), (error.Code, error.Message));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_node_alone_answers_locally_and_says_how_old_it_may_be_and_refuses_what_it_cannot_prove()
     {
         await using var cluster = await LocalCluster.StartAsync(restart: false);

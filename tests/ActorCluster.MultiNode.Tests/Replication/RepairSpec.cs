@@ -6,12 +6,11 @@ using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>A member whose data must not be used gets everything from the others again: one command, and a start as always.</summary>
-[Collection("Mostly waits")]
 public sealed class RepairSpec
 {
     private const int Keys = 30;
 
-    [Fact]
+    [Fact, Long]
     public async Task AMemberWithADamagedRowNamesItAndIsRepaired()
     {
         await using var cluster = await FaultCluster.StartAsync();
@@ -38,7 +37,7 @@ public sealed class RepairSpec
         await cluster.WhenServingAsync();
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task UnderUpItsNodeIsNotStartedAgainBeforeItIsRepaired()
     {
         await using var cluster = await LocalCluster.StartAsync();
@@ -77,7 +76,7 @@ public sealed class RepairSpec
         await HasAllAsync(node);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task WithoutAMajorityNothingIsChanged()
     {
         await using var cluster = await FaultCluster.StartAsync();

@@ -5,6 +5,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>Members elect a leader, replicate, survive the leader's death, and start again in any order.</summary>
+[Long]
 public sealed class ReplicationSpec : MembersSpec
 {
     [Fact]

@@ -142,7 +142,7 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
         Assert.Equal(["first", "undo-slow", "undo-first"], names);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task AThousandSagasInCallsInWaitsAndInAQueueEndAfterAFullStop()
     {
         var definition = $$"""

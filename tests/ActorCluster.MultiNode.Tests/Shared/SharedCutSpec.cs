@@ -7,6 +7,7 @@ using static Akka.Remote.Transport.ThrottleTransportAdapter;
 namespace ActorCluster.MultiNode.Tests.Shared;
 
 /// <summary>A member that is cut off reads and writes shared data as before. Once it is back all have what either side has written.</summary>
+[Long]
 public sealed class SharedCutSpec() : MembersSpec("""
     akka.remote { initial-system-message-delivery-timeout = 1s, dot-netty.tcp.applied-adapters = ["trttl"] }
     """)

@@ -8,7 +8,6 @@ using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 namespace ActorCluster.MultiNode.Tests.Shared;
 
 /// <summary>Shared data over the command line and HTTP, while nodes are killed and lose their data.</summary>
-[Collection("Mostly waits")]
 public sealed class SharedDataSpec
 {
     private const string Visits = "/v1/shared/counters/visits";
@@ -35,7 +34,7 @@ public sealed class SharedDataSpec
         Assert.InRange(value, acknowledged, tried);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task AMemberThatIsRepairedCountsOnAndNothingCountsTwice()
     {
         await using var cluster = await LocalCluster.StartAsync();
@@ -60,7 +59,7 @@ public sealed class SharedDataSpec
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task TheCommandLineWritesAndReadsAllKinds()
     {
         await using var cluster = await LocalCluster.StartAsync(restart: false);
@@ -93,8 +92,8 @@ public sealed class SharedDataSpec
     [Fact]
     public async Task ABodyThatAsksForAnythingElseDoesNotEnableAFlag()
     {
-        await using var cluster = await LocalCluster.StartAsync(restart: false);
-        using var client = cluster.Client();
+        await using var node = await ServedNode.AloneAsync();
+        using var client = new ClusterClient([node.Client]);
         var refused = await Assert.ThrowsAnyAsync<GrpcException>(() => client.CallAsync(HttpMethod.Post, Flag, """{"enabled": false}""", CancellationToken.None));
         Assert.Contains("a flag takes no body", refused.Message);
         Assert.False(ValueOf(await client.CallAsync(HttpMethod.Get, Flag, null, CancellationToken.None)));

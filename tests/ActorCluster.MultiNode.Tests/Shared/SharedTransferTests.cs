@@ -81,7 +81,7 @@ public sealed class SharedTransferTests : IAsyncLifetime
         Assert.Equal(Names, counts.Count(count => count is { Value: 5, IsReached: true }));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task New_members_that_have_heard_of_the_only_holder_do_not_only_fill_each_other()
     {
         // A holder without its pages greets, but cannot be copied.

@@ -10,7 +10,8 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Surface;
 
 /// <summary>gRPC as clients speak it, and the messages of which the log is made.</summary>
-public sealed class ProtocolTests(SharedCluster shared) : IClassFixture<SharedCluster>
+[Collection(nameof(SteadyCluster))]
+public sealed class ProtocolTests(SteadyCluster shared)
 {
     /// <summary>All that etcd's v3 interface has; what is not served is answered UNIMPLEMENTED.</summary>
     private static readonly (string Service, string[] Methods)[] Etcd =

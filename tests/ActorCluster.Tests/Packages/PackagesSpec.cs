@@ -5,6 +5,7 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>The packages that <c>dotnet pack</c> makes, in projects that know nothing of this repository.</summary>
 [Collection(nameof(PackagesSpec))]
 [CollectionDefinition(nameof(PackagesSpec), DisableParallelization = true)] // Compilers would take the processors from specs that expect an answer in time.
+[Long(TimeoutMinutes = 15)]
 public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
@@ -12,6 +13,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
     [FactNeeding("git")]
     public async Task An_application_runs_on_the_library_and_the_tool_talks_to_it()
     {
+        await packed.PackOnceAsync();
         var app = WriteProject();
         await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), """
             using ActorCluster.AkkaPlugins;
@@ -60,6 +62,8 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
     [FactNeeding("git")]
     public async Task A_debugger_finds_the_sources_where_they_are_hosted_or_in_the_symbols()
     {
+        await packed.PackOnceAsync();
+
         // The remote is a folder, which nobody else can read.
         var symbols = PackageSymbols.In(packed.Packages);
         string[] libraries =
@@ -73,9 +77,9 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
         });
 
         var hosted = Path.Combine(packed.Folder, "hosted");
-        await PackedClone.RunAsync(packed.Clone, "git", "remote", "set-url", "origin", "git@github.com:example/actorcluster.git");
+        await PackedClone.RunAsync(packed.Clone, PackedClone.Git, "remote", "set-url", "origin", "git@github.com:example/actorcluster.git");
         await packed.PackAsync("src/ActorCluster.Client", hosted);
-        var commit = (await PackedClone.RunAsync(packed.Clone, "git", "rev-parse", "HEAD")).Trim();
+        var commit = (await PackedClone.RunAsync(packed.Clone, PackedClone.Git, "rev-parse", "HEAD")).Trim();
         var client = Assert.Single(PackageSymbols.In(hosted));
         Assert.Equal($$$"""{"documents":{"/_/*":"https://raw.githubusercontent.com/example/actorcluster/{{{commit}}}/*"}}""", client.Link);
         Assert.All(client.Embedded, source => Assert.Contains("/obj/", source, StringComparison.Ordinal)); // What the build has generated.

@@ -7,10 +7,11 @@ using Xunit;
 namespace ActorCluster.Tests.Packages;
 
 /// <summary>The packages that <c>dotnet pack</c> makes in a fresh clone of this repository, which has what is not committed yet, too.</summary>
-public sealed partial class PackedClone : IAsyncLifetime
+public sealed partial class PackedClone : IDisposable
 {
-    /// <summary>Packing has a low priority. On a slow machine it gets no core until the tests of processes have ended.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(50);
+    private Task? _packing;
+
+    public static string Git => ForeignProgram.PathOf("git");
 
     /// <summary>A folder for all that the tests make.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("actorcluster-packages-").FullName;
@@ -28,23 +29,20 @@ public sealed partial class PackedClone : IAsyncLifetime
     /// <summary>The build that these tests are of.</summary>
     private static string Configuration => BuildFolder().Match(AppContext.BaseDirectory).Groups[1].Value;
 
-    public async Task InitializeAsync()
-    {
-        if (ForeignProgram.WhyUnusable("git") is not null)
-        {
-            return; // The tests are skipped.
-        }
+    public Task PackOnceAsync() => _packing ??= CloneAndPackAsync();
 
+    private async Task CloneAndPackAsync()
+    {
         var origin = Path.Combine(Folder, "origin");
-        await RunAsync(Folder, "git", "init", "--quiet", origin);
-        await RunAsync(origin, "git", "--work-tree", Repository.Root, "add", "--all");
+        await RunAsync(Folder, Git, "init", "--quiet", origin);
+        await RunAsync(origin, Git, "--work-tree", Repository.Root, "add", "--all");
         await RunAsync(
-            origin, "git", "-c", "user.name=test", "-c", "user.email=test", "-c", "commit.gpgsign=false", "commit", "--quiet", "--message", "All files");
-        await RunAsync(Folder, "git", "clone", "--quiet", new Uri(origin).ToString(), Clone);
+            origin, Git, "-c", "user.name=test", "-c", "user.email=test", "-c", "commit.gpgsign=false", "commit", "--quiet", "--message", "All files");
+        await RunAsync(Folder, Git, "clone", "--quiet", new Uri(origin).ToString(), Clone);
         await PackAsync("ActorCluster.sln", Packages);
     }
 
-    public Task DisposeAsync()
+    public void Dispose()
     {
         Directory.Delete(Folder, recursive: true);
         foreach (var package in Directory.GetDirectories(PackagesFolder, "actorcluster*"))
@@ -55,8 +53,6 @@ public sealed partial class PackedClone : IAsyncLifetime
                 Directory.Delete(copy, recursive: true);
             }
         }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>Packs a project or the solution as CI does. The build of these tests has analysed the same sources.</summary>
@@ -64,13 +60,13 @@ public sealed partial class PackedClone : IAsyncLifetime
         Clone, "pack", project, "-c", Configuration, "-o", packages, "--nologo", "-v", "quiet",
         $"-p:PackageVersion={Version}", "-p:ContinuousIntegrationBuild=true", "-p:RunAnalyzers=false");
 
-    /// <summary>Runs <c>dotnet</c> at a low priority, so that it can run beside tests that expect answers in time.</summary>
-    public static Task CompileAsync(string folder, params string[] arguments) =>
-        OperatingSystem.IsWindows() ? RunAsync(folder, "dotnet", arguments) : RunAsync(folder, "nice", ["dotnet", .. arguments]);
+    public static Task CompileAsync(string folder, params string[] arguments) => RunAsync(folder, "dotnet", arguments);
 
     public static Process Start(string folder, string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment["PATH"] = ForeignProgram.FullPath;
+        start.Environment["DOTNET_TieredPGO"] = "0";
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         return Process.Start(start)!;
     }
@@ -81,7 +77,7 @@ public sealed partial class PackedClone : IAsyncLifetime
     {
         using var process = Start(folder, program, arguments);
         var errors = process.StandardError.ReadToEndAsync();
-        var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(Patience);
+        var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         Assert.True(process.ExitCode == 0, new StringBuilder($"{program} {string.Join(' ', arguments)}\n").Append(output).Append(await errors).ToString());
         return output;

@@ -29,7 +29,7 @@ public sealed class LargeTrafficTests
         Assert.NotNull(await cluster.Nodes.Single(node => node.Name == behind.Name).Keys.GetAsync("k11"));
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Registers_outlive_two_removals_that_are_asked_for_at_once(bool atLeavers)

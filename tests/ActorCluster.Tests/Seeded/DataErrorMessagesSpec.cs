@@ -9,7 +9,7 @@ namespace ActorCluster.Tests.Seeded;
 /// </summary>
 public sealed class DataErrorMessagesSpec
 {
-    private const int Seeds = 10;
+    private static readonly int Seeds = Tier.Pick(2, 10);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]

@@ -10,8 +10,13 @@ public sealed class HandOverSpec
 {
     private static readonly TimeSpan Flush = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The writers never pause, so a faster disk only adds writes to simulate.</summary>
+    private static readonly TimeSpan QuickFlush = TimeSpan.FromMilliseconds(10);
+
     /// <summary>Shorter than the journal takes for a failure.</summary>
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(8);
+
+    public static TheoryData<int> Seeds(int inLongTier) => [.. Enumerable.Range(1, Tier.Pick(1, inLongTier))];
 
     /// <summary>
     /// The votes, the successor's own among them; the entry that opens its term; the client's command: so many flushes stand one after the other between the last answer
@@ -19,12 +24,7 @@ public sealed class HandOverSpec
     /// milliseconds nothing else counts.
     /// </summary>
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
-    [InlineData(6)]
+    [MemberData(nameof(Seeds), 6)]
     public void A_hand_over_costs_a_client_three_flushes_in_a_row_at_most(int seed) => SeededThread.Run(seed, random =>
     {
         var (cluster, writers) = Begin(random, Flush);
@@ -46,12 +46,10 @@ public sealed class HandOverSpec
 
     /// <summary>Every command is done within the limit, and what an election takes: also those that the leader had when its disk stood still.</summary>
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds), 3)]
     public void A_leader_whose_disk_stalls_hands_over_and_the_others_go_on(int seed) => SeededThread.Run(seed, random =>
     {
-        var (cluster, writers) = Begin(random, TimeSpan.FromMilliseconds(1));
+        var (cluster, writers) = Begin(random, QuickFlush);
         cluster.Loop.Run(() => false, TimeSpan.FromSeconds(2));
         var (leader, begin, good) = (cluster.Leader!, cluster.Loop.Now, cluster.Leader!.Disk.Profile);
         leader.Disk.Profile = new DiskProfile(Stall, TimeSpan.Zero) { MinFlush = Stall };
@@ -68,13 +66,11 @@ public sealed class HandOverSpec
 
     /// <summary>It may crash, and lead again once it is back and has kept up; no command is lost or refused.</summary>
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds), 3)]
     public void Whoever_is_to_lead_rather_than_the_others_leads_whenever_it_can(int seed) => SeededThread.Run(seed, random =>
     {
         var preferred = new NodeId("n3");
-        var (cluster, writers) = Begin(random, TimeSpan.FromMilliseconds(1), preferred);
+        var (cluster, writers) = Begin(random, QuickFlush, preferred);
         var node = cluster.Nodes.Single(each => each.Name == preferred);
         for (var round = 0; round < 3; round++)
         {

@@ -9,7 +9,7 @@ namespace ActorCluster.Tests.Seeded;
 /// </summary>
 public sealed class SeededSpecs(ITestOutputHelper output)
 {
-    private const int Seeds = 50;
+    private static readonly int Seeds = Tier.Pick(2, 50);
 
     [Theory]
     [InlineData(SeededScenario.Elections)]
@@ -31,6 +31,11 @@ public sealed class SeededSpecs(ITestOutputHelper output)
         }
 
         output.WriteLine($"{Seeds / clock.Elapsed.TotalSeconds:F1} seeds a second; {SeededSummary.Of(results)}");
+        if (!Tier.Current.IsLong)
+        {
+            return; // A few seeds do not meet the rarer situations.
+        }
+
         Assert.True(results.Sum(result => result.Elections) > Seeds, "the runs must meet elections");
         Assert.True(results.Sum(result => result.Faults) > Seeds, "the runs must meet faults");
         Assert.True(results.Sum(result => result.Written) > Seeds, "the runs must meet writes");
@@ -69,7 +74,7 @@ public sealed class SeededSpecs(ITestOutputHelper output)
     [Fact]
     public void A_disk_that_lies_is_found_out()
     {
-        for (var seed = 1; seed <= 5; seed++)
+        for (var seed = 1; seed <= Tier.Pick(1, 5); seed++)
         {
             var result = SeededRun.Run(
                 seed,

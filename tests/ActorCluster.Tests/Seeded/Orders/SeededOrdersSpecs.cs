@@ -9,7 +9,13 @@ public sealed class SeededOrdersSpecs(ITestOutputHelper output)
 {
     private const int Seeds = 60;
 
-    [Fact]
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Every_order_ends_and_everybody_agrees(int seed) => Assert.Null(SeededRun.Run(SeededScenario.Orders, seed).Failure);
+
+    [Fact, Long(TimeoutMinutes = 10)]
     public void Every_order_ends_and_everybody_agrees_under_every_seed()
     {
         var clock = Stopwatch.StartNew();
@@ -46,7 +52,7 @@ public sealed class SeededOrdersSpecs(ITestOutputHelper output)
     }
 
     /// <summary>The checks have teeth.</summary>
-    [Theory]
+    [Theory, Long]
     [InlineData(SeededBug.RepeatsUnderAnotherKey, "was done 2 times")]
     [InlineData(SeededBug.AcknowledgesBeforeTheWork, "nobody has worked on the event")]
     [InlineData(SeededBug.ProjectsAnEventTwice, "the read model of")]
