@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
 
@@ -30,10 +31,16 @@ public sealed class ActorClusterClientOptions
     /// <summary>The user's password. It travels with every request, so use TLS.</summary>
     public string? Password { get; init; }
 
+    /// <summary>
+    /// The naming policy, converters and other options for the application's values: events, sagas, typed keys, rows and parameters.
+    /// Null: <see cref="JsonSerializerOptions.Web"/>. With any options, fields and members without a public setter are kept too.
+    /// </summary>
+    public JsonSerializerOptions? Json { get; init; }
+
     internal ClusterCalls ToCalls()
     {
         var retryFor = ClusterCalls.RetryTime(RetryFor);
-        return new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials());
+        return new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials()) { Values = ValueSerializer.For(Json) };
     }
 
     internal Credentials ToCredentials() => new(Credentials.TlsOf(new PemFiles(CertFile, KeyFile, CaFile)), User, Password);

@@ -11,17 +11,39 @@ namespace ActorCluster.Client;
 /// <param name="Data">JSON.</param>
 public sealed record NewEvent(string Type, string Key, Bytes Data)
 {
+    private readonly Bytes _data = Data;
+
+    /// <summary>JSON.</summary>
+    /// <exception cref="JsonException">The default options cannot write the object that <see cref="Of"/> was given.</exception>
+    public Bytes Data
+    {
+        get => Source.Value?.WriteWith(ValueSerializer.Default) ?? _data;
+        init => (_data, Source) = (value, default);
+    }
+
     /// <summary>Events with the same ID are stored once within the topic's window, so a publish whose answer is lost is repeated.</summary>
     public string? MessageId { get; init; }
 
     /// <summary>Texts of your own.</summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
-    /// <summary>An event with an object as its data, whose names become camelCase.</summary>
+    private Attached<CapturedValue> Source { get; init; }
+
+    /// <summary>
+    /// An event with an object as its data, written with the JSON options of the client that publishes it. If a member would be lost,
+    /// publishing throws a <see cref="JsonException"/> that names the member.
+    /// </summary>
     /// <param name="type">What happened.</param>
     /// <param name="key">What it happened to.</param>
     /// <param name="data">The object.</param>
-    public static NewEvent Of(string type, string key, object data) => new(type, key, Json.Of(data));
+    public static NewEvent Of(string type, string key, object data)
+    {
+        var captured = new CapturedValue(data);
+        return new(type, key, captured.Json) { Source = new(captured) };
+    }
+
+    /// <summary>This event with its object written by a client's serializer.</summary>
+    internal NewEvent With(ValueSerializer values) => Source.Value is { } source ? this with { Data = source.WriteWith(values) } : this;
 }
 
 /// <summary>An event of a topic.</summary>
@@ -71,9 +93,12 @@ public class Event
     /// </summary>
     public ActivityContext TraceContext { get; }
 
+    internal ValueSerializer Values { get; set; } = ValueSerializer.Default;
+
     /// <summary>The data as an object.</summary>
     /// <exception cref="JsonException">The data are no such object.</exception>
-    public T? DataAs<T>() => Json.Read<T>(Data);
+    /// <exception cref="NotSupportedException">The type has no way to take one of the members.</exception>
+    public T? DataAs<T>() => Values.Read<T>(Data);
 
     internal static Event Of(JsonElement json) => new(json);
 }

@@ -28,7 +28,8 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
             _fetches.SpareOneRound();
         }
 
-        ConsumedEvent[] events = [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this))];
+        ConsumedEvent[] events =
+            [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this) { Values = calls.Values })];
         var offered = _rules.Take(events, each => each.Offset);
         if (offered is null || hasNoLeader || answer.GetProperty("busyWith").ValueKind == JsonValueKind.String)
         {

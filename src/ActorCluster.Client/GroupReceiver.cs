@@ -7,6 +7,8 @@ namespace ActorCluster.Client;
 /// <summary>A member that shares a group's events.</summary>
 internal sealed class GroupReceiver(ClusterCalls calls, string path, string member, int max)
 {
+    private ValueSerializer Values => calls.Values;
+
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         ReceivedEvent? current = null;
@@ -114,8 +116,9 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
 
         private IEnumerable<JsonElement> All => answer.GetProperty("events").EnumerateArray();
 
-        public IEnumerable<ReceivedEvent> Events() =>
-            _rules.Offer(All.Select(json => new ReceivedEvent(json, this)), each => (each.Offset, each.Key, each.IsAcknowledged));
+        public IEnumerable<ReceivedEvent> Events() => _rules.Offer(
+            All.Select(json => new ReceivedEvent(json, this) { Values = receiver.Values }),
+            each => (each.Offset, each.Key, each.IsAcknowledged));
 
         public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
 

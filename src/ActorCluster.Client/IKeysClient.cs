@@ -38,6 +38,15 @@ public interface IKeysClient
     /// <exception cref="ActorClusterException">It was not written.</exception>
     Task<ConditionalWrite> PutIfVersionAsync(Bytes key, Bytes value, long version, CancellationToken cancellationToken = default);
 
+    /// <summary>Writes an object as JSON, or a string as plain text. <see cref="KeyValue.ValueAs"/> reads it.</summary>
+    /// <inheritdoc cref="PutAsync" />
+    /// <exception cref="System.Text.Json.JsonException">A member of the object would be lost. Nothing was written.</exception>
+    Task<long> PutValueAsync(Bytes key, object value, CancellationToken cancellationToken = default);
+
+    /// <summary>As <see cref="PutValueAsync"/>, but only if the key has a certain version.</summary>
+    /// <inheritdoc cref="PutIfVersionAsync" />
+    Task<ConditionalWrite> PutValueIfVersionAsync(Bytes key, object value, long version, CancellationToken cancellationToken = default);
+
     /// <summary>Writes a key only if it does not exist.</summary>
     /// <inheritdoc cref="PutIfVersionAsync" />
     Task<ConditionalWrite> PutIfNewAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default);

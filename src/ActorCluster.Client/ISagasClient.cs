@@ -5,7 +5,7 @@ public interface ISagasClient
 {
     /// <summary>Starts a saga. The same one again, with the same ID, changes nothing.</summary>
     /// <param name="definition">The name of a definition that the nodes know, or a definition in JSON.</param>
-    /// <param name="input">An object, whose names become camelCase, or JSON as <see cref="Bytes"/>; null: {}.</param>
+    /// <param name="input">An object, or JSON as text or <see cref="Bytes"/>; null: {}.</param>
     /// <param name="id">The saga's ID; null: a new one.</param>
     /// <param name="cancellationToken">Gives up. The saga may begin nevertheless.</param>
     /// <returns>The saga's ID.</returns>
@@ -64,7 +64,7 @@ public interface ISagasClient
     /// <param name="id">Its ID.</param>
     /// <param name="step">The step.</param>
     /// <param name="output">
-    /// What the step would have answered, for the steps after it: an object, or JSON as <see cref="Bytes"/>; null: nothing.
+    /// What the step would have answered, for the steps after it: an object, or JSON as text or <see cref="Bytes"/>; null: nothing.
     /// </param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The saga's status after it.</returns>
@@ -82,7 +82,7 @@ public interface ISagasClient
     /// <summary>Gives a signal to the step that waits for it, or will. Repeating it does no harm.</summary>
     /// <param name="id">The saga's ID.</param>
     /// <param name="name">The signal's name.</param>
-    /// <param name="data">The step's output: an object, or JSON as <see cref="Bytes"/>; null: nothing.</param>
+    /// <param name="data">The step's output: an object, or JSON as text or <see cref="Bytes"/>; null: nothing.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The saga's status after it.</returns>
     /// <exception cref="ActorClusterException">The saga has no such signal, has it with other data, or no longer waits.</exception>
@@ -92,7 +92,7 @@ public interface ISagasClient
     /// <param name="id">Its ID.</param>
     /// <param name="step">The step whose call gets the URL; null: none.</param>
     /// <param name="url">The new URL of its action; of its compensation if the saga is being undone.</param>
-    /// <param name="input">The whole new input: an object, or JSON as <see cref="Bytes"/>; null: the same.</param>
+    /// <param name="input">The whole new input: an object, or JSON as text or <see cref="Bytes"/>; null: the same.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The saga's status after it.</returns>
     /// <exception cref="ActorClusterException">The saga does not exist, has ended, or could not go on with the change.</exception>

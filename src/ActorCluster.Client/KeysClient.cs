@@ -34,6 +34,15 @@ public sealed partial class KeysClient : IKeysClient
         WriteIfAsync(key, version, new Operation { Put = new PutRequest { Key = Wire(key), Value = Wire(value) } }, cancellationToken);
 
     /// <inheritdoc />
+    public Task<long> PutValueAsync(Bytes key, object value, CancellationToken cancellationToken = default) =>
+        PutAsync(key, _calls.Values.WriteKeyValue(value), cancellationToken);
+
+    /// <inheritdoc />
+    public Task<ConditionalWrite> PutValueIfVersionAsync(
+        Bytes key, object value, long version, CancellationToken cancellationToken = default) =>
+        PutIfVersionAsync(key, _calls.Values.WriteKeyValue(value), version, cancellationToken);
+
+    /// <inheritdoc />
     public Task<ConditionalWrite> PutIfNewAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
         PutIfVersionAsync(key, value, version: 0, cancellationToken);
 
@@ -69,8 +78,8 @@ public sealed partial class KeysClient : IKeysClient
 
     internal static ByteString Wire(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes.Memory);
 
-    private static KeyValue Found(StoredKey key) =>
-        new(key.Key.Memory, key.Value.Memory, key.Version, key.CreateRevision, key.ModRevision);
+    private KeyValue Found(StoredKey key) =>
+        new(key.Key.Memory, key.Value.Memory, key.Version, key.CreateRevision, key.ModRevision) { Values = new(_calls.Values) };
 
     private static RangeRequest PagesOf(Bytes prefix) => RequestOf(KeyQuery.Prefix(prefix) with { Limit = PageSize });
 

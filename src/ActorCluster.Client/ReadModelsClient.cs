@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -13,8 +14,17 @@ public sealed class ReadModelsClient : IReadModelsClient
     public async Task<QueryTable> QueryAsync(
         string sql, object? parameters = null, int? maxRows = null, ReadLevel? level = null, CancellationToken cancellationToken = default)
     {
-        var request = new ApiRequest(HttpMethod.Post, "/v1/query", Json.Of(new { sql, parameters, maxRows }).Span.ToArray(), level);
-        return new QueryTable(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false));
+        var body = Json.Write(writer =>
+        {
+            writer.WriteString("sql", sql);
+            writer.WriteJson("parameters", SqlValues.Of(_calls.Values).Write(parameters));
+            if (maxRows is { } limit)
+            {
+                writer.WriteNumber("maxRows", limit);
+            }
+        });
+        var request = new ApiRequest(HttpMethod.Post, "/v1/query", body, level);
+        return new(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false)) { Values = _calls.Values };
     }
 
     /// <inheritdoc />
@@ -46,6 +56,7 @@ public sealed class ReadModelsClient : IReadModelsClient
     private async Task<ReadModelReports> SendAsync(string path, Repetition repetition, CancellationToken cancellation)
     {
         var request = new ApiRequest(repetition == Repetition.Read ? HttpMethod.Get : HttpMethod.Post, path);
-        return Json.Read<ReadModelReports>(Json.Raw(await _calls.SendAsync(request, repetition, cancellation).ConfigureAwait(false)))!;
+        var reports = await _calls.SendAsync(request, repetition, cancellation).ConfigureAwait(false);
+        return reports.Deserialize<ReadModelReports>(JsonSerializerOptions.Web)!;
     }
 }

@@ -95,6 +95,17 @@ public sealed class Saga
     /// <summary>The steps that it is at; none if it has ended or is stuck.</summary>
     public IReadOnlyList<SagaNext> Next { get; }
 
+    internal ValueSerializer Values { get; init; } = ValueSerializer.Default;
+
+    /// <summary>The input as an object.</summary>
+    /// <exception cref="JsonException">The input does not fit the type.</exception>
+    public T? InputAs<T>() => Values.Read<T>(Input);
+
+    /// <summary>A step's output as an object. The output of a typed step holds only the members that the step has changed.</summary>
+    /// <exception cref="KeyNotFoundException">The step has no output.</exception>
+    /// <exception cref="JsonException">The output does not fit the type.</exception>
+    public T? OutputAs<T>(string step) => Values.Read<T>(Outputs[step]);
+
     internal static SagaStatus StatusOf(JsonElement json) => Enum.Parse<SagaStatus>(json.GetProperty("status").GetString()!, ignoreCase: true);
 }
 

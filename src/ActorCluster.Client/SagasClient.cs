@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -48,7 +49,7 @@ public sealed class SagasClient : ISagasClient
 
             if (input is not null)
             {
-                writer.WriteJson("input", Json.Of(input));
+                writer.WriteJson("input", _calls.Values.WriteInput(input));
             }
         });
         var request = new ApiRequest(HttpMethod.Post, Route, body);
@@ -62,7 +63,7 @@ public sealed class SagasClient : ISagasClient
         try
         {
             var request = new ApiRequest(HttpMethod.Get, PathOf(id), Level: level);
-            return new Saga(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false));
+            return SagaOf(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false));
         }
         catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
         {
@@ -86,7 +87,7 @@ public sealed class SagasClient : ISagasClient
             foreach (var saga in page.GetProperty("sagas").EnumerateArray())
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                yield return new Saga(saga);
+                yield return SagaOf(saga);
             }
 
             after = page.GetProperty("next").GetString();
@@ -102,7 +103,7 @@ public sealed class SagasClient : ISagasClient
             // A node of an earlier release answers at once.
             var next = Task.Delay(pause, cancellationToken);
             var request = new ApiRequest(HttpMethod.Get, $"{PathOf(id)}?wait=1s");
-            var saga = new Saga(await new Attempts(_calls, Repetition.Read) { Waits = true }
+            var saga = SagaOf(await new Attempts(_calls, Repetition.Read) { Waits = true }
                 .RunAsync(node => node.SendAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false));
             if (saga.IsEnded || saga.Status == SagaStatus.Stuck)
             {
@@ -135,7 +136,7 @@ public sealed class SagasClient : ISagasClient
 
     /// <inheritdoc />
     public Task<SagaStatus> SkipAsync(string id, string step, object? output = null, CancellationToken cancellationToken = default) =>
-        MoveAsync(id, $"skip?step={Uri.EscapeDataString(step)}", output is null ? (Bytes?)null : Json.Of(output), cancellationToken);
+        MoveAsync(id, $"skip?step={Uri.EscapeDataString(step)}", BodyOf(output), cancellationToken);
 
     /// <inheritdoc />
     public Task<SagaStatus> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>
@@ -143,7 +144,7 @@ public sealed class SagasClient : ISagasClient
 
     /// <inheritdoc />
     public Task<SagaStatus> SignalAsync(string id, string name, object? data = null, CancellationToken cancellationToken = default) =>
-        MoveAsync(id, $"signal?name={Uri.EscapeDataString(name)}", data is null ? (Bytes?)null : Json.Of(data), cancellationToken);
+        MoveAsync(id, $"signal?name={Uri.EscapeDataString(name)}", BodyOf(data), cancellationToken);
 
     /// <inheritdoc />
     public Task<SagaStatus> MendAsync(
@@ -153,7 +154,7 @@ public sealed class SagasClient : ISagasClient
         {
             writer.WriteString("step", step);
             writer.WriteString("url", url);
-            writer.WriteJson("input", Json.Of(input));
+            writer.WriteJson("input", _calls.Values.WriteInput(input));
         });
         return MoveAsync(id, "mend", (Bytes)body.ToArray(), cancellationToken);
     }
@@ -193,6 +194,10 @@ public sealed class SagasClient : ISagasClient
         var request = new ApiRequest(HttpMethod.Post, $"{PathOf(id)}/{move}", body?.Memory);
         return Saga.StatusOf(await _calls.SendAsync(request, Repetition.Idempotent, cancellationToken).ConfigureAwait(false));
     }
+
+    private Bytes? BodyOf(object? value) => value is null ? (Bytes?)null : _calls.Values.WriteInput(value);
+
+    private Saga SagaOf(JsonElement json) => new(json) { Values = _calls.Values };
 
     private static string PathOf(string id) => $"{Route}/{ApiRequest.Escape("saga", id)}";
 }

@@ -16,6 +16,7 @@ public sealed partial class TopicsClient
     public async Task<IReadOnlyList<PublishedBatch>> PublishAllAsync(
         IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
     {
+        batches = Written(batches);
         if (batches is [var only])
         {
             return [await PublishBatchAsync(only, cancellationToken).ConfigureAwait(false)];
@@ -30,7 +31,7 @@ public sealed partial class TopicsClient
     public async Task<bool> PutAndPublishAsync(
         Bytes key, Bytes value, long version, IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
     {
-        var command = PublishBodies.Transaction(key, value, version, batches);
+        var command = PublishBodies.Transaction(key, value, version, Written(batches));
         var answer = await SendAsync(HttpMethod.Post, "/v1/commands", command, Repetition.OnlyIfNotDone, cancellationToken)
             .ConfigureAwait(false);
         return PublishBodies.HasSucceeded(answer);

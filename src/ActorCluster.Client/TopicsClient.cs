@@ -20,7 +20,7 @@ public sealed partial class TopicsClient : ITopicsClient
     public async Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default)
     {
         // A collection that changes between two looks would move the offsets of other callers.
-        events = events as NewEvent[] ?? events.ToArray();
+        events = Written(events);
 
         // A request belongs to one trace.
         var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity));
@@ -54,6 +54,7 @@ public sealed partial class TopicsClient : ITopicsClient
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 from = next.Offset + 1;
+                next.Values = _calls.Values;
                 yield return next;
             }
 
@@ -91,6 +92,11 @@ public sealed partial class TopicsClient : ITopicsClient
             await member.ReleaseAsync().ConfigureAwait(false);
         }
     }
+
+    private NewEvent[] Written(IEnumerable<NewEvent> events) => [.. events.Select(each => each.With(_calls.Values))];
+
+    private EventBatch[] Written(IEnumerable<EventBatch> batches) =>
+        [.. batches.Select(each => each with { Events = Written(each.Events) })];
 
     private static string PathOf(string topic) => $"/v1/topics/{ApiRequest.Escape("topic", topic)}";
 }

@@ -79,6 +79,7 @@ internal sealed class ClientConfiguration
             KeyFile = _values.GetValueOrDefault("KeyFile"),
             User = _values.GetValueOrDefault("User"),
             Password = _values.GetValueOrDefault("Password"),
+            Json = json,
         };
     }
 

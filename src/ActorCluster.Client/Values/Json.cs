@@ -2,34 +2,19 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
-/// <summary>JSON as it is sent and read: names in camelCase, texts as they are.</summary>
+/// <summary>Writes the bodies of requests. An application's values pass through <see cref="ValueSerializer"/> first.</summary>
 internal static class Json
 {
     private const int MaxDepth = 1000;
-
-    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        MaxDepth = MaxDepth,
-    };
 
     private static readonly JsonWriterOptions Writing = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         MaxDepth = MaxDepth,
     };
-
-    /// <summary>An object in JSON. What is <see cref="Bytes"/> is JSON already.</summary>
-    public static Bytes Of(object? value) =>
-        value is Bytes json ? json : JsonEmoji.Unescape(JsonSerializer.SerializeToUtf8Bytes(value, Options));
-
-    /// <summary>Reads an object from JSON.</summary>
-    /// <exception cref="JsonException">It is no such object.</exception>
-    public static T? Read<T>(Bytes json) => JsonSerializer.Deserialize<T>(json.Span, Options);
 
     /// <summary>The JSON of a part, byte for byte.</summary>
     public static Bytes Raw(JsonElement part) => JsonMarshal.GetRawUtf8Value(part).ToArray();

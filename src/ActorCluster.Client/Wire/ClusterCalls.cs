@@ -37,6 +37,9 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
     /// <summary>How long a call is repeated after its first failure.</summary>
     public TimeSpan RetryFor { get; }
 
+    /// <summary>Converts the application's values.</summary>
+    public ValueSerializer Values { get; init; } = ValueSerializer.Default;
+
     /// <summary>How many endpoints there are.</summary>
     public int Count => _nodes.Length;
 

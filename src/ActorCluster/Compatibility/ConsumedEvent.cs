@@ -9,8 +9,6 @@ namespace ActorCluster.Events;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConsumedEvent
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
-
     private readonly Wire.Event _event;
     private readonly GroupConsumer _consumer;
 
@@ -42,9 +40,9 @@ public sealed class ConsumedEvent
     /// </summary>
     public ActivityContext TraceContext => _event.TraceContext;
 
-    /// <summary>The data as an object, read with System.Text.Json and its defaults for the web.</summary>
+    /// <summary>The data as an object, read with the application's JSON options.</summary>
     /// <exception cref="JsonException">The data are no such object.</exception>
-    public T? DataAs<T>() => JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(Data).Span, Json);
+    public T? DataAs<T>() => _consumer.Values.Read<T>(Data);
 
     /// <summary>
     /// Says that this event and all before it are done: the group is not handed them again. It is repeated until the cluster has taken it.

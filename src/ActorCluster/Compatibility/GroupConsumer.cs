@@ -14,6 +14,8 @@ internal sealed class GroupConsumer(
 {
     private readonly Client.ExclusiveRules _rules = new(settings.RedeliverAfter, time);
 
+    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+
     public async IAsyncEnumerable<ConsumedEvent> ConsumeAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         try

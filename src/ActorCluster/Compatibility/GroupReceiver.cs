@@ -8,6 +8,8 @@ namespace ActorCluster.Events;
 /// <summary>A member that shares a group's events, in a program that runs a node.</summary>
 internal sealed class GroupReceiver(GroupCalls calls, string topic, string group, string member, int maxEvents)
 {
+    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var request = new ReceiveEvents(topic, group, member, maxEvents) { Rejoin = true };
@@ -20,7 +22,7 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
                     mayBeDone =>
                         calls.ReceiveAsync(mayBeDone ? request with { Rejoin = true } : request, BatchRules.Wait, cancellationToken),
                     cancellationToken);
-                var batch = new Batch(calls, request, received);
+                var batch = new Batch(calls, Values, request, received);
                 foreach (var next in batch.Events())
                 {
                     cancellationToken.ThrowIfCancellationRequested();
@@ -57,9 +59,11 @@ internal sealed class GroupReceiver(GroupCalls calls, string topic, string group
     }
 
     /// <summary>The events of one answer.</summary>
-    internal sealed class Batch(GroupCalls calls, ReceiveEvents request, Received received)
+    internal sealed class Batch(GroupCalls calls, Client.ValueSerializer values, ReceiveEvents request, Received received)
     {
         private readonly BatchRules _rules = new(received.RedeliverAfterMs, calls.Time);
+
+        public Client.ValueSerializer Values => values;
 
         public IEnumerable<ReceivedEvent> Events() => _rules.Offer(
             received.Events.Select(each => new ReceivedEvent(each, this)),

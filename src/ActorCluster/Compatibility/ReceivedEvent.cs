@@ -14,8 +14,6 @@ namespace ActorCluster.Events;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReceivedEvent : IHeldEvent
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
-
     private readonly Event _event;
     private readonly GroupReceiver.Batch _batch;
 
@@ -64,7 +62,7 @@ public sealed class ReceivedEvent : IHeldEvent
     bool IHeldEvent.IsLostBy(Exception failure) => failure is CommandFailedException { Code: Code.Conflict };
 
     /// <inheritdoc cref="ConsumedEvent.DataAs"/>
-    public T? DataAs<T>() => JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(Data).Span, Json);
+    public T? DataAs<T>() => _batch.Values.Read<T>(Data);
 
     /// <summary>This event, and no other, is done.</summary>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>

@@ -71,7 +71,7 @@ public sealed partial class Topics
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
         new Client.EachLoop<ReceivedEvent>(() =>
-            new GroupReceiver(Calls, topic, group, member ?? _service.NewMemberName(), maxEvents)
+            new GroupReceiver(Calls, topic, group, member ?? _service.NewMemberName(), maxEvents) { Values = Values }
                 .ReceiveAsync(cancellationToken));
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>

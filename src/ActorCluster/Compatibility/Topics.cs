@@ -14,6 +14,8 @@ public sealed partial class Topics : ITopics
 
     internal Topics(TopicService service, RefusalLog? refusals = null) => (_service, _refusals) = (service, refusals ?? RefusalLog.None);
 
+    internal Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+
     internal GroupCalls Calls => _service.Calls;
 
     /// <summary>Appends events to a topic. The answer holds one result, <see cref="Wire.Published"/>, or a failure.</summary>
@@ -55,7 +57,7 @@ public sealed partial class Topics : ITopics
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     public IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         new Client.EachLoop<ConsumedEvent>(() =>
-            new GroupConsumer(_service, _service.Settings, Calls.Time, topic, group, _service.NewMemberName())
+            new GroupConsumer(_service, _service.Settings, Calls.Time, topic, group, _service.NewMemberName()) { Values = Values }
                 .ConsumeAsync(cancellationToken));
 
     /// <inheritdoc cref="TopicService.FetchAsync"/>

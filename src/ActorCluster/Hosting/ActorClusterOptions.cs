@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
@@ -36,6 +37,12 @@ public sealed class ActorClusterOptions
     /// settings call <c>client</c>, HTTP at <c>http</c>.
     /// </summary>
     public bool ServesClients { get; set; } = true;
+
+    /// <summary>
+    /// The naming policy, converters and other options for the application's values: events, sagas, typed keys, rows and parameters.
+    /// Null: <see cref="JsonSerializerOptions.Web"/>. With any options, fields and members without a public setter are kept too.
+    /// </summary>
+    public JsonSerializerOptions? Json { get; set; }
 
     internal IReadOnlyList<Func<IServiceProvider, SagaDefinition>> Sagas => _sagas;
 
@@ -93,7 +100,10 @@ public sealed class ActorClusterOptions
             ScopedInstance.EnsureServicesOf<T>(services);
             var scopes = services.GetRequiredService<IServiceScopeFactory>();
             return new ProjectionClass(
-                declaration, work => RunOnDefaultScheduler(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))));
+                declaration, work => RunOnDefaultScheduler(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))))
+            {
+                Values = Client.ValueSerializer.For(Json),
+            };
         });
         return this;
 

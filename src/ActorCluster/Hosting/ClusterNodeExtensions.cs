@@ -14,5 +14,5 @@ public static class ClusterNodeExtensions
     /// <param name="node">The node. It may still be starting.</param>
     /// <param name="retryFor">How long a call is repeated after its first failure, if repeating is safe; null: 10 seconds.</param>
     public static ActorClusterClient CreateClient(this ClusterNode node, TimeSpan? retryFor = null) =>
-        new(new ClusterCalls(new InProcessTransport(InProcessServer.Of(node)), ClusterCalls.RetryTime(retryFor)));
+        new(new ClusterCalls(new InProcessTransport(InProcessServer.Of(node)), ClusterCalls.RetryTime(retryFor)) { Values = node.Values });
 }

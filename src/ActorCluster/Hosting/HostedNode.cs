@@ -34,6 +34,7 @@ internal sealed class HostedNode : IAsyncDisposable
         Setup[] setups = loggers is null ? [new ApplicationEnd(services)] : [new ApplicationEnd(services), new HostLoggerSetup(loggers)];
         setups = services.GetService<IHostApplicationLifetime>() is { } lifetime ? [.. setups, new ApplicationStart(lifetime)] : setups;
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
+        setups = [.. setups, new ApplicationValues(Client.ValueSerializer.For(options.Json))];
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
         Node = ClusterNode.Start(settings, node, null, sagas, projections, setups);

@@ -53,17 +53,8 @@ internal sealed class QueryApi(ClusterNode node)
         await AnswerAsync(context, JsonBodies.Text(body, "sql"), parameters, maxRows);
     }
 
-    private static object? ValueOf(JsonElement value, string name) => value.ValueKind switch
-    {
-        JsonValueKind.Null => null,
-        JsonValueKind.String => JsonBodies.TextOf(value, name),
-        JsonValueKind.True or JsonValueKind.False => value.GetBoolean(),
-        JsonValueKind.Number when value.TryGetInt64(out var whole) => whole,
-        JsonValueKind.Number when value.TryGetDecimal(out var exact) && SqliteDatabase.Nearest(exact) == value.GetDouble() =>
-            new ExactNumber(exact),
-        JsonValueKind.Number => value.GetDouble(),
-        _ => value.GetRawText(),
-    };
+    private static object? ValueOf(JsonElement value, string name) =>
+        value.ValueKind == JsonValueKind.String ? JsonBodies.TextOf(value, name) : ParameterValues.Of(value);
 
     private static bool WantsCsv(HttpContext context) => context.Request.Query["format"].ToString().ToLowerInvariant() switch
     {

@@ -64,7 +64,8 @@ public sealed partial class ClusterNode
         IReadOnlyList<Setup> setups)
     {
         var settings = NodeSettings.Read(config, name);
-        var features = new NodeFeatures(settings, sagas, projections) { CallsFile = DataDirectory.SagaCallsFile(settings) };
+        var values = setups.OfType<ApplicationValues>().SingleOrDefault()?.Serializer;
+        var features = new NodeFeatures(settings, sagas, projections, values) { CallsFile = DataDirectory.SagaCallsFile(settings) };
         var claim = DataDirectory.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.

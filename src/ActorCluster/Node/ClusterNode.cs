@@ -121,7 +121,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         Peers = parts.Peers;
         _features.Start(system, this);
         var refusals = new RefusalLog(Akka.Event.Logging.GetLogger(system, typeof(RefusalLog)));
-        (Topics, Sagas) = (new Topics(TopicService, refusals), new SagaClient(SagaService, refusals));
+        (Topics, Sagas) = (new Topics(TopicService, refusals) { Values = Values }, new SagaClient(SagaService, refusals));
         _features.StartRegisters(system, _view, _fault, parts.Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
         _member = system.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
         WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, parts.Mark!);
@@ -150,6 +150,9 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     /// <summary>The state that this node's actors publish.</summary>
     internal NodeView View => _view;
+
+    /// <summary>Converts the application's values.</summary>
+    internal Client.ValueSerializer Values => _features.Values;
 
     /// <summary>Why sagas that start themselves several times must stop doing so; null if they may continue.</summary>
     internal string? SagasProblem => _capacity.SagasProblem;

@@ -36,8 +36,13 @@ internal sealed class NodeFeatures
     /// <summary>Reads and validates all definitions before anything is started.</summary>
     /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>
     /// <exception cref="ArgumentException">Two definitions or two read models have the same name, or a definition has no steps.</exception>
-    public NodeFeatures(NodeSettings settings, IEnumerable<SagaDefinition> definitions, IEnumerable<ProjectionClass>? projections = null)
+    public NodeFeatures(
+        NodeSettings settings,
+        IEnumerable<SagaDefinition> definitions,
+        IEnumerable<ProjectionClass>? projections = null,
+        Client.ValueSerializer? values = null)
     {
+        Values = values ?? Client.ValueSerializer.Default;
         _settings = settings;
         _models = [.. settings.ReadModels, .. ProjectionClass.Newest(projections ?? [])];
         if (_models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } duplicate)
@@ -58,6 +63,8 @@ internal sealed class NodeFeatures
 
     /// <summary>The file of <see cref="FatalCalls"/>; null in simulations.</summary>
     public string? CallsFile { get; init; }
+
+    public Client.ValueSerializer Values { get; }
 
     public TopicService Topics => _topics ?? throw NotStarted();
 
@@ -131,6 +138,7 @@ internal sealed class NodeFeatures
         {
             WatchKeys = replica.View.KeyFeed.WakeOnce,
             JsonOfSaga = SagaJson.Of,
+            Values = Values,
             ClusterId = () => replica.FoundedClusterId,
             Peers = () => replica.Members.Members.Where(member => member.Name != replica.Name)
                 .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),

@@ -113,7 +113,7 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
                 if (model.Declaration.EventType is not { } type || source.Type == type)
                 {
                     var isDeleted = retracts && changes[index] is { IsDeletion: true } or { FollowsDeletion: true };
-                    calls.Add((index, projection.Read(source, model.Source.Kind, retracts, isDeleted)));
+                    calls.Add((index, projection.Read(source, model, retracts, isDeleted)));
                 }
 
                 return null;

@@ -23,6 +23,8 @@ internal sealed record SqlRequest(
     /// <summary>The built-in tables that it names.</summary>
     public IReadOnlyList<(TableShape Shape, List<object?[]> Rows)> BuiltIn { get; init; } = [];
 
+    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+
     /// <summary>The value of a parameter as the query writes it. Capital letters count only if two names differ in nothing else.</summary>
     public object? ValueOf(string name)
     {
@@ -39,7 +41,7 @@ internal sealed record SqlRequest(
         new($"the answer has more than {SizeText.Of(MaxBytes)}: narrow the query, or page with limit and offset");
 }
 
-/// <summary>A parameter that was a number in JSON. Unlike a decimal, SQLite never gets it as text.</summary>
+/// <summary>A parameter that was a decimal, or a number with a fraction in JSON.</summary>
 internal sealed record ExactNumber(decimal Value);
 
 /// <summary>

@@ -109,6 +109,8 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
     private static NpgsqlParameter ParameterOf(object? value) => value switch
     {
         null => new() { Value = DBNull.Value, NpgsqlDbType = NpgsqlDbType.Unknown },
+        string text when ParameterValues.LocalTimeOf(text) is { } time =>
+            ParameterOf(time.ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFzzz", CultureInfo.InvariantCulture)),
         string text => new() { Value = ColumnType.WithoutZero(text), NpgsqlDbType = NpgsqlDbType.Unknown },
         ExactNumber number => ParameterOf(number.Value),
         bool flag => ParameterOf(flag ? "1" : "0"),

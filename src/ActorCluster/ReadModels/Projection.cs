@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
@@ -24,7 +23,7 @@ public abstract class Projection
     /// <summary>Reads an event, outside of the transaction.</summary>
     /// <returns>What the event changes.</returns>
     /// <exception cref="JsonException">Its data are no such object.</exception>
-    internal abstract Action<ProjectionTables> Read(Event source, SourceKind kind, bool retracts, bool isDeleted);
+    internal abstract Action<ProjectionTables> Read(Event source, ProjectionClass model, bool retracts, bool isDeleted);
 }
 
 /// <summary>
@@ -32,7 +31,7 @@ public abstract class Projection
 /// <see cref="ProjectionAttribute"/>. What it writes and its position in the topic are committed together, so that each event counts once,
 /// whatever crashes.
 /// </summary>
-/// <typeparam name="T">What the events' data are read as, with System.Text.Json and its defaults for the web.</typeparam>
+/// <typeparam name="T">What the events' data are read as, with the application's JSON options.</typeparam>
 /// <example>
 /// <code>
 /// [Projection("sales", topic: "orders", EventType = "placed")]
@@ -51,9 +50,6 @@ public abstract class Projection
 /// </example>
 public abstract class Projection<T> : Projection
 {
-    private static readonly JsonSerializerOptions Json = new(ApplicationJson.Reading) { MaxDepth = JsonText.MaxDepth };
-    private static readonly JsonSerializerOptions PlainJson = new(JsonSerializerDefaults.Web) { MaxDepth = JsonText.MaxDepth };
-
     private bool? _isAsync;
 
     /// <summary>
@@ -74,30 +70,45 @@ public abstract class Projection<T> : Projection
     {
     }
 
-    internal sealed override Action<ProjectionTables> Read(Event source, SourceKind kind, bool retracts, bool isDeleted)
+    internal sealed override Action<ProjectionTables> Read(Event source, ProjectionClass model, bool retracts, bool isDeleted)
     {
         if (!Utf8.IsValid(source.Data.Span))
         {
             throw new JsonException("its data is not UTF-8");
         }
 
-        var text = ParsedEvent.WithoutMark(source.Data);
-        var data = kind == SourceKind.Keys && typeof(T) == typeof(string)
-            ? (T)(object)Encoding.UTF8.GetString(text.Span)
-            : Deserialize(JsonText.EscapeHalves(text), kind) ?? throw new JsonException("its data is null");
+        var data = Deserialize(ParsedEvent.WithoutMark(source.Data), model, retracts) ?? throw new JsonException("its data is null");
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
         var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
         _isAsync ??= AsyncVoidCall.IsNeededFor(Apply) || AsyncVoidCall.IsNeededFor(Retract);
         return Awaited(retracts ? tables => Retract(next, tables) : tables => Apply(next, tables), _isAsync.Value);
     }
 
-    private static T? Deserialize(ReadOnlyMemory<byte> text, SourceKind kind)
+    /// <summary>Reads only the public setters and the constructor; null if they do not fit either.</summary>
+    private static object? PartOf(ReadOnlyMemory<byte> text)
     {
         try
         {
-            // A stored version of a key or a saga must be retracted as leniently as it was applied.
-            var isNew = kind == SourceKind.Topic;
-            return ApplicationJson.Convert(json => JsonSerializer.Deserialize<T>(text.Span, json), Json, PlainJson, isNew);
+            return JsonSerializer.Deserialize<T>(JsonText.EscapeHalves(text).Span, JsonSerializerOptions.Web);
+        }
+        catch (Exception cause) when (cause is JsonException or NotSupportedException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    private static T? Deserialize(ReadOnlyMemory<byte> text, ProjectionClass model, bool retracts)
+    {
+        var kind = model.Source.Kind;
+        try
+        {
+            return kind == SourceKind.Keys ? model.Values.ReadKeyValue<T>(text) : model.Values.Read<T>(text);
+        }
+        catch (Exception cause) when (cause is JsonException or NotSupportedException && kind != SourceKind.Topic && PartOf(text) is T part)
+        {
+            // Earlier releases applied this part of a version, so it must be retracted. A new version stops the read model instead of
+            // being skipped, because a skipped one would be retracted too.
+            return retracts ? part : throw new NotSupportedException(cause.Message, cause);
         }
         catch (NotSupportedException cause) when (cause.Message.Contains("must specify a type discriminator", StringComparison.Ordinal))
         {

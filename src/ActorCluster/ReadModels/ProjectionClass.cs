@@ -14,6 +14,8 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
     /// <summary>Classes with the same name and lower versions. They keep their tables up to date until this one's are built.</summary>
     public IReadOnlyList<ProjectionClass> Earlier { get; init; } = [];
 
+    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+
     public ClassProgress Progress { get; } = new();
 
     /// <summary>The classes with the highest version of their name.</summary>

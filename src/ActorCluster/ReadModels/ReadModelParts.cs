@@ -14,6 +14,8 @@ internal sealed record ReadModelParts(IReplica Replica, IModelStore Store, Proje
 
     public required Func<SagaState, JsonObject> JsonOfSaga { get; init; }
 
+    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+
     /// <summary>0 before the node has read its journal.</summary>
     public required Func<ulong> ClusterId { get; init; }
 

@@ -19,8 +19,10 @@ public sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IRe
     /// <inheritdoc cref="Client.QueryTable.Skipped"/>
     public IReadOnlyDictionary<string, long> Skipped { get; init; } = ReadOnlyDictionary<string, long>.Empty;
 
+    internal Client.Attached<Client.ValueSerializer> Values { get; init; }
+
     /// <inheritdoc cref="Client.QueryTable.As{T}"/>
-    public IReadOnlyList<T> As<T>() => Client.QueryTable.RowsAs<T>(Columns, Rows);
+    public IReadOnlyList<T> As<T>() => Client.SqlValues.Of(Values.Value ?? Client.ValueSerializer.Default).Rows<T>(Columns, Rows);
 }
 
 /// <summary>
@@ -99,7 +101,8 @@ public sealed class ReadModelQueries(string databaseFile, TimeSpan timeout) : IR
             sql.TrimStart('\uFEFF'), values ?? new Dictionary<string, object?>(), maxRows, MaxBytes, timeout, stop);
         if (_parts is not null)
         {
-            return await new FreshQuery(_parts, request, level, rights).RunAsync();
+            var table = await new FreshQuery(_parts, request with { Values = _parts.Values }, level, rights).RunAsync();
+            return table with { Values = new(_parts.Values) };
         }
 
         await using var session = new SqliteQuery(databaseFile, request);

@@ -20,20 +20,18 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
     private static readonly SemaphoreSlim LongQueries = new(4 * Environment.ProcessorCount);
 
     private readonly HashSet<string> _named = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<(string Table, string Column)> _read = [];
     private readonly Dictionary<string, object?> _values = [];
     private SqliteConnection? _connection;
     private string? _checked;
-    private IReadOnlySet<string>? _tables;
-    private List<ModelRecord>? _records;
+    private List<string> _columns = [];
 
     private SqliteConnection Connection => _connection ?? Open();
 
-    private bool ReadsClass => _records?.Exists(record => record.Declaration.Json == "" && record.Tables.Any(_tables!.Contains)) == true;
-
-    public Task<IReadOnlySet<string>> TablesAsync() => Task.FromResult(_tables = Translate(Tables));
+    public Task<IReadOnlySet<string>> TablesAsync() => Task.FromResult(Translate(Tables));
 
     public Task<List<ModelRecord>> RecordsAsync() =>
-        Task.FromResult(_records = file is null ? [] : Translate(() => ModelRecord.Parse(Rows(ModelRecord.Select))));
+        Task.FromResult(file is null ? [] : Translate(() => ModelRecord.Parse(Rows(ModelRecord.Select))));
 
     public async Task<QueryTable> RunAsync()
     {
@@ -90,6 +88,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         if (action == raw.SQLITE_READ)
         {
             _named.Add(a.utf8_to_string());
+            _read.Add((a.utf8_to_string(), b.utf8_to_string()));
         }
 
         // A full-text table asks whether the file has changed.
@@ -115,7 +114,15 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         {
             var name = raw.sqlite3_bind_parameter_name(statement, i).utf8_to_string()
                 ?? throw new QueryRefusedException("a parameter needs a name, like $id");
-            _values[name] = request.ValueOf(name);
+            _values[name] = ParameterValues.Of(name, request.ValueOf(name), request.Values);
+        }
+
+        // A column without an alias is named after its expression, which may be rewritten.
+        var count = raw.sqlite3_column_count(statement);
+        _columns = [.. Enumerable.Range(0, count).Select(i => raw.sqlite3_column_name(statement, i).utf8_to_string())];
+        if (_values.Values.Any(value => value is string or ExactNumber))
+        {
+            _checked = new SqliteComparisons(_checked, new TextCollations(Connection), TypesOf).Rewrite(_values);
         }
 
         // The authorizer does not hear of a table that is only joined with USING, so the program is searched too.
@@ -138,6 +145,19 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
             .Where(table => _named.Contains(table.Name) || pages.Contains(table.Page)
                 || (hasVirtualTable && table.Page == 0 && sql.Contains(table.Name, StringComparison.OrdinalIgnoreCase)))
             .Select(table => table.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+    }
+
+    private IEnumerable<string> TypesOf(string name)
+    {
+        foreach (var (table, column) in _read.Where(each => name.Equals(each.Column, StringComparison.OrdinalIgnoreCase)))
+        {
+            // A view has no declared types, but the tables behind it are read too.
+            var code = raw.sqlite3_table_column_metadata(Connection.Handle!, null, table, column, out var type, out _, out _, out _, out _);
+            if (code == raw.SQLITE_OK)
+            {
+                yield return type?.ToUpperInvariant() ?? "";
+            }
+        }
     }
 
     private sqlite3_stmt Prepare(string sql, out string tail) =>
@@ -173,25 +193,23 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         }
     }
 
-    /// <summary>Decimals and GUIDs are bound as they were stored. Times have no one form: events bring their own.</summary>
-    private object Bound(object? value) => value switch
+    private static object Bound(object? value) => value switch
     {
+        // A double would round a whole number of more than 53 bits.
+        ExactNumber(var whole) when decimal.IsInteger(whole) && Math.Abs(whole) is > (1L << 53) and <= long.MaxValue => (long)whole,
         ExactNumber number => SqliteDatabase.Nearest(number.Value),
-        decimal exact when !ReadsClass => SqliteDatabase.Nearest(exact),
-        Guid id when !ReadsClass => id.ToString(),
         ulong number when number > long.MaxValue => throw new QueryRefusedException($"SQLite has no whole number as large as {number}"),
         _ => value ?? DBNull.Value,
     };
 
     private QueryTable Read(SqliteDataReader reader)
     {
-        var columns = Enumerable.Range(0, reader.FieldCount).Select(reader.GetName).ToList();
         List<IReadOnlyList<object?>> rows = [];
         for (var bytes = 0L; reader.Read();)
         {
             if (rows.Count == request.MaxRows)
             {
-                return new QueryTable(columns, rows, IsTruncated: true);
+                return new QueryTable(_columns, rows, IsTruncated: true);
             }
 
             var row = ModelDatabase.RowOf(reader);
@@ -199,7 +217,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
             rows.Add(bytes <= request.MaxBytes ? row : throw request.TooLarge());
         }
 
-        return new QueryTable(columns, rows, IsTruncated: false);
+        return new QueryTable(_columns, rows, IsTruncated: false);
     }
 
     private List<object?[]> Rows(string sql)

@@ -74,6 +74,12 @@ internal sealed class ValueSerializer
     /// <summary>As <see cref="Write"/>, but a string that holds a JSON object or array is taken as JSON.</summary>
     public Bytes WriteInput(object? value) => value is string text && IsJsonContainer(text) ? (Bytes)text : Write(value);
 
+    /// <summary>As <see cref="Write"/>, for the value of a key. A string is stored as plain text, as all other clients store it.</summary>
+    public Bytes WriteKeyValue(object? value) => value is string text ? (Bytes)text : Write(value);
+
+    /// <summary>Reads what <see cref="WriteKeyValue"/> has written.</summary>
+    public T? ReadKeyValue<T>(Bytes value) => typeof(T) == typeof(string) ? (T)(object)value.ToString() : Read<T>(value);
+
     /// <summary>Writes a value that the same type must read later.</summary>
     /// <exception cref="JsonException">A member would be lost or changed, or cannot be read.</exception>
     public Bytes WriteReadable<T>(T value)

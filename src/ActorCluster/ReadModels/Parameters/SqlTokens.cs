@@ -1,0 +1,102 @@
+using System.Text.RegularExpressions;
+
+namespace ActorCluster.ReadModels;
+
+/// <summary>A condition that compares a column with parameters and nothing else.</summary>
+/// <param name="First">The index of its first token.</param>
+/// <param name="Last">The index of its last token.</param>
+/// <param name="Column">The index of the column's token.</param>
+/// <param name="Operator">As if the column were on the left: <c>=</c>, <c>&lt;</c>, <c>in</c> and so on.</param>
+internal sealed record ColumnComparison(int First, int Last, int Column, string Operator);
+
+/// <summary>The tokens of a statement that SQLite has accepted, and text to put around them.</summary>
+internal sealed partial class SqlTokens
+{
+    private const string Name = """(?>[\w\u0080-\uffff][\w$\u0080-\uffff]*|(?:"[^"]*")+|(?:`[^`]*`)+|\[[^\]]*\])""";
+
+    private static readonly string[] s_operators = ["=", "==", "is", "!=", "<>", "<", "<=", ">", ">="];
+    private static readonly string[] s_openers = ["where", "and", "or", "on", "having", "when", "("];
+    private static readonly string[] s_closers =
+        ["", ";", ")", "and", "or", "then", "where", "group", "order", "limit", "union", "except", "intersect", "join", "left", "inner"];
+
+    private readonly string _sql;
+    private readonly Match[] _tokens;
+    private readonly (string? Before, string? After)[] _additions;
+
+    public SqlTokens(string sql)
+    {
+        (_sql, _tokens) = (sql, [.. Token().Matches(sql).Where(token => !token.Groups["comment"].Success)]);
+        _additions = new (string?, string?)[_tokens.Length];
+    }
+
+    public int Count => _tokens.Length;
+
+    /// <summary>The token as it is written; empty beyond both ends.</summary>
+    public string this[int index] => index >= 0 && index < Count ? _tokens[index].Value : "";
+
+    public string Word(int index) => this[index].ToLowerInvariant();
+
+    /// <summary>The name of a column, without its table and quotes.</summary>
+    public string NameAt(int index) => _tokens[index].Groups["name"].Value.Trim('"', '`', '[', ']');
+
+    /// <summary>Later additions go outside earlier ones.</summary>
+    public void Surround(int first, int last, string before, string after)
+    {
+        _additions[first].Before = before + _additions[first].Before;
+        _additions[last].After += after;
+    }
+
+    /// <summary>The condition around a parameter; null if the parameter is part of a larger expression.</summary>
+    public ColumnComparison? ComparisonAt(int at)
+    {
+        ColumnComparison? found =
+            Word(at - 1) == "between" && Word(at + 1) == "and" ? new(at - 2, at + 2, at - 2, ">=")
+            : Word(at - 3) == "between" && Word(at - 1) == "and" ? new(at - 4, at, at - 4, "<=")
+            : s_operators.Contains(Word(at - 1)) ? new(at - 2, at, at - 2, Word(at - 1))
+            : s_operators.Contains(Word(at + 1)) ? new(at, at + 2, at + 2, Mirrored(Word(at + 1)))
+            : null;
+        return found is not null && IsColumn(found.Column)
+            && s_openers.Contains(Word(found.First - 1)) && s_closers.Contains(Word(found.Last + 1)) ? found : null;
+
+        static string Mirrored(string sign) => sign switch { "<" => ">", "<=" => ">=", ">" => "<", ">=" => "<=", _ => sign };
+    }
+
+    /// <summary>If a parameter is an item of <c>x IN (…)</c>, the index of the last token of x.</summary>
+    public int? ListOwnerAt(int at)
+    {
+        if (this[at + 1] is not ("," or ")"))
+        {
+            return null;
+        }
+
+        while (this[at - 1] == "," && this[at - 2] != ")")
+        {
+            at -= 2;
+        }
+
+        return OwnerOf(at - 1);
+    }
+
+    /// <summary>If a parameter is the list in <c>x IN (SELECT value FROM json_each(…))</c>, the index of the last token of x.</summary>
+    public int? JsonListOwnerAt(int at) =>
+        string.Join(' ', Enumerable.Range(at - 5, 5).Select(Word)) == "select value from json_each (" && this[at + 1] + this[at + 2] == "))"
+            ? OwnerOf(at - 6)
+            : null;
+
+    public bool IsColumn(int index) =>
+        this[index] is [not (>= '0' and <= '9'), ..] && _tokens[index].Groups["name"].Success && Word(index) is not ("null" or "end");
+
+    public override string ToString() => string.Concat(_tokens.Select((token, at) =>
+    {
+        var gap = _sql[(at == 0 ? 0 : _tokens[at - 1].Index + _tokens[at - 1].Length)..token.Index];
+        return gap + _additions[at].Before + token.Value + _additions[at].After;
+    }));
+
+    private int? OwnerOf(int open) => this[open] == "(" && Word(open - 1) == "in" ? open - (Word(open - 2) == "not" ? 3 : 2) : null;
+
+    [GeneratedRegex($$"""
+        (?<comment>--[^\n]*|/\*(?s:.*?)(?:\*/|\z))|(?>'[^']*')+|[$@:?][\w$\u0080-\uffff]+
+        |(?<name>{{Name}})(?:\.(?<name>{{Name}}))*|->>?|<<|>>|<>|[<>=!]=|\|\||\S
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Token();
+}
