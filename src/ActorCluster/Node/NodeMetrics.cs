@@ -47,6 +47,8 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>The names of the read models that an operator has paused.</summary>
     public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);
 
+    public IReadOnlyList<Metric> Definitions => _metrics.Value;
+
     /// <summary>Returns the current metrics as chunks of text in Prometheus' format.</summary>
     public IEnumerable<string> ToPrometheus() => PrometheusText.Of(_metrics.Value, _tag);
 
@@ -74,10 +76,12 @@ internal sealed class NodeMetrics : IDisposable
 
     private IReadOnlyList<Metric> All() =>
     [
-        Some("build.info", null, "Always 1; the label names this node's release.", () => [new Sample(1, new Tag("release", Releases.Own))]),
+        Some("build.info", null, "Always 1; the label names this node's release.",
+            () => [new Sample(1, new Tag("release", Releases.Own))], "release"),
         One("warnings", Gauge, "{warning}", "Warnings that the status of this node has.", () => _node.Status().Warnings.Count),
-        Some("disk.free", "By", "Free room on the disk of the data directory.", FreeDisk),
-        Some("tls.expiry_timestamp", "s", "When this node's certificate or one of its issuers expires, since 1970.", Expiries),
+        Some("disk.free", "By", "Free space on the disk of the data directory.", FreeDisk),
+        Some("tls.expiry_timestamp", "s", "When this node's certificate or one of its issuers expires, in Unix time.",
+            Expiries, "section"),
         One("raft.has_leader", Gauge, null, "1 while this node knows a leader, else 0.", () => ToNumber(_view.Member.Leader is not null)),
         One("raft.is_leader", Gauge, null, "1 while this node leads, else 0.", () => ToNumber(_view.Member.LeaderRules is not null)),
         One("raft.term", Gauge, null, "The term of this node.", () => _view.Member.Term.Value),
@@ -87,44 +91,59 @@ internal sealed class NodeMetrics : IDisposable
             () => NodeView.Committed(_view.Member, _view.Machine).Value),
         One("raft.applied_index", Gauge, null, "The last entry in this node's state.", () => _view.Machine.Applied.Index.Value),
         Some("raft.last_commit.age", "s", "Time since this node last saw an entry committed.", CommitAge),
-        Some("raft.follower.lag", "{entry}", "At the leader: entries that a follower does not have on disk yet.", FollowerLags),
-        One("commands.waiting", Gauge, "{command}", "Commands of this node's clients that are not answered yet.", () => _requests.Count),
+        Some("raft.follower.lag", "{entry}", "At the leader: entries that a follower does not have on disk yet.",
+            FollowerLags, "follower"),
+        One("commands.waiting", Gauge, "{command}", "Commands of this node's clients that are in flight.", () => _requests.Count),
         Durations("journal.write.duration", "Time until a batch of the log is on disk.", new Durations(_view.Writes)),
         One("keys.size", Gauge, "By", "Size of all kept versions of keys, as their quota counts it.",
             () => _view.KeySpace.CountedBytes),
         One("keys.quota", Gauge, "By", "The size beyond which puts are refused.", () => _node.KeyRoom.Bytes),
         One("watches", Gauge, "{watch}", "Watches of keys at this node.", () => _view.KeyFeed.Count),
         One("leases", Gauge, "{lease}", "Leases of keys in the cluster.", () => _view.LeaseDeadlines.Count),
-        Some("journal.size", "By", "Size of the log on this node's disk.", JournalSize),
+        Some("journal.size", "By", "Size of the log on this node's disk; absent with a database server.", JournalSize),
         Durations("apply.duration", "Time to apply a batch of committed entries.", new Durations(_view.Applies)),
-        Some("consumer_group.lag", "{event}", "Events of a topic that a consumer group has not acknowledged.", GroupLags),
-        Some("consumer_group.dead_letters", "{event}", "Dead letters of a consumer group that can be redriven.", DeadLetters),
-        Some("read_model.lag", "{event}", "Events of a topic that are not in this node's read model yet.", () => ReadModelLags(Lane.Live)),
-        Some("read_model.rebuild.lag", "{event}", "Events that a rebuild at this node has yet to take.", () => ReadModelLags(Lane.Next)),
-        Some("read_model.skipped", "{event}", "Events that the tables of a read model lack.", ReadModelSkips),
-        Some("read_model.state", null, "1 for the state that a read model is in at this node, 0 for the others.", ReadModelStates),
-        Some("sagas", "{saga}", "Sagas by status.", Sagas),
-        Some("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.", StepFailures),
-        Some("breaker.state", null, "1 for the state that a circuit breaker of this node is in, 0 for the others.", BreakerStates),
-        Some("breaker.active_calls", "{call}", "Calls of a circuit breaker that are under way.",
-            () => OfBreakers(breaker => breaker.Active)),
-        Counts("breaker.calls", "{call}", "Calls of a circuit breaker by what became of them.", BreakerCalls),
-        Counts("breaker.slow_calls", "{call}", "Calls of a circuit breaker that were slow.", () => OfBreakers(breaker => breaker.Slow)),
-        Counts("breaker.openings", "{opening}", "How often a circuit breaker has opened.", () => OfBreakers(breaker => breaker.Openings)),
-        Durations("request.duration", "Time to answer a client's request.", [.. Requests("grpc", Grpc), .. Requests("http", Http)]),
+        Some("consumer_group.lag", "{event}", "Events after a group's position, including those settled out of order.",
+            GroupLags, "topic", "group"),
+        Some("consumer_group.dead_letters", "{event}", "Dead letters of a consumer group that can be redriven.",
+            DeadLetters, "topic", "group"),
+        Some("read_model.lag", "{event}", "Events, key revisions or log entries (for sagas) not yet projected.",
+            () => ReadModelLags(Lane.Live), "read_model", "topic"),
+        Some("read_model.rebuild.lag", "{event}", "Events that a rebuild at this node has yet to take.",
+            () => ReadModelLags(Lane.Next), "read_model", "topic"),
+        Some("read_model.skipped", "{event}", "Events that the tables of a read model lack.", ReadModelSkips, "read_model"),
+        Some("read_model.state", null, "1 for the state that a read model is in at this node, 0 for the others.",
+            ReadModelStates, "read_model", "state"),
+        Some("sagas", "{saga}", "Sagas by status.", Sagas, "status"),
+        Some("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.",
+            StepFailures, "definition", "step"),
+        Some("breaker.state", null, "1 for the state that a circuit breaker of this node is in, 0 for the others.",
+            BreakerStates, "breaker", "state"),
+        Some("breaker.active_calls", "{call}", "Calls of a circuit breaker that are in flight.",
+            () => OfBreakers(breaker => breaker.Active), "breaker"),
+        Counts("breaker.calls", "{call}", "Calls of a circuit breaker by outcome: succeeded, failed or refused.",
+            BreakerCalls, "breaker", "outcome"),
+        Counts("breaker.slow_calls", "{call}", "Calls of a circuit breaker that were slow.",
+            () => OfBreakers(breaker => breaker.Slow), "breaker"),
+        Counts("breaker.openings", "{opening}", "How often a circuit breaker has opened.",
+            () => OfBreakers(breaker => breaker.Openings), "breaker"),
+        Durations("request.duration", "Time to respond to a client's request.", [.. Requests("grpc", Grpc), .. Requests("http", Http)]),
     ];
 
     private static Metric One(string name, MetricKind kind, string? unit, string description, Func<double> read) =>
         new($"actorcluster.{name}", kind, unit, description) { Read = () => [new Sample(read())] };
 
-    private static Metric Some(string name, string? unit, string description, Func<IEnumerable<Sample>> read) =>
-        new($"actorcluster.{name}", Gauge, unit, description) { Read = read };
+    private static Metric Some(string name, string? unit, string description, Func<IEnumerable<Sample>> read, params string[] labels) =>
+        new($"actorcluster.{name}", Gauge, unit, description) { Read = read, Labels = labels };
 
-    private static Metric Counts(string name, string unit, string description, Func<IEnumerable<Sample>> read) =>
-        new($"actorcluster.{name}", Counter, unit, description) { Read = read };
+    private static Metric Counts(string name, string unit, string description, Func<IEnumerable<Sample>> read, params string[] labels) =>
+        new($"actorcluster.{name}", Counter, unit, description) { Read = read, Labels = labels };
 
     private static Metric Durations(string name, string description, params IReadOnlyList<Durations> histograms) =>
-        new($"actorcluster.{name}", Histogram, "s", description) { Histograms = histograms };
+        new($"actorcluster.{name}", Histogram, "s", description)
+        {
+            Histograms = histograms,
+            Labels = [.. histograms[0].Tags.Select(tag => tag.Key)],
+        };
 
     private static IEnumerable<Durations> Requests(string protocol, RequestDurations requests) =>
         Enum.GetValues<RequestOutcome>()

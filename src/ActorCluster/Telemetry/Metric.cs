@@ -29,6 +29,9 @@ internal readonly record struct Durations(DurationHistogram Histogram, params Ta
 /// <param name="Description">What it says.</param>
 internal sealed record Metric(string Name, MetricKind Kind, string? Unit, string Description)
 {
+    /// <summary>The keys of its tags, apart from <c>node</c>.</summary>
+    public IReadOnlyList<string> Labels { get; init; } = [];
+
     /// <summary>Reads the numbers of a gauge or counter where their owners keep them; called by any thread.</summary>
     public Func<IEnumerable<Sample>> Read { get; init; } = () => [];
 

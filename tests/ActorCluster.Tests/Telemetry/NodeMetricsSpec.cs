@@ -80,7 +80,7 @@ public sealed partial class NodeMetricsSpec
     }
 
     [Fact]
-    public async Task Work_is_shown_and_the_page_of_the_documentation_names_all_metrics()
+    public async Task Work_is_shown_with_the_declared_labels_and_the_alerts_use_existing_metrics()
     {
         await using var cluster = await StartAsync();
         var node = await cluster.LeaderAsync();
@@ -127,10 +127,12 @@ public sealed partial class NodeMetricsSpec
         string[] idle = ["actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures"];
         Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());
 
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src/ActorCluster/Telemetry/README.md"));
-        Assert.Equal(after.Types.Keys.Order(), Row().Matches(page).Select(row => row.Groups["name"].Value).Order());
+        Assert.All(node.Metrics.Definitions, metric =>
+            Assert.All(metric.Read(), sample => Assert.Equal(metric.Labels, sample.Tags.Select(tag => tag.Key))));
+
+        var alerts = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src/docs/operations/alerts.yml"));
         var series = after.Types.Keys.Concat(after.Types.Keys.SelectMany(name => new[] { $"{name}_bucket", $"{name}_sum", $"{name}_count" }));
-        Assert.Empty(Named().Matches(page).Select(name => name.Value).Except(series));
+        Assert.Empty(Named().Matches(alerts).Select(name => name.Value).Except(series));
 
         async Task<ParsedMetrics> ScrapeAsync()
         {
@@ -202,9 +204,6 @@ public sealed partial class NodeMetricsSpec
         VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
     };
-
-    [GeneratedRegex(@"^\| `(?<name>(actorcluster|process)_\w+)", RegexOptions.Multiline)]
-    private static partial Regex Row();
 
     [GeneratedRegex(@"\bactorcluster_\w+")]
     private static partial Regex Named();

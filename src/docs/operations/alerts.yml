@@ -1,0 +1,67 @@
+groups:
+  - name: actorcluster
+    rules:
+      - alert: NodeDown
+        expr: up{job="actorcluster"} == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} is down or frozen"
+      - alert: NodeWarns
+        expr: actorcluster_warnings > 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.node }} has warnings: run actorcluster status"
+      - alert: QuotaNear
+        expr: actorcluster_keys_size_bytes / (actorcluster_keys_quota_bytes > 0) > 0.8
+        for: 1m
+        annotations:
+          summary: "The keys are near their quota: delete some and compact"
+      - alert: DeadLetters
+        expr: max by (topic, group) (actorcluster_consumer_group_dead_letters) > 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.group }} has given up on events of {{ $labels.topic }}"
+      - alert: GroupFallsBehind
+        expr: min_over_time(actorcluster_consumer_group_lag[10m]) > 0 and resets(actorcluster_consumer_group_lag[10m]) == 0
+        for: 5m
+        annotations:
+          summary: "The lag of {{ $labels.group }} on {{ $labels.topic }} has not fallen for 10 minutes: look at its consumers"
+      - alert: ReadModelSkips
+        expr: delta(actorcluster_read_model_skipped[10m]) > 0
+        for: 1m
+        annotations:
+          summary: "Events are missing: actorcluster readmodel show {{ $labels.read_model }}"
+      - alert: StepFails
+        expr: actorcluster_saga_step_failures >= 3
+        for: 1m
+        annotations:
+          summary: "Step {{ $labels.step }} of {{ $labels.definition }} keeps failing"
+      - alert: NoLeader
+        expr: actorcluster_raft_has_leader == 0
+        for: 30s
+        annotations:
+          summary: "{{ $labels.node }} knows no leader: most members are down, or cannot be reached from it"
+      - alert: FollowerFallsBehind
+        expr: max by (follower) (actorcluster_raft_follower_lag) > 10000
+        for: 5m
+        annotations:
+          summary: "{{ $labels.follower }} is {{ $value }} entries behind: it is down, or its disk or network is too slow"
+      - alert: SlowDisk
+        expr: histogram_quantile(0.99, rate(actorcluster_journal_write_duration_seconds_bucket[5m])) > 0.1
+        for: 10m
+        annotations:
+          summary: "The disk of {{ $labels.node }} takes longer than 100 ms for one write in a hundred"
+      - alert: RequestsFail
+        expr: sum by (node) (rate(actorcluster_request_duration_seconds_count{outcome="failed"}[5m])) > 1
+        for: 5m
+        annotations:
+          summary: "{{ $labels.node }} fails {{ $value }} requests per second"
+      - alert: ServiceDown
+        expr: actorcluster_breaker_state{state="closed"} == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.node }} does not call {{ $labels.breaker }}: actorcluster breaker list says why"
+      - alert: SagaStuck
+        expr: max(actorcluster_sagas{status="stuck"}) > 0
+        annotations:
+          summary: "{{ $value }} sagas need an operator: actorcluster saga list --status stuck"
