@@ -4,7 +4,7 @@ namespace ActorCluster.Hocon;
 
 /// <summary>
 /// Reads settings as people write them, for <see cref="ClusterNode"/> and for any other actor system: HOCON with includes, substitutions
-/// and environment variables, all resolved. <c>hocon/README.md</c> says what can stand in a file.
+/// and environment variables, all resolved. <c>src/docs/reference/configuration.md</c> describes the syntax.
 /// </summary>
 /// <example><code>var settings = HoconFile.Load("node.conf");</code></example>
 public static class HoconFile

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
-/// <summary>The same random requests go to a real etcd and to us. Grpc/README.md lists what differs on purpose.</summary>
+/// <summary>The same random requests go to a real etcd and to us. docs/reference/etcd.md lists the intended differences.</summary>
 public sealed partial class SameAsEtcdTests
 {
     [FactNeeding("etcd")]

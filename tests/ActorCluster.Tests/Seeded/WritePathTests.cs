@@ -8,7 +8,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Seeded;
 
-/// <summary>Holds the actors to the diagram of a write in ARCHITECTURE.md.</summary>
+/// <summary>Holds the actors to the diagram of a write in src/docs/internals/architecture.md.</summary>
 public sealed class WritePathTests
 {
     [Theory]
