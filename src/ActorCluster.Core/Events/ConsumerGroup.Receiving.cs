@@ -189,7 +189,8 @@ internal sealed partial class ConsumerGroup
                 break;
             }
 
-            if (!receive.OnePerKey && followed.Add(open) && open.Next is { IsFree: true } next)
+            if (!receive.OnePerKey && followed.Add(open) && open.Next is { IsFree: true } next
+                && (next.Offset > open.Offset || !receive.IsAscending))
             {
                 followers.Enqueue(next, next.Offset);
             }

@@ -39,6 +39,11 @@ internal sealed partial class ConsumerGroup
     {
         var member = Members.Find(settle.Member)!;
         member.HeardUnixMs = nowUnixMs;
+        if (settle.Deliveries is { } named && InOtherDeliveries(settle, named) is [_, ..] outdated)
+        {
+            return new TopicChanged(Position) { NotHeld = outdated };
+        }
+
         long[] notHeld = [.. settle.Offsets.Where(offset => IsNotHeld(member, offset))];
         long[] held = [.. member.Held.TakeWhile(each => each <= settle.UpTo).Union(settle.Offsets.Where(member.Held.Contains)).Order()];
         var attempt = new FailedAttempt(nowUnixMs, member.Name, Shorten(settle.Reason), IsSilent: false);
@@ -131,6 +136,12 @@ internal sealed partial class ConsumerGroup
         <= MaxReasonLength => reason,
         _ => reason[..(char.IsLowSurrogate(reason[MaxReasonLength]) ? MaxReasonLength - 1 : MaxReasonLength)],
     };
+
+    private long[] InOtherDeliveries(SettleEvents settle, IReadOnlyList<int> named)
+    {
+        var held = DeliveriesAt(settle.Member, settle.Offsets).Deliveries;
+        return [.. settle.Offsets.Where((_, i) => held[i] != named[i])];
+    }
 
     private bool IsNotHeld(GroupMember member, long offset) =>
         Backlog.Find(offset) is { } open ? open.Holder != member : offset > Backlog.Scanned || DeadLetters.ContainsKey(offset);

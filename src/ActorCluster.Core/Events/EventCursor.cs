@@ -8,7 +8,8 @@ namespace ActorCluster.Core.Events;
 ///         | 3 topic exists generation first stored removed-bytes options     the next topic
 ///         | 4 chunk content | 5 chunk file position length                   its next chunk
 ///         | 0 plain-event | 6 event                                          its next event
-///         | 7 message-id offset at
+///         | 7 message-id offset at | 9 message-id offset at content-hash command-hash
+///         | 10 report                                                        see <see cref="ProjectionPositions"/>
 ///         | 2 group | 8 group sharing                                        see <see cref="GroupRecords"/>
 /// chunk  := count last-at bytes
 /// </code>
@@ -21,13 +22,13 @@ internal sealed class EventCursor : IRecordSource
     private readonly Queue<(int Count, Action<RecordWriter, int> Write)> _runs = [];
     private int _written;
 
-    public EventCursor(TraceRecords traces, IReadOnlyList<Topic> topics, EventArchive archive, IReadOnlyList<IEventFile>? files)
+    public EventCursor(TraceRecords traces, IReadOnlyList<Topic> topics, EventStore store, IReadOnlyList<IEventFile>? files)
     {
         _traces = traces;
         _fileNumbers = files?.Index().ToDictionary(file => file.Item, file => file.Index);
         try
         {
-            foreach (var file in files is null ? archive.Files : [])
+            foreach (var file in files is null ? store.Archive.Files : [])
             {
                 _holds.Add(file.Hold());
             }
@@ -51,6 +52,9 @@ internal sealed class EventCursor : IRecordSource
                 _runs.Enqueue((1, (block, _) => write(block)));
             }
         }
+
+        ReportProjections[] reports = [.. store.Projections.Reports];
+        _runs.Enqueue((reports.Length, (block, i) => ProjectionPositions.Write(block, reports[i])));
     }
 
     /// <inheritdoc/>
@@ -112,6 +116,12 @@ internal sealed class EventCursor : IRecordSource
             case EventRecord.MessageId when topic is not null:
                 topic.Ids.Add(new SeenId(reader.Text(), reader.Number(), reader.Number()));
                 break;
+            case EventRecord.DigestedMessageId when topic is not null:
+                topic.Ids.Add(new(reader.Text(), reader.Number(), reader.Number(), new((ulong)reader.Number(), (ulong)reader.Number())));
+                break;
+            case EventRecord.Projections:
+                store.Projections.Read(ref reader);
+                break;
             case EventRecord.PlainGroup or EventRecord.Group:
                 GroupRecords.Read(ref reader, store, kind);
                 break;
@@ -169,7 +179,15 @@ internal sealed class EventCursor : IRecordSource
     private static void WriteNextId(RecordWriter block, IEnumerator<SeenId> ids)
     {
         ids.MoveNext();
-        WriteNamed(block, EventRecord.MessageId, ids.Current.Id, ids.Current.Offset, ids.Current.AtUnixMs);
+        var (id, offset, atUnixMs, digest) = ids.Current;
+        if (digest == default)
+        {
+            WriteNamed(block, EventRecord.MessageId, id, offset, atUnixMs);
+        }
+        else
+        {
+            WriteNamed(block, EventRecord.DigestedMessageId, id, offset, atUnixMs, (long)digest.Content, (long)digest.Command);
+        }
     }
 
     private static void WriteNamed(RecordWriter block, EventRecord kind, string name, params ReadOnlySpan<long> numbers)
@@ -228,4 +246,6 @@ internal enum EventRecord : byte
     Event = 6,
     MessageId = 7,
     Group = 8,
+    DigestedMessageId = 9,
+    Projections = 10,
 }

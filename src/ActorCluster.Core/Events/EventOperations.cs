@@ -23,6 +23,9 @@ public sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : Eve
 
     /// <summary>Ties the events to a branch of the last key-value transaction before it in the same command.</summary>
     public PublishWhen When { get; init; }
+
+    /// <summary>The <see cref="EventDigest.Command"/> to store with its message IDs; 0 for none.</summary>
+    internal ulong CommandDigest { get; init; }
 }
 
 /// <summary>The branch of a transaction that a <see cref="Publish"/> belongs to; numbered as in the log.</summary>
@@ -35,6 +38,9 @@ public enum PublishWhen
 
 /// <summary>A publish of the branch that was not taken.</summary>
 internal sealed record SkippedPublish(Publish Publish) : EventOperation;
+
+/// <summary>A publish of a command that was applied before.</summary>
+internal sealed record RepeatedPublish(Publish Publish) : EventOperation;
 
 /// <summary>An event to be published.</summary>
 /// <param name="Type">What kind of event, in the publisher's own words; may be empty.</param>

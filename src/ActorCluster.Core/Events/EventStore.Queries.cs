@@ -99,6 +99,9 @@ public sealed partial class EventStore
                    select (topic.Name, each.Name, paused),
             ],
         },
+        ReportedProjectionsQuery(var member) => Projections.Of(member),
+        StoredOptionsQuery(var name, var group) =>
+            new StoredOptions(TopicOf(name).Options, TopicOf(name).Groups.GetValueOrDefault(group)?.Options),
         WebhookQuery(var name, var group) => new WebhookResult(HookOf(name, GroupOf(name, group))),
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about events"),
     };

@@ -20,6 +20,8 @@ public sealed partial class EventStore
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format { get; set; }
 
+    internal ProjectionPositions Projections { get; } = new();
+
     /// <summary>How many topics exist; each <see cref="Topic"/> counts itself. Any thread may read it.</summary>
     internal int TopicCount { get; set; }
 
@@ -41,7 +43,8 @@ public sealed partial class EventStore
         SkippedPublish skipped => EventRules.Check(skipped.Publish),
         FetchGroup fetch => EventRules.Check(fetch) ?? GroupOf(fetch.Topic, fetch.Group).CheckMember(fetch.Member),
         AcknowledgeGroup acknowledge => EventRules.Check(acknowledge) ?? GroupOf(acknowledge.Topic, acknowledge.Group).Check(acknowledge),
-        TopicChange change => TopicChangeRules.Check(change) ?? CheckAgainst(TopicOf(change.Topic), change),
+        ReportProjections => null,
+        TopicChange change => TopicChangeRules.Check(OptionUpdates.Complete(change, this)) ?? CheckAgainst(TopicOf(change.Topic), change),
         _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on events"),
     };
 
@@ -57,7 +60,9 @@ public sealed partial class EventStore
             SkippedPublish => new Published(Offset.Zero, Offset.Zero),
             FetchGroup fetch => Fetch(fetch, nowUnixMs),
             AcknowledgeGroup acknowledge => Acknowledge(acknowledge, nowUnixMs),
-            TopicChange change => Change(Open(change.Topic), change, nowUnixMs),
+            RepeatedPublish(var publish) => TopicOf(publish.Topic).Repeat(publish, nowUnixMs),
+            ReportProjections report => Record(report, nowUnixMs),
+            TopicChange change => Change(Open(change.Topic), OptionUpdates.Complete(change, this), nowUnixMs),
             _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on events"),
         };
     }
@@ -79,7 +84,7 @@ public sealed partial class EventStore
     /// <param name="traces">Takes the events' traces.</param>
     /// <param name="files">The files that it refers to; null: it copies their events.</param>
     internal EventCursor BeginSnapshot(TraceRecords traces, IReadOnlyList<IEventFile>? files) =>
-        new(traces, [.. _topics.Values], Archive, files);
+        new(traces, [.. _topics.Values], this, files);
 
     /// <summary>The trace of an event that is there, from a snapshot.</summary>
     /// <exception cref="FormatException">It is not there.</exception>
@@ -111,6 +116,23 @@ public sealed partial class EventStore
         {
             _touched.Add(topic);
         }
+    }
+
+    /// <summary>Removes the events that only these read models may have kept.</summary>
+    internal void RetainProjected(IEnumerable<ReportProjections> reports, long nowUnixMs)
+    {
+        foreach (var topic in reports.SelectMany(report => report.Positions).Select(position => position.Topic).Distinct())
+        {
+            TopicOf(topic).Retain(nowUnixMs);
+        }
+    }
+
+    private TopicChanged Record(ReportProjections report, long nowUnixMs)
+    {
+        ReportProjections[] before = [.. Projections.Reports];
+        Projections.Record(report);
+        RetainProjected(before, nowUnixMs);
+        return new TopicChanged();
     }
 
     private static Rejection NoTopic(string name) => new(RejectionReason.NotFound, $"there is no topic '{name}'");

@@ -7,7 +7,7 @@ using System.Text.Unicode;
 namespace ActorCluster.Core.Events;
 
 /// <summary>
-/// Message IDs in the order of their arrival, packed into blocks of bytes: a <see cref="Header"/> and then the text, for each.
+/// Message IDs in the order of their arrival, packed into blocks of bytes: for each a <see cref="Header"/>, the text, and any digest.
 /// An entry is named by its position. Positions only grow, so an entry is gone if its position is below <see cref="First"/>.
 /// </summary>
 internal sealed class MessageIdQueue
@@ -16,6 +16,7 @@ internal sealed class MessageIdQueue
     private const int MaxBlockBytes = 1 << 16;
 
     private static readonly int HeaderBytes = Unsafe.SizeOf<Header>();
+    private static readonly int DigestBytes = Unsafe.SizeOf<EventDigest>();
 
     private readonly List<Block> _blocks = [];
 
@@ -44,7 +45,8 @@ internal sealed class MessageIdQueue
         Span<byte> utf8 = stackalloc byte[3 * Math.Min(seen.Id.Length, EventRules.MaxMessageIdLength)];
         var isUtf16 = Utf8.FromUtf16(seen.Id, utf8, out _, out var length, replaceInvalidSequences: false) != OperationStatus.Done;
         var text = isUtf16 ? MemoryMarshal.AsBytes(seen.Id.AsSpan()) : utf8[..length];
-        var bytes = HeaderBytes + text.Length;
+        var form = (isUtf16 ? EntryForm.Utf16 : 0) | (seen.Digest == default ? 0 : EntryForm.WithDigest);
+        var bytes = SizeOf(text.Length, form);
         if (_blocks.Count == 0 || !_blocks[^1].CanTake(seen, bytes))
         {
             // A block has room for a quarter more IDs, so a topic with few of them stays small.
@@ -52,7 +54,7 @@ internal sealed class MessageIdQueue
         }
 
         Count++;
-        return (((First / MaxBlockBytes) + _blocks.Count - 1) * MaxBlockBytes) + _blocks[^1].Append(seen, text, isUtf16);
+        return (((First / MaxBlockBytes) + _blocks.Count - 1) * MaxBlockBytes) + _blocks[^1].Append(seen, text, form);
     }
 
     public void Dequeue()
@@ -83,13 +85,23 @@ internal sealed class MessageIdQueue
         }
     }
 
+    private static int SizeOf(int textBytes, EntryForm form) =>
+        HeaderBytes + textBytes + ((form & EntryForm.WithDigest) == 0 ? 0 : DigestBytes);
+
     private static int PlaceOf(long position) => (int)(position % MaxBlockBytes);
 
     private Block BlockOf(long position) => _blocks[(int)((position / MaxBlockBytes) - (First / MaxBlockBytes))];
 
+    [Flags]
+    internal enum EntryForm : byte
+    {
+        Utf16 = 1,
+        WithDigest = 2,
+    }
+
     /// <summary>24 bytes. Offset and time count from those of the block. <see cref="MessageIds"/> keeps the other properties.</summary>
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
-    internal record struct Header(int LaterOffsets, int LaterMs, ushort TextBytes, bool IsUtf16)
+    internal record struct Header(int LaterOffsets, int LaterMs, ushort TextBytes, EntryForm Form)
     {
         /// <summary>The entry is not found any more, although it is still in the queue.</summary>
         public bool IsForgotten { get; set; }
@@ -110,18 +122,23 @@ internal sealed class MessageIdQueue
 
         public ref Header this[int place] => ref MemoryMarshal.AsRef<Header>(_bytes.AsSpan(place));
 
-        public int After(int place) => place + HeaderBytes + this[place].TextBytes;
+        public int After(int place) => place + SizeOf(this[place].TextBytes, this[place].Form);
 
         public bool CanTake(SeenId seen, int bytes) => Length + bytes <= _bytes.Length
             && seen.Offset - offset is >= int.MinValue and <= int.MaxValue
             && seen.AtUnixMs - atUnixMs is >= int.MinValue and <= int.MaxValue;
 
         /// <returns>The entry's place.</returns>
-        public int Append(SeenId seen, ReadOnlySpan<byte> text, bool isUtf16)
+        public int Append(SeenId seen, ReadOnlySpan<byte> text, EntryForm form)
         {
             var place = Length;
-            this[place] = new Header((int)(seen.Offset - offset), (int)(seen.AtUnixMs - atUnixMs), (ushort)text.Length, isUtf16);
+            this[place] = new Header((int)(seen.Offset - offset), (int)(seen.AtUnixMs - atUnixMs), (ushort)text.Length, form);
             text.CopyTo(_bytes.AsSpan(place + HeaderBytes));
+            if ((form & EntryForm.WithDigest) != 0)
+            {
+                MemoryMarshal.Write(_bytes.AsSpan(place + HeaderBytes + text.Length), seen.Digest);
+            }
+
             Length = After(place);
             return place;
         }
@@ -130,10 +147,13 @@ internal sealed class MessageIdQueue
         {
             var header = this[place];
             var text = _bytes.AsSpan(place + HeaderBytes, header.TextBytes);
-            var id = header.IsUtf16 ? new string(MemoryMarshal.Cast<byte, char>(text)) : Encoding.UTF8.GetString(text);
-            return new SeenId(id, offset + header.LaterOffsets, atUnixMs + header.LaterMs);
+            var id = (header.Form & EntryForm.Utf16) != 0 ? new string(MemoryMarshal.Cast<byte, char>(text)) : Encoding.UTF8.GetString(text);
+            var digest = (header.Form & EntryForm.WithDigest) == 0
+                ? default
+                : MemoryMarshal.Read<EventDigest>(_bytes.AsSpan(place + HeaderBytes + text.Length));
+            return new SeenId(id, offset + header.LaterOffsets, atUnixMs + header.LaterMs, digest);
         }
     }
 }
 
-internal readonly record struct SeenId(string Id, long Offset, long AtUnixMs);
+internal readonly record struct SeenId(string Id, long Offset, long AtUnixMs, EventDigest Digest = default);

@@ -26,11 +26,13 @@ internal sealed class MessageIds
     public IEnumerable<SeenId> Capture() => _queue.Capture();
 
     /// <summary>The offset of the event with this ID, if it was published after a time.</summary>
-    public long? Find(string id, long afterUnixMs)
+    public long? Find(string id, long afterUnixMs) => EntryOf(id, afterUnixMs)?.Offset;
+
+    public SeenId? EntryOf(string id, long afterUnixMs)
     {
         var position = id.Length > 0 && Count > 0 ? NewestOf(id) : None;
         var isKnown = position != None && !_queue[position].IsForgotten && _queue.AtUnixMsOf(position) > afterUnixMs;
-        return isKnown ? _queue.Read(position).Offset : null;
+        return isKnown ? _queue.Read(position) : null;
     }
 
     public void Add(SeenId seen)

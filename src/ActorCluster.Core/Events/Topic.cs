@@ -63,10 +63,25 @@ internal sealed class Topic(string name, EventStore store)
 
     /// <summary>A repeated publish is no conflict: its own events have moved the last offset.</summary>
     public Rejection? Check(Publish publish, long nowUnixMs) =>
-        publish.ExpectedLast is not { } expected || expected.Value == Log.Last || (expected == Offset.Zero && !Exists)
-        || publish.Events.All(each => Ids.Find(each.MessageId, nowUnixMs - Options.DuplicateWindowMs) is not null)
+        IsAsExpected(publish) || publish.Events.All(each => Known(each, nowUnixMs) is not null)
             ? null
-            : new(RejectionReason.Conflict, $"the last offset of topic '{name}' is {Log.Last}, not {expected}: nothing was published");
+            : NotAsExpected(publish);
+
+    public bool IsAsExpected(Publish publish) =>
+        publish.ExpectedLast is not { } expected || expected.Value == Log.Last || (expected == Offset.Zero && !Exists);
+
+    public Rejection NotAsExpected(Publish publish) => new(
+        RejectionReason.Conflict, $"the last offset of topic '{name}' is {Log.Last}, not {publish.ExpectedLast}: nothing was published");
+
+    /// <summary>The entry of an event's message ID, if that was stored within the window.</summary>
+    public SeenId? Known(NewEvent each, long nowUnixMs) => Ids.EntryOf(each.MessageId, nowUnixMs - Options.DuplicateWindowMs);
+
+    /// <summary>The result of a publish that was applied before. An event without a known message ID has offset 0.</summary>
+    public Published Repeat(Publish publish, long nowUnixMs)
+    {
+        long[] offsets = [.. publish.Events.Select(each => Known(each, nowUnixMs)?.Offset ?? 0)];
+        return new(new(offsets[0]), new(offsets[^1])) { Duplicates = offsets.Length, Offsets = offsets };
+    }
 
     /// <summary>Whether a group can stand there.</summary>
     public Rejection? Check(StartAt start) =>
@@ -91,7 +106,8 @@ internal sealed class Topic(string name, EventStore store)
             offsets[i] = Append(added, publish.Trace, nowUnixMs);
             if (added.MessageId.Length > 0)
             {
-                Ids.Add(new SeenId(added.MessageId, offsets[i], nowUnixMs));
+                var digest = publish.CommandDigest == 0 ? default : new EventDigest(EventDigest.Of(added), publish.CommandDigest);
+                Ids.Add(new SeenId(added.MessageId, offsets[i], nowUnixMs, digest));
             }
         }
 
@@ -125,9 +141,9 @@ internal sealed class Topic(string name, EventStore store)
             through = Math.Max(through, Log.FirstSince(nowUnixMs - Options.MaxAgeMs + 1) - 1);
         }
 
-        if (Options.RemoveConsumed && !_groups.IsEmpty)
+        if (Options.RemoveConsumed && !_groups.IsEmpty && store.Projections.ThroughOf(name) is var projected && projected >= first)
         {
-            through = Math.Max(through, ConsumedThrough());
+            through = Math.Max(through, Math.Min(projected, ConsumedThrough()));
         }
 
         Log.Trim(through, Options.MaxBytes > 0 ? Options.MaxBytes : long.MaxValue);

@@ -14,6 +14,8 @@ public static class TopicChangeRules
         ?? (change is GroupChange { Group: var group } ? Names.Check("group", group) : null)
         ?? change switch
         {
+            // A partial update is checked once it is merged with the stored options.
+            ConfigureTopic { Only: not null } or ConfigureGroup { Only: not null } => null,
             ConfigureTopic configure => Check(configure.Options),
             ConfigureGroup configure => Check(configure.Topic, configure.Options) ?? Check(configure.From),
             SeekGroup seek => Check(seek.To),
@@ -64,8 +66,16 @@ public static class TopicChangeRules
     private static Rejection? Check(SettleEvents settle) =>
         !Enum.IsDefined(settle.Outcome) ? Invalid($"there is no outcome {settle.Outcome}")
         : settle.Offsets.Count == 0 && settle.UpTo < 1 ? Invalid("name the events: give offsets or upTo")
+        : settle.Deliveries is { } deliveries && CheckDeliveries(settle, deliveries) is { } problem ? Invalid(problem)
         : Range("an offset", settle.Offsets.DefaultIfEmpty(1).Min(), 1)
             ?? Range("delayMs", settle.DelayMs ?? 1, settle.Outcome == Settlement.Extend ? 1 : 0, DayMs);
+
+    private static string? CheckDeliveries(SettleEvents settle, IReadOnlyList<int> deliveries) =>
+        settle.Outcome != Settlement.Refuse ? "only refuse takes deliveries"
+        : settle.UpTo > 0 ? "deliveries go with offsets: leave out upTo"
+        : deliveries.Count != settle.Offsets.Count ? "give one number in deliveries for each offset"
+        : deliveries.Any(delivery => delivery < 1) ? "deliveries count from 1"
+        : null;
 
     private static Rejection Invalid(string message) => new(RejectionReason.Invalid, message);
 }

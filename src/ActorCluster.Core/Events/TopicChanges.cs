@@ -4,7 +4,11 @@ namespace ActorCluster.Core.Events;
 public abstract record TopicChange(string Topic) : EventOperation;
 
 /// <summary>Creates a topic, or replaces its options.</summary>
-public sealed record ConfigureTopic(string Topic, TopicOptions Options) : TopicChange(Topic);
+public sealed record ConfigureTopic(string Topic, TopicOptions Options) : TopicChange(Topic)
+{
+    /// <summary>Changes only these options, and keeps the others; null: all.</summary>
+    public ChangedOptions? Only { get; init; }
+}
 
 /// <summary>Removes a topic's events, groups and options. Its offsets are never used again.</summary>
 public sealed record DeleteTopic(string Topic) : TopicChange(Topic);
@@ -16,7 +20,11 @@ public sealed record MaintainTopic(string Topic) : TopicChange(Topic);
 public abstract record GroupChange(string Topic, string Group) : TopicChange(Topic);
 
 /// <summary>Creates a group at <paramref name="From"/>, or replaces its options and leaves it where it is.</summary>
-public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Options, StartAt From = default) : GroupChange(Topic, Group);
+public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Options, StartAt From = default) : GroupChange(Topic, Group)
+{
+    /// <summary>Changes only these options, and keeps the others; null: all.</summary>
+    public ChangedOptions? Only { get; init; }
+}
 
 /// <summary>Forgets a group.</summary>
 public sealed record DeleteGroup(string Topic, string Group) : GroupChange(Topic, Group);
@@ -42,6 +50,9 @@ public sealed record ReceiveEvents(string Topic, string Group, string Member, in
     /// <summary>The member also gets the free keys of silent members. Entries of earlier releases leave those alone.</summary>
     public bool StandsIn { get; init; }
 
+    /// <summary>The answer has no redriven event behind a later one of its key, which settling "up to" the later one would cover.</summary>
+    public bool IsAscending { get; init; }
+
     /// <summary>The member has restarted or lost an answer: what it holds is handed out again, in a new generation.</summary>
     public bool Rejoin { get; init; }
 
@@ -62,6 +73,12 @@ public sealed record SettleEvents(
 
     /// <summary>Why they are refused.</summary>
     public string Reason { get; init; } = "";
+
+    /// <summary>
+    /// The <see cref="DeliveredEvent.Delivery"/> of each offset. Nothing is settled unless the member holds every event in that delivery,
+    /// so a repeated refusal does not count for the next one. Null: any delivery.
+    /// </summary>
+    public IReadOnlyList<int>? Deliveries { get; init; }
 }
 
 /// <summary>What became of an event; numbered as in the log.</summary>

@@ -12,7 +12,7 @@ public sealed record TopicOptions
     /// <summary>The oldest events are removed while there are more; 0: no limit.</summary>
     public long MaxEvents { get; init; }
 
-    /// <summary>Events are removed once every group's position has passed them. A topic without groups keeps them.</summary>
+    /// <summary>Events are removed once every group and read model has passed them. A topic without groups keeps them.</summary>
     public bool RemoveConsumed { get; init; }
 
     /// <summary>How long a message ID is remembered, in milliseconds; at most a week.</summary>

@@ -84,6 +84,9 @@ public sealed record Txn(
 /// <summary>A transaction whose branches are decided: what the check hands on to the apply.</summary>
 internal sealed record DecidedTxn(bool Succeeded, IReadOnlyList<KvOperation> Steps) : KvOperation;
 
+/// <summary>A write of a command that was applied before. It only gives a result.</summary>
+internal sealed record SkippedWrite(KvResult Result) : KvOperation;
+
 /// <summary>A condition on a key, or on every key of a range. A key that is not there has all numbers 0, and no value equals its.</summary>
 /// <param name="Keys">Which keys.</param>
 /// <param name="Target">What of them.</param>

@@ -12,6 +12,7 @@ internal sealed class KvWriter(KvStore store)
         DeleteRange delete => Delete(delete),
         ReadRange read => Room.IsExceeded ? AnswerRoom.Omitted : RangeReader.Read(store.Keys, read, room: Room),
         DecidedTxn txn => Do(txn),
+        SkippedWrite skipped => skipped.Result,
         Compact compact => Do(compact),
         GrantLease grant => new LeaseResult([store.Leases.Grant(grant.Id, grant.TtlSeconds)], HaveEnded: false),
         RenewLeases renew => new LeaseResult(store.Leases.Renew(renew.Ids), HaveEnded: false),

@@ -39,6 +39,7 @@ public sealed class ReplicatedState
         (_kv, _events, _sagas) = (kv, events, sagas);
         _actors = actors ?? new ActorState(events.Archive);
         Counts = new StateCounts(events, sagas);
+        events.Projections.SetMembers(Configuration);
     }
 
     /// <summary>The last entry applied.</summary>
@@ -89,6 +90,8 @@ public sealed class ReplicatedState
     {
         ApplyNothing(id);
         Configuration = configuration;
+        _events.Projections.SetMembers(configuration);
+        _events.RetainProjected(_events.Projections.Reports, NowUnixMs);
     }
 
     /// <summary>
@@ -238,7 +241,33 @@ public sealed class ReplicatedState
             }
         }
 
-        return (prepared, null);
+        return (prepared, DecideTogether(prepared));
+    }
+
+    /// <summary>A repeat is recognized before conditions are checked, because its first copy has usually made them false.</summary>
+    private Rejection? DecideTogether(Operation[] prepared)
+    {
+        var isRepeat = false;
+        if (_events.Format >= AgreeOnFormat.CheckedOutcomes && RepeatRules.AppliesTo(prepared)
+            && RepeatRules.Decide(prepared, _events, NowUnixMs, out isRepeat) is { } conflict)
+        {
+            return conflict;
+        }
+
+        for (var i = 0; i < prepared.Length; i++)
+        {
+            if (prepared[i] is RequireKeys required)
+            {
+                if (!isRepeat && required.Check(_kv) is { } failed)
+                {
+                    return failed;
+                }
+
+                prepared[i] = new DecidedTxn(Succeeded: !isRepeat, []);
+            }
+        }
+
+        return null;
     }
 
     private Rejection? Prepare(Operation operation, in EventCommandRules eventRules, out Operation prepared)
@@ -260,7 +289,7 @@ public sealed class ReplicatedState
                 return _sagas.Check(sagas, Applied.Term);
             case ChangeActors actors:
                 return Names.Check("store", actors.Store);
-            case AgreeOnFormat:
+            case AgreeOnFormat or RequireKeys:
                 return null;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "no part of the state knows it");

@@ -69,6 +69,7 @@ internal static class AccessTable
         ["HEAD /status"] = Local(AnyUser) with { IsDiagnosis = true },
         ["GET /v1/schemas/saga.json"] = Anyone,
         ["POST /v1/commands"] = Request(CheckCommandAsync),
+        ["POST /v1/commit"] = Request(CheckCommitAsync),
         ["GET /v1/query"] = Needs(Read, "+queries"),
         ["POST /v1/query"] = Needs(Read, "+queries") with { IsRead = true },
         ["GET /v1/read-models"] = Local(AnyUser),

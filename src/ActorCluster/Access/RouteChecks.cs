@@ -86,6 +86,21 @@ internal static class RouteChecks
         }
     }
 
+    public static async ValueTask CheckCommitAsync(Caller caller, HttpContext context)
+    {
+        var commit = await PeekAsync(context, Http.Commits.CommitRequest.ReadAsync);
+        await KeyChecks.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
+        foreach (var batch in commit.Batches)
+        {
+            caller.Require(Write, Named($"+topics/{batch.Topic}"));
+        }
+
+        foreach (var start in commit.Starts)
+        {
+            caller.Require(Write, SagasOf(start.Definition));
+        }
+    }
+
     private static ValueTask CheckOperationAsync(Caller caller, Operation operation)
     {
         switch (operation)

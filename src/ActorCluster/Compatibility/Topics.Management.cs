@@ -76,7 +76,7 @@ public sealed partial class Topics
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>
     public Task ConfigureAsync(string topic, TopicOptions options, CancellationToken cancellationToken = default) =>
-        Calls.ChangeAsync(new ConfigureTopic(topic, options), cancellationToken);
+        Calls.ReplaceOptionsAsync(new ConfigureTopic(topic, options), given: null, cancellationToken);
 
     /// <summary>All topics, ordered by name.</summary>
     public async Task<IReadOnlyList<TopicStatus>> ListAsync(CancellationToken cancellationToken = default) =>
@@ -89,7 +89,7 @@ public sealed partial class Topics
     /// <summary>Creates a group at <paramref name="from"/>, or replaces its options and leaves it where it is.</summary>
     public Task ConfigureGroupAsync(
         string topic, string group, GroupOptions options, StartAt from = default, CancellationToken cancellationToken = default) =>
-        Calls.ChangeAsync(new ConfigureGroup(topic, group, options, from), cancellationToken);
+        Calls.ReplaceOptionsAsync(new ConfigureGroup(topic, group, options, from), given: null, cancellationToken);
 
     /// <summary>The groups of a topic with their lag and members, ordered by name.</summary>
     public async Task<IReadOnlyList<GroupStatus>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>

@@ -41,6 +41,15 @@ internal static class LogFormat
     /// <summary>The kind of operation that records the members' agreement on <see cref="CheckedOutcomes"/>. It has no content.</summary>
     public const int AgreementKind = 1510;
 
+    /// <summary>The kind of operation of a transaction whose comparisons are a <see cref="Core.Machine.RequireKeys"/>.</summary>
+    public const int RequireKeysKind = 1511;
+
+    /// <summary>The kind of operation of a partial update, a refusal that names its deliveries, or an ascending receive.</summary>
+    public const int QualifiedChangeKind = 1512;
+
+    /// <summary>The kind of operation of a <see cref="Core.Events.ReportProjections"/>.</summary>
+    public const int ProjectionsKind = 1513;
+
     private const int LastKnownKind = 1529;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
@@ -84,7 +93,7 @@ internal static class LogFormat
         }
     }
 
-    private static int OfKind(int kind) => kind switch
+    public static int OfKind(int kind) => kind switch
     {
         Wire.Operation.ActorsFieldNumber => Actors,
         LongTxnKind => LongTxns,

@@ -16,6 +16,14 @@ internal sealed class GroupCalls(
 
     public TimeProvider Time => time;
 
+    public IReplica Replica => replica;
+
+    /// <summary>Whether this node has applied the agreement on <see cref="LogFormat.CheckedOutcomes"/>.</summary>
+    public Func<bool> IsFormatAgreed { get; set; } = () => false;
+
+    /// <summary>Writes a warning to the node's log.</summary>
+    public Action<string>? Warn { get; set; }
+
     /// <summary>Whether <see cref="LogFormat.RevisedReceives"/> may be used; null: never.</summary>
     public MemberConsent? RevisedReceives { get; set; }
 
@@ -64,8 +72,7 @@ internal sealed class GroupCalls(
     /// <returns>The result of the first.</returns>
     public async Task<Machine.Wire.OperationResult> ExecuteAsync(IEnumerable<TopicChange> changes, CancellationToken cancellationToken)
     {
-        var operations = changes
-            .Select(change => new Machine.Wire.Operation { TopicChange = TopicChangeTranslation.ToWire(Checked(change)) });
+        var operations = changes.Select(change => TopicChangeTranslation.OperationOf(Checked(change)));
         var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), [.. operations]), cancellationToken);
         return answer.EnsureSuccess().Results[0];
     }
@@ -84,6 +91,7 @@ internal sealed class GroupCalls(
         {
             MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),
             FallbackRedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds,
+            IsAscending = guardsUpTo && IsFormatAgreed(),
         };
         if (receive.Rejoin)
         {
@@ -124,7 +132,7 @@ internal sealed class GroupCalls(
             {
                 hasYielded = false;
                 var woken = news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(dueInMs, Math.Ceiling(leftMs))), time, cancellationToken);
-                var ask = new Machine.Wire.Operation { TopicChange = TopicChangeTranslation.ToWire(receive with { CreateAt = null }) };
+                var ask = TopicChangeTranslation.OperationOf(receive with { CreateAt = null });
                 if (due.HasOneAttempt)
                 {
                     await woken;
@@ -141,8 +149,9 @@ internal sealed class GroupCalls(
 
         async Task<Received> TakeAsync(bool isRevised)
         {
-            var change = TopicChangeTranslation.ToWire(receive);
-            var operation = isRevised ? LogFormat.OperationOf(LogFormat.RevisedReceiveKind, change) : new() { TopicChange = change };
+            var operation = isRevised && !receive.IsAscending
+                ? LogFormat.OperationOf(LogFormat.RevisedReceiveKind, TopicChangeTranslation.ToWire(receive))
+                : TopicChangeTranslation.OperationOf(receive);
             var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operation), cancellationToken);
             return TopicChangeTranslation.ToCore(answer.EnsureSuccess().Results[0].Received);
         }

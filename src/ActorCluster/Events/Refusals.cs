@@ -1,11 +1,11 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Machine;
 
 namespace ActorCluster.Events;
 
 /// <summary>
-/// Keeps a repeated refusal from counting for the next delivery of its events. An entry of the log names no delivery, so the node compares
-/// them before it writes one. That works whatever release the other nodes run.
+/// Keeps a repeated refusal from counting for the next delivery of its events. The rules compare the deliveries. While a
+/// member of an earlier release runs, the node compares them before it writes the entry.
 /// </summary>
 internal static class Refusals
 {
@@ -16,9 +16,15 @@ internal static class Refusals
     public static async Task<TopicChanged> RefuseAsync(
         this GroupCalls calls, SettleEvents refusal, IReadOnlyList<int> deliveries, CancellationToken cancellationToken)
     {
-        if ((calls.Check(refusal) ?? Check(refusal, deliveries)) is { } rejection)
+        var named = refusal with { Deliveries = deliveries };
+        if (calls.Check(named) is { } rejection)
         {
             throw new CommandFailedException(Failures.Of(rejection));
+        }
+
+        if (await CanNameDeliveriesAsync(calls, cancellationToken))
+        {
+            return await calls.ChangeAsync(named, cancellationToken);
         }
 
         // This entry settles nothing. Unlike a linearizable read, it also waits for an earlier copy that is in the log but not committed.
@@ -30,13 +36,15 @@ internal static class Refusals
         return notHeld.Length > 0 ? unchanged with { NotHeld = notHeld } : await calls.ChangeAsync(refusal, cancellationToken);
     }
 
-    private static Rejection? Check(SettleEvents settle, IReadOnlyList<int> deliveries)
+    private static async Task<bool> CanNameDeliveriesAsync(GroupCalls calls, CancellationToken cancellationToken)
     {
-        var problem = settle.Outcome != Settlement.Refuse ? "only refuse takes deliveries"
-            : settle.UpTo > 0 ? "deliveries go with offsets: leave out upTo"
-            : deliveries.Count != settle.Offsets.Count ? "give one number in deliveries for each offset"
-            : deliveries.Any(delivery => delivery < 1) ? "deliveries count from 1"
-            : null;
-        return problem is null ? null : new(RejectionReason.Invalid, problem);
+        try
+        {
+            return await calls.Replica.CanUseLatestFormatAsync(cancellationToken);
+        }
+        catch (ReadUnavailableException alone)
+        {
+            throw new CommandFailedException(new() { Code = Machine.Wire.Failure.Types.Code.Unavailable, Message = alone.Message });
+        }
     }
 }

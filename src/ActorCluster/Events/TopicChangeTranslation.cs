@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Machine;
 using Kind = ActorCluster.Events.Wire.TopicChange.KindOneofCase;
 
 namespace ActorCluster.Events;
@@ -33,6 +34,30 @@ internal static class TopicChangeTranslation
         Kind.Leave => new LeaveGroup(wire.Topic, wire.Group, wire.Leave.Member, wire.Leave.Generation),
         Kind.Redrive => new RedriveGroup(wire.Topic, wire.Group, wire.Redrive.Offsets, wire.Redrive.Discard),
         _ => throw new FormatException("a change of a topic without a kind"),
+    };
+
+    /// <exception cref="FormatException">The bytes are not of <see cref="LogFormat.QualifiedChangeKind"/>.</exception>
+    public static TopicChange ReadQualified(ReadOnlyMemory<byte> bytes)
+    {
+        var (wire, numbers) = EventKinds.ReadQualified(bytes);
+        return (ToCore(wire), numbers) switch
+        {
+            (ConfigureTopic update, [var only]) => update with { Only = (ChangedOptions)only },
+            (ConfigureGroup update, [var only]) => update with { Only = (ChangedOptions)only },
+            (ReceiveEvents receive, []) => receive with { IsAscending = true, IsScanShort = true, StandsIn = true },
+            (SettleEvents settle, _) => settle with { Deliveries = numbers },
+            _ => throw new FormatException($"a change of kind {wire.KindCase} cannot be qualified"),
+        };
+    }
+
+    /// <summary>The oldest kind of operation that can express the change.</summary>
+    public static Machine.Wire.Operation OperationOf(TopicChange change) => change switch
+    {
+        ConfigureTopic { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only]),
+        ConfigureGroup { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only]),
+        ReceiveEvents { IsAscending: true } => EventKinds.Qualified(ToWire(change), []),
+        SettleEvents { Deliveries: { } deliveries } => EventKinds.Qualified(ToWire(change), deliveries),
+        _ => new() { TopicChange = ToWire(change) },
     };
 
     public static Wire.TopicChange ToWire(TopicChange change)

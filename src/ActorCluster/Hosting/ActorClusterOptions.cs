@@ -103,7 +103,7 @@ public sealed class ActorClusterOptions
                 declaration, work => RunOnDefaultScheduler(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))))
             {
                 Values = Client.ValueSerializer.For(Json),
-            };
+            }.CheckedAs(typeof(T));
         });
         return this;
 

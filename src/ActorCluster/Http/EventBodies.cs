@@ -77,7 +77,7 @@ internal static class EventBodies
     private static bool NeedsEnvelope(JsonElement json) =>
         Is(json, "data", SingleFields, isEnvelope: false) && !Is(json, "data", PlainFields, isEnvelope: false);
 
-    private static Publish ReadBatch(JsonElement batch, int index)
+    public static Publish ReadBatch(JsonElement batch, int index)
     {
         if (Is(batch, "events", BatchFields, isEnvelope: false))
         {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using ActorCluster.Http.Commits;
 using ActorCluster.Machine.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -51,6 +52,11 @@ internal static class EventRoutes
     {
         MapTopics(web, new EventsApi(node));
         MapGroups(web, new GroupsApi(node));
+        web.Strict("POST", "/v1/commit", new CommitApi(node).CommitAsync,
+            new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
+            {
+                Headers = [IdempotencyKey],
+            });
     }
 
     private static void MapTopics(IEndpointRouteBuilder web, EventsApi api)
@@ -62,6 +68,11 @@ internal static class EventRoutes
             new("configureTopic", "Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions))
             {
                 IsBodyOptional = true,
+                Statuses = [200, 201],
+            });
+        web.Strict("PATCH", Topic, api.ConfigureAsync,
+            new("updateTopic", "Creates a topic or changes some of its options", typeof(ConfiguredReply), typeof(Client.TopicSettings))
+            {
                 Statuses = [200, 201],
             });
         web.Strict("DELETE", Topic, api.DeleteAsync,
@@ -109,6 +120,12 @@ internal static class EventRoutes
             new("configureGroup", "Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions))
             {
                 IsBodyOptional = true,
+                Query = [From],
+                Statuses = [200, 201],
+            });
+        web.Strict("PATCH", Group, api.ConfigureAsync,
+            new("updateGroup", "Creates a group or changes some of its options", typeof(ConfiguredReply), typeof(Client.GroupSettings))
+            {
                 Query = [From],
                 Statuses = [200, 201],
             });

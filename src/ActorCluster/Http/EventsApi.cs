@@ -29,9 +29,8 @@ internal sealed class EventsApi(ClusterNode node)
 
     public async Task ConfigureAsync(HttpContext context)
     {
-        var configure = new ConfigureTopic(context.Topic(), await context.BodyAsync<TopicOptions>());
-        var isNew = (await node.TopicService.Calls.ChangeAsync(configure, context.RequestAborted)).IsNew;
-        await HttpReplies.WriteAsync(context, new ConfiguredReply(isNew), isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+        var body = await context.JsonOrEmptyAsync();
+        await OptionRequests.ApplyAsync(context, node, new ConfigureTopic(context.Topic(), TypedBodies.Read<TopicOptions>(body)), body);
     }
 
     public async Task DeleteAsync(HttpContext context)
@@ -144,7 +143,7 @@ internal sealed class EventsApi(ClusterNode node)
     }
 
     /// <summary>With the header <c>Idempotency-Key: ID</c>, events without an ID are named by their place: ID, ID#2, ID#3.</summary>
-    private IReadOnlyList<Publish> WithIds(HttpRequest request, IReadOnlyList<Publish> batches)
+    public IReadOnlyList<Publish> WithIds(HttpRequest request, IReadOnlyList<Publish> batches)
     {
         if (request.Headers["Idempotency-Key"].ToString() is not { Length: > 0 } id)
         {

@@ -31,18 +31,16 @@ internal sealed class GroupsApi(ClusterNode node)
 
     public async Task ConfigureAsync(HttpContext context)
     {
-        var configure = new ConfigureGroup(context.Topic(), context.Group(), await OptionsAsync(context), context.From());
+        var body = await context.JsonOrEmptyAsync();
+        var configure = new ConfigureGroup(context.Topic(), context.Group(), OptionsIn(body), context.From());
         EventRequests.Addressable(configure.Options.DeadLetterTopic ?? "");
-        string[]? warnings = configure.Options.Webhook switch
+        string[] warnings = configure.Options.Webhook switch
         {
-            null when await HasWebhookAsync(configure, context.RequestAborted) =>
-                ["the group's web hook is removed, because the new options have none"],
             { Secret: { } secret } when secret.IndexOf(Webhook.SecretPrefix, StringComparison.Ordinal) > 0 && !secret.StartsWith('{') =>
                 [$"the secret is used as plain text: if it is base64, leave out what stands before {Webhook.SecretPrefix}"],
-            _ => null,
+            _ => [],
         };
-        var reply = new ConfiguredReply((await ChangeAsync(context, configure)).IsNew, warnings);
-        await HttpReplies.WriteAsync(context, reply, reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+        await OptionRequests.ApplyAsync(context, node, configure, body, warnings);
     }
 
     public async Task DeleteAsync(HttpContext context)
@@ -139,9 +137,8 @@ internal sealed class GroupsApi(ClusterNode node)
     /// The rules give the nodes' hold time only to a group without any option, so other groups get it here. For a web hook the field is
     /// the time limit of a request, which that setting is not about.
     /// </summary>
-    private async Task<GroupOptions> OptionsAsync(HttpContext context)
+    private GroupOptions OptionsIn(JsonElement body)
     {
-        var body = await context.JsonOrEmptyAsync();
         var options = TypedBodies.Read<GroupOptions>(body);
         if (JsonBodies.Optional(body, "maxBackoffMs") is null)
         {
@@ -158,13 +155,6 @@ internal sealed class GroupsApi(ClusterNode node)
         JsonMarshal.GetRawUtf8Value(body) is var json && json.IndexOf("\"reason\""u8) >= 0
             ? JsonElement.Parse(JsonText.EscapeHalves(json.ToArray()).Span)
             : body;
-
-    private async Task<bool> HasWebhookAsync(ConfigureGroup configure, CancellationToken cancellationToken)
-    {
-        await node.CatchUpAsync(cancellationToken);
-        var answer = await node.ReadAsync(new WebhookQuery(configure.Topic, configure.Group), Consistency.Local, cancellationToken);
-        return answer.Result is WebhookResult { Group: not null };
-    }
 
     /// <summary>The reason of a failure can name a web hook's host, or quote what only a consumer may know.</summary>
     private static GroupStatus WithoutDetails(GroupStatus group) => group with

@@ -103,6 +103,7 @@ public sealed partial class ClusterNode
             _ = node.PublishMetricsAsync();
             _ = node.AskForConsentAsync();
             _ = node.SurveyFormatsAsync();
+            _ = node.ReportPositionsAsync();
             _ = new SagaHandover(node).RunAsync();
             return node;
         }

@@ -1,14 +1,12 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.Event;
 
 namespace ActorCluster;
 
-/// <content>Membership changes, the members' releases, and leadership transfer.</content>
+/// <content>Membership changes and leadership transfer.</content>
 public sealed partial class ClusterNode
 {
     private const int StaysAsideMs = 60_000;
@@ -20,10 +18,6 @@ public sealed partial class ClusterNode
 
     /// <summary>The members in the latest configuration of this node's log; empty until the log is read.</summary>
     public Configuration Members => _view.Member.Configuration;
-
-    private IEnumerable<NodeId> OtherMembers => Members.Members.Select(member => member.Name).Where(name => name != Name);
-
-    private int AgreedFormat => _view.Counts?.AgreedFormat ?? 0;
 
     /// <summary>
     /// Returns a member's ID in etcd's API, taken from the configuration. If the configuration lacks the member, returns the ID that an
@@ -137,44 +131,4 @@ public sealed partial class ClusterNode
             await TransferLeadershipAsync(null);
         }
     }
-
-    /// <inheritdoc cref="StateMachine.UpgradeGate.HasConsentAsync"/>
-    internal Task<bool> HasConsentAsync(int logFormat) => _upgrades.HasConsentAsync(logFormat);
-
-    ValueTask<bool> IFormatAgreement.AgreeOnFormatAsync(CancellationToken cancellationToken) =>
-        _agreement.AgreeOnFormatAsync(cancellationToken);
-
-    private Task<Machine.Wire.Answer> RecordAgreementAsync() => _requests.ExecuteAsync(
-        CommandBytes.Of(System.Scheduler.Now, LogFormat.OperationOf(LogFormat.AgreementKind, new Events.Wire.Nothing())),
-        CancellationToken.None);
-
-    /// <summary>Learns the members' releases from the start on, until the log records that all know the latest format.</summary>
-    private async Task SurveyFormatsAsync()
-    {
-        await Task.WhenAny(WhenServing, WhenTerminated);
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        var hasWarned = false;
-        while (AgreedFormat < LogFormat.Known && !System.WhenTerminated.IsCompleted)
-        {
-            await _agreement.SurveyAsync(OtherMembers);
-            if (!hasWarned && _agreement.Blockers is { Count: > 0 } blockers)
-            {
-                hasWarned = true;
-                System.Log.Warning(
-                    "Events and sagas follow the rules of the earlier release until these members answer with this one: {0}.",
-                    string.Join(", ", blockers));
-            }
-
-            await timer.WaitForNextTickAsync();
-        }
-    }
-
-    private async Task<IEnumerable<NodeId>> OtherMembersAsync()
-    {
-        await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
-        return OtherMembers;
-    }
-
-    private async Task<int?> LogFormatOfAsync(NodeId member) =>
-        (await ReportActor.AskAsync(this, member, BreakerMove.None, "", CancellationToken.None))?.LogFormat;
 }

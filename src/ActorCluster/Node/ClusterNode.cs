@@ -84,7 +84,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         _agreement = new FormatAgreement(() => AgreedFormat >= LogFormat.Known, OtherMembersAsync, formatOf, RecordAgreementAsync);
         Func<Query?, CancellationToken, Task<ReadAnswer>> read =
             (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
-        var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, _upgrades.ExecuteAsync);
+        var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, new FormatAdmission(_agreement, _upgrades.ExecuteAsync).ExecuteAsync);
         var operations = new TxnLimit(settings.Requests.MaxOperations, deletions.ExecuteAsync);
         _capacity = new NodeCapacity(settings, _view, read, operations.ExecuteAsync) { HeapProblem = () => Checkup.Heap?.Problem };
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
@@ -283,6 +283,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(SagaService.Stranded.Warnings(withCauses))
             .Concat(SagaService.Warnings?.Current(withCauses) ?? [])
+            .Concat(_features.ClassWarnings())
             .Concat(_features.Warnings());
         var checkupWarnings = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
         return status with

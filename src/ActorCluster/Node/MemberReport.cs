@@ -27,6 +27,10 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyCollection<string>? SagaDefinitions { get; init; }
 
+    /// <summary>The topics that its read models follow. Null unless definitions were asked for.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Core.Events.ProjectedOffset>? Projections { get; init; }
+
     public MemberReport WithoutReasons() => this with { Breakers = [.. Breakers.Select(breaker => breaker with { Reason = null })] };
 }
 

@@ -11,6 +11,7 @@ using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
 using Akka.Actor;
+using Akka.Event;
 
 namespace ActorCluster;
 
@@ -77,6 +78,8 @@ internal sealed class NodeFeatures
     /// <summary>The progress of the read models; null before <see cref="Start"/>.</summary>
     public ProjectionProgress? Projections { get; private set; }
 
+    public PositionReporter Positions { get => field ?? throw NotStarted(); private set; }
+
     public ReadModelQueries ReadModels => _readModels ?? throw NotStarted();
 
     public SharedData Shared => _shared ?? throw NotStarted();
@@ -89,6 +92,8 @@ internal sealed class NodeFeatures
         var time = new SchedulerTime(system.Scheduler);
         _topics = new TopicService(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
+        _topics.Calls.IsFormatAgreed = () => replica.View.Counts?.AgreedFormat >= Machine.LogFormat.CheckedOutcomes;
+        _topics.Calls.Warn = warning => system.Log.Warning("{0}", warning);
         var log = Akka.Event.Logging.GetLogger(system, typeof(CodeCalls));
         var warnings = new SagaWarnings(time, log);
         var calls = new CodeCalls(log)
@@ -143,6 +148,12 @@ internal sealed class NodeFeatures
             Peers = () => replica.Members.Members.Where(member => member.Name != replica.Name)
                 .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
         };
+        Positions = new PositionReporter(parts);
+        foreach (var warning in ClassWarnings())
+        {
+            system.Log.Warning("{0}", warning);
+        }
+
         _readModels = new ReadModelQueries(databaseFile, _settings.Queries.Timeout ?? _settings.Requests.Timeout, parts, system)
         {
             MaxBytes = _settings.Memory.RowBytes,
@@ -159,6 +170,8 @@ internal sealed class NodeFeatures
         .Concat(_sagas?.Connections is { IsAwaited: true }
             ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
             : []);
+
+    public IEnumerable<string> ClassWarnings() => _models.OfType<ProjectionClass>().Select(model => model.Warning).OfType<string>();
 
     public IEnumerable<string> Warnings() => _sharedParts switch
     {

@@ -64,7 +64,9 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         {
             var breakers = question.Move == BreakerMove.None ? Breakers(node) : Move(node, question);
             var definitions = question.WithDefinitions && !node.IsAside ? SagaHandover.DefinitionsOf(node) : null;
-            Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(Report(node, breakers) with { SagaDefinitions = definitions }));
+            var projections = question.WithDefinitions ? node.Positions.Initial : null;
+            var report = Report(node, breakers) with { SagaDefinitions = definitions, Projections = projections };
+            Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(report));
         }
         else
         {

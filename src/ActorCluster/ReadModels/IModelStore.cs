@@ -38,5 +38,9 @@ internal interface IModelStore : IDisposable
     /// <summary>Removes what is left of a build that is not wanted any more.</summary>
     void ClearNext(string model);
 
+    /// <summary>Returns once the live tables are on disk up to a position that they have reached.</summary>
+    /// <exception cref="TablesMovedException">The database has lost that position meanwhile.</exception>
+    void Flush(string model, long position);
+
     IQuerySession Query(SqlRequest request);
 }

@@ -96,6 +96,15 @@ internal sealed class PostgresStore : IModelStore
         }
     }
 
+    /// <summary>A synchronous commit of any write also flushes all commits before it.</summary>
+    public void Flush(string model, long position) => Use(database =>
+    {
+        const string Touch = "UPDATE _controls SET paused = paused WHERE name = $0 "
+            + "AND EXISTS (SELECT 1 FROM _projections WHERE name = $0 AND position >= $1)";
+        database.Execute("SET LOCAL synchronous_commit = on");
+        return database.Execute(Touch, model, position) > 0 ? true : throw new TablesMovedException();
+    });
+
     public ModelDatabase? TryClaim(string model, Lane lane)
     {
         var key = LockOf($"{lane} {model}");

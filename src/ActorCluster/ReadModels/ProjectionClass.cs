@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
@@ -17,6 +18,21 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
     public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
 
     public ClassProgress Progress { get; } = new();
+
+    /// <summary>A likely mistake in the class; null if none was found.</summary>
+    public string? Warning { get; private init; }
+
+    /// <summary>Checks that a class on keys or sagas overrides Retract. An empty override says that its rows are meant to stay.</summary>
+    public ProjectionClass CheckedAs(Type type)
+    {
+        var lacksRetract = Source.Kind != SourceKind.Topic && !type.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic)
+            .Any(method => method.Name == "Retract" && !IsOurs(method) && IsOurs(method.GetBaseDefinition()));
+        var warning = $"read model {Name} keeps the rows of deleted and changed {(Source.Kind == SourceKind.Keys ? "keys" : "sagas")}, "
+            + $"because {type.Name} does not override Retract; override it, with an empty body if the rows are meant to stay";
+        return lacksRetract ? this with { Warning = warning } : this;
+
+        static bool IsOurs(MethodInfo method) => method.DeclaringType?.BaseType == typeof(Projection);
+    }
 
     /// <summary>The classes with the highest version of their name.</summary>
     public static IEnumerable<ProjectionClass> Newest(IEnumerable<ProjectionClass> all) =>

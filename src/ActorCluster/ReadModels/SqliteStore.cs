@@ -25,6 +25,13 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
         }
     }
 
+    /// <summary>SQLite flushes the main file at each checkpoint, so only the write-ahead log can lag.</summary>
+    public void Flush(string model, long position)
+    {
+        using var log = File.OpenHandle($"{file}-wal", FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        RandomAccess.FlushToDisk(log);
+    }
+
     public void Swap(ModelDatabase next, ModelRecord built)
     {
         next.Dispose();

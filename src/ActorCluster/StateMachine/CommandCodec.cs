@@ -97,6 +97,9 @@ public static class CommandCodec
         Wire.Operation.DeleteRangeFieldNumber => KvTranslation.ToCore(Kv.Wire.DeleteRangeRequest.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.TxnFieldNumber => KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)),
         LogFormat.AgreementKind => new AgreeOnFormat(LogFormat.CheckedOutcomes),
+        LogFormat.RequireKeysKind => new RequireKeys(KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)).Compares),
+        LogFormat.QualifiedChangeKind => TopicChangeTranslation.ReadQualified(bytes),
+        LogFormat.ProjectionsKind => EventKinds.ReadProjections(bytes),
         LogFormat.LongTxnKind =>
             KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)) with { MaxOperations = int.MaxValue },
         Wire.Operation.LeasesFieldNumber => LeaseTranslation.ToCore(Kv.Wire.ChangeLeases.Parser.ParseFrom(bytes.Span)),

@@ -25,6 +25,8 @@ internal sealed class FormatAgreement(
     private Task<bool>? _attempt;
     private volatile NodeId[] _blockers = [];
 
+    public bool IsAgreed => isAgreed();
+
     /// <summary>The members that kept a request from using the format. Requests do not ask again until a survey finds none.</summary>
     public IReadOnlyList<NodeId> Blockers => isAgreed() ? [] : _blockers;
 

@@ -9,7 +9,7 @@ internal sealed class EventBus
 {
     private readonly Dictionary<string, long> _generations = [];
 
-    public ReplicatedState State { get; } = new();
+    public ReplicatedState State { get; private set; } = new();
 
     public long Now { get; set; } = 1000;
 
@@ -30,6 +30,29 @@ internal sealed class EventBus
         var result = Try(operations);
         Assert.Null(result.Rejection);
         return result.Results[^1];
+    }
+
+    public void Agree() => Do(new AgreeOnFormat(AgreeOnFormat.CheckedOutcomes));
+
+    /// <summary>Replaces the state with one that is loaded from its snapshot.</summary>
+    public void Reload()
+    {
+        using var cursor = State.BeginSnapshot();
+        using var stream = new MemoryStream();
+        while (cursor.Next() is { } block)
+        {
+            stream.Write(block.Span);
+        }
+
+        var loader = new StateLoader();
+        for (stream.Position = 0; !loader.IsComplete;)
+        {
+            var bytes = new byte[loader.Needed];
+            stream.ReadExactly(bytes);
+            loader.Take(bytes);
+        }
+
+        State = loader.State;
     }
 
     public T Ask<T>(Query query) => Assert.IsType<T>(State.Ask(query).Result);

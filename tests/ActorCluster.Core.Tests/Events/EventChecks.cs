@@ -20,11 +20,15 @@ internal sealed class EventChecks
     public const string ReplicasAgree = "8: snapshots and files change no answer";
     public const string MembersAreWoken = "9: a member is never told to wait while it could get events";
     public const string DoneStaysDone = "10: an event that is done is not handed out again";
+    public const string RefusedOnce = "11: a refusal counts only for the delivery that it names";
+    public const string ProjectedFirst = "12: a consumed event stays until every read model has it";
 
     private readonly Dictionary<long, (string Key, string Content)> _events = [];
     private readonly Dictionary<string, long> _ids = [];
     private readonly Dictionary<string, GroupModel> _groups = [];
+    private readonly Dictionary<string, long> _projected = [];
     private long _excusedBefore;
+    private long _first = 1;
 
     public static string ContentOf(Event each) => $"{each.Key} {each.MessageId} {Convert.ToHexString(each.Data.Span)}";
 
@@ -40,6 +44,14 @@ internal sealed class EventChecks
     {
         var topic = ((TopicStatuses)store.Ask(new TopicStatusQuery("t")).Result!).Topics[0];
         _excusedBefore = topic.Options.RemoveConsumed ? 0 : topic.FirstOffset;
+        if (operation is ReportProjections report)
+        {
+            _projected[report.Member] = report.Positions is [var only] ? only.Through : long.MaxValue;
+        }
+
+        var hasRemoved = topic.Options.RemoveConsumed && topic.FirstOffset > _first;
+        Require(!hasRemoved || _projected.Values.All(through => topic.FirstOffset - 1 <= through), ProjectedFirst);
+        _first = topic.FirstOffset;
         var statuses = ((GroupStatuses)store.Ask(new GroupStatusQuery("t")).Result!).Groups;
         foreach (var status in statuses)
         {
@@ -111,6 +123,16 @@ internal sealed class EventChecks
                 break;
             case (SettleEvents settle, TopicChanged changed):
                 Require(group.Generations.GetValueOrDefault(settle.Member) == settle.Generation, Fenced);
+                if (settle.Deliveries is { } named)
+                {
+                    if (changed.Count == 0)
+                    {
+                        break;
+                    }
+
+                    Require(settle.Offsets.Select(offset => group.Deliveries[offset]).SequenceEqual(named), RefusedOnce);
+                }
+
                 var offsets = settle.Offsets.Except(changed.NotHeld).ToList();
                 group.Held.FindAll(hold => hold.Member == settle.Member && (hold.Offset <= settle.UpTo || offsets.Contains(hold.Offset)))
                     .ForEach(hold => group.Settle(hold, settle, now));
@@ -125,7 +147,7 @@ internal sealed class EventChecks
     private void Deliver(GroupModel group, string member, Received received, long now)
     {
         HashSet<long> batch = [];
-        foreach (var (each, _) in received.Events)
+        foreach (var (each, delivery) in received.Events)
         {
             var (offset, key) = (each.Offset.Value, each.Key);
             Require(_events[offset].Content == ContentOf(each), OffsetsStay);
@@ -135,6 +157,7 @@ internal sealed class EventChecks
             var earlier = _events.Where(other => key != "" && other.Key < offset && other.Value.Key == key);
             Require(earlier.All(other => batch.Contains(other.Key) || IsPassed(group, other.Key)), KeyOrder);
             batch.Add(offset);
+            group.Deliveries[offset] = delivery;
             group.Held.Add(new Hold(offset, key, member) { Until = now + received.RedeliverAfterMs });
         }
     }
@@ -151,6 +174,8 @@ internal sealed class EventChecks
         public long Position { get; set; }
 
         public HashSet<long> Done { get; } = [];
+
+        public Dictionary<long, int> Deliveries { get; } = [];
 
         public List<long> Dead { get; } = [];
 

@@ -18,6 +18,7 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
     private readonly RestartingReplica _replica = new(bug);
     private readonly EventChecks _checks = new();
     private readonly List<EventOperation> _underWay = [];
+    private readonly HashSet<SettleEvents> _refusals = [];
     private long _now = 1;
     private int _published;
 
@@ -96,10 +97,12 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             13 => new FetchGroup("t", EventChecks.MixedGroup, member, 3, 200),
             14 when OneIn(3) =>
                 new SeekGroup("t", EventChecks.MixedGroup, StartAt.Time(DateTimeOffset.UnixEpoch.AddMilliseconds(_now / 2))),
+            15 => new ReportProjections(member, OneIn(5) ? [] : [new("m", "t", _rng.Between(0, _published), IsShared: false)]),
             _ => new ReceiveEvents("t", group, member, _rng.Between(1, 6))
             {
                 Rejoin = OneIn(8),
                 OnePerKey = OneIn(5),
+                IsAscending = OneIn(2),
                 StandsIn = OneIn(2),
                 RedeliverAfterMs = OneIn(10) ? 5000 : 0, // Longer than a session, so that others stand in.
             },
@@ -116,17 +119,28 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             _underWay.Add(new AcknowledgeGroup("t", fetch.Group, fetch.Member, last.Offset));
         }
 
+        if (request is SettleEvents { Deliveries: not null } refusal)
+        {
+            _refusals.Add(refusal);
+        }
+
         if ((request, answer) is not (ReceiveEvents receive, Received received))
         {
             return;
         }
 
+        // Late copies of refusals matter most when their events have come again.
+        _underWay.AddRange(_refusals.Where(late =>
+            late.Generation == received.Generation && received.Events.Any(each => late.Offsets.Contains(each.Event.Offset.Value))));
         foreach (var some in received.Events.Select(each => each.Event.Offset.Value).Chunk(_rng.Between(1, 3)))
         {
             var outcome = OneIn(3) ? Pick(Enum.GetValues<Settlement>()) : Settlement.Acknowledge;
             _underWay.Add(new SettleEvents("t", receive.Group, receive.Member, received.Generation, outcome, some)
             {
                 DelayMs = outcome == Settlement.Extend || OneIn(2) ? _rng.Between(1, 1000) : null,
+                Deliveries = outcome == Settlement.Refuse && !OneIn(4)
+                    ? [.. some.Select(offset => received.Events.First(each => each.Event.Offset.Value == offset).Delivery)]
+                    : null,
             });
         }
     }

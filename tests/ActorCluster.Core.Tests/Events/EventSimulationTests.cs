@@ -38,6 +38,10 @@ public sealed class EventSimulationTests
         }),
         ["an acknowledgement only releases"] = new(EventChecks.DoneStaysDone, (_, operation) =>
             operation is SettleEvents { Outcome: Settlement.Acknowledge } settle ? settle with { Outcome = Settlement.Release } : null),
+        ["a refusal counts for any delivery"] = new(EventChecks.RefusedOnce, (_, operation) =>
+            operation is SettleEvents settle ? settle with { Deliveries = null } : null),
+        ["retention ignores read models"] = new(EventChecks.ProjectedFirst, (_, operation) =>
+            operation is ReportProjections report ? report with { Positions = [] } : null),
         ["a snapshot loses message IDs"] = new(EventChecks.ReplicasAgree, null, topic => topic.Ids.Forget(long.MaxValue)),
         ["a snapshot loses failures"] = new(EventChecks.ReplicasAgree, null, topic =>
             topic.Groups.Values.SelectMany(group => group.Backlog.InOrder()).ToList().ForEach(open => open.Failures = 0)),

@@ -130,6 +130,11 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("PUT /v1/topics/{topic}/groups/{group}", Root),
         new("DELETE /v1/topics/{topic}/groups/{group}", Root),
         new("POST /v1/events", "write +topics/a, write +topics/b", "{batches:[{topic:'a',events:[1]},{topic:'b',events:[1]}]}"),
+        new("PATCH /v1/topics/{topic}", Root),
+        new("PATCH /v1/topics/{topic}/groups/{group}", Root),
+        new("POST /v1/commit", "read a, write b, write c, write +topics/a, write +sagas/order",
+            "{conditions:[{key:'a',version:0}],put:[{key:'b',value:1}],delete:[{key:'c'}],publish:[{topic:'a',events:[1]}],"
+            + "start:[{definition:'order'}]}"),
         new("GET /v1/openapi.json", Anyone),
 
         new("POST /v1/sagas", "write +sagas/order", "{definition:'order'}"),

@@ -57,6 +57,7 @@ public sealed partial class EventRoutesSpec
 
         Assert.Contains("give it with each change", (await node.CallAsync(400, Put, shown)).GetRawText());
         Assert.Contains("web hook is removed", (await node.CallAsync(200, Put, """{"maxAttempts": 20}""")).GetRawText());
+        Assert.Contains("reset maxAttempts (was 20)", (await node.CallAsync(200, Put, "{}")).GetRawText());
         Assert.False((await node.CallAsync(200, Put, "{}")).TryGetProperty("warnings", out _));
     }
 

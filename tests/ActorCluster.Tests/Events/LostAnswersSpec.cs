@@ -119,10 +119,12 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
         Assert.Single(hook.Calls);
     }
 
-    [Fact]
-    public async Task A_web_hook_does_not_repeat_a_refusal_for_the_next_delivery()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_web_hook_does_not_repeat_a_refusal_for_the_next_delivery(bool isUpgraded)
     {
-        var replica = new RefusalLostOnce(_replica);
+        var replica = new RefusalLostOnce(_replica, isUpgraded);
         await using var hook = await ScriptedNode.StartAsync(HttpProtocols.Http1, ScriptedNode.Json(400, "{}"));
         var options = new GroupOptions { MaxAttempts = 2, BackoffMs = 0, Webhook = new($"http://{hook.Address}/", "secret") };
         await _topics.ConfigureGroupAsync("t", "g", options);
@@ -140,7 +142,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
     }
 
     /// <summary>Its first refusal is committed, the member receives the event again, and then the refusal's answer is lost.</summary>
-    private sealed class RefusalLostOnce(FakeReplica replica) : IReplica
+    private sealed class RefusalLostOnce(FakeReplica replica, bool isUpgraded) : IReplica, ActorCluster.Machine.IFormatAgreement
     {
         private ReadOnlyMemory<byte> _receive;
         private int _settlements;
@@ -149,11 +151,13 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
 
         public TaskCompletionSource Repeated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) => new(isUpgraded);
+
         public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {
             var operation = ActorCluster.Machine.Wire.Command.Parser.ParseFrom(command.Span).Operations[0];
             var answer = await replica.ExecuteAsync(command, cancellationToken);
-            if (operation.TopicChange.Receive is { } receive)
+            if (operation.TopicChange?.Receive is { } receive)
             {
                 receive.Rejoin = false;
                 _receive = ActorCluster.Machine.CommandBytes.Of(DateTimeOffset.UtcNow, operation);

@@ -103,8 +103,12 @@ internal sealed class ModelBench(string? postgres) : IReplica, IDisposable
         State = Snapshot();
     }
 
-    public Task<Machine.Wire.Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("read models write nothing to the log");
+    public Task<Machine.Wire.Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+    {
+        Assert.True(Machine.CommandCodec.TryDecode(command, out var decoded, out var error), error);
+        Apply([.. decoded.Operations]);
+        return Task.FromResult(new Machine.Wire.Answer());
+    }
 
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken)
     {

@@ -1,0 +1,84 @@
+using System.Text;
+using ActorCluster.Core.Events;
+using Google.Protobuf;
+
+namespace ActorCluster.Machine;
+
+/// <summary>
+/// Encodes the operations on events that only nodes write. They are protobuf, but no part of the published .proto files.
+/// <code>
+/// message QualifiedChange { TopicChange change = 1; repeated int32 numbers = 2 [packed = false]; }  // changed options, or deliveries
+/// message Projections { string member = 1; repeated Position positions = 2; }
+/// message Position { string model = 1; string topic = 2; int64 through = 3; bool is_shared = 4; }   // all fields are written
+/// </code>
+/// </summary>
+internal static class EventKinds
+{
+    public static Wire.Operation Qualified(Events.Wire.TopicChange change, IEnumerable<int> numbers) =>
+        OperationOf(LogFormat.QualifiedChangeKind, [Field(1, change.ToByteArray()), .. numbers.Select(number => Field(2, number))]);
+
+    /// <exception cref="FormatException">The bytes are not such a message.</exception>
+    public static (Events.Wire.TopicChange Change, List<int> Numbers) ReadQualified(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new WireReader(bytes);
+        var change = Events.Wire.TopicChange.Parser.ParseFrom(Next(ref reader, 1).Bytes().Span);
+        List<int> numbers = [];
+        while (reader.Next())
+        {
+            numbers.Add((int)reader.Varint());
+        }
+
+        return (change, numbers);
+    }
+
+    public static Wire.Operation Projections(string member, IEnumerable<ProjectedOffset> positions)
+    {
+        var encoded = positions.Select(each =>
+            Field(2, [.. Field(1, each.Model), .. Field(2, each.Topic), .. Field(3, each.Through), .. Field(4, each.IsShared ? 1 : 0)]));
+        return OperationOf(LogFormat.ProjectionsKind, [Field(1, member), .. encoded]);
+    }
+
+    /// <exception cref="FormatException">The bytes are not such a message.</exception>
+    public static ReportProjections ReadProjections(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new WireReader(bytes);
+        var member = Text(ref reader, 1);
+        List<ProjectedOffset> positions = [];
+        while (reader.Next())
+        {
+            var fields = new WireReader(reader.Bytes());
+            positions.Add(new(Text(ref fields, 1), Text(ref fields, 2), Next(ref fields, 3).Varint(), Next(ref fields, 4).Bool()));
+        }
+
+        return new(member, positions);
+    }
+
+    private static string Text(ref WireReader reader, int field) => Encoding.UTF8.GetString(Next(ref reader, field).Bytes().Span);
+
+    private static ref WireReader Next(ref WireReader reader, int field)
+    {
+        if (!reader.Next() || reader.Field != field)
+        {
+            throw new FormatException($"an operation lacks field {field}");
+        }
+
+        return ref reader;
+    }
+
+    private static Wire.Operation OperationOf(int kind, byte[][] fields) =>
+        Wire.Operation.Parser.ParseFrom(Field(kind, fields.SelectMany(field => field).ToArray()));
+
+    private static byte[] Field(int field, string text) => Field(field, Encoding.UTF8.GetBytes(text));
+
+    private static byte[] Field(int field, byte[] content) =>
+        [.. Field(field, content.Length, WireFormat.WireType.LengthDelimited), .. content];
+
+    private static byte[] Field(int field, long number, WireFormat.WireType type = WireFormat.WireType.Varint)
+    {
+        var bytes = new byte[CodedOutputStream.ComputeTagSize(field) + CodedOutputStream.ComputeInt64Size(number)];
+        using var writer = new CodedOutputStream(bytes);
+        writer.WriteTag(field, type);
+        writer.WriteInt64(number);
+        return bytes;
+    }
+}

@@ -1,0 +1,36 @@
+using ActorCluster.Events;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Http.Commits;
+
+/// <summary><c>POST /v1/commit</c>: conditions, key writes, events and saga starts as one entry of the log.</summary>
+internal sealed class CommitApi(ClusterNode node)
+{
+    public async Task CommitAsync(HttpContext context)
+    {
+        var (conditions, writes, batches, starts) = await CommitRequest.ReadAsync(context);
+        var most = node.Settings.Requests.MaxOperations;
+        if (conditions.Count > most || writes.Count > most || starts.Count > most)
+        {
+            throw new BadRequestException(
+                $"a commit has at most {most} each of conditions, key writes and saga starts: see actorcluster.requests.max-operations");
+        }
+
+        // Sagas start first, so that they can hear the events of their own commit.
+        Operation[] operations =
+        [
+            LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
+            new() { Txn = new() { Success = { writes } } },
+            .. starts.Select(start => new Operation { StartSaga = start }),
+            .. new EventsApi(node).WithIds(context.Request, batches)
+                .Select(batch => new Operation { Publish = EventsTranslation.ToWire(batch) }),
+        ];
+        var answer = (await node.SagaService.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
+        var published = answer.Results.TakeLast(batches.Count).Select(each => PublishedReply.Of(EventsTranslation.ToCore(each.Published)));
+        var isRepeat = !answer.Results[0].Txn.Succeeded;
+        await HttpReplies.WriteAsync(context, new CommitReply(answer.Revision, isRepeat, published, starts.Select(start => start.Id)));
+    }
+}

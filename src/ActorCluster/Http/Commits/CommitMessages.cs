@@ -1,0 +1,21 @@
+using System.Text.Json;
+
+namespace ActorCluster.Http.Commits;
+
+// The bodies of POST /v1/commit. The OpenAPI document is made from them, and CommitRequest accepts exactly their fields.
+internal sealed record CommitBody(
+    ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
+    CommitSagaBody[]? Start = null);
+
+internal sealed record ConditionBody(
+    string? Key = null, string? KeyBase64 = null, bool? Exists = null, long? Version = null, long? ModRevision = null,
+    long? CreateRevision = null, JsonElement? Value = null, string? ValueBase64 = null);
+
+internal sealed record KeyPutBody(
+    string? Key = null, string? KeyBase64 = null, JsonElement? Value = null, string? ValueBase64 = null, long? Lease = null);
+
+internal sealed record KeyDeleteBody(string? Key = null, string? KeyBase64 = null);
+
+internal sealed record CommitSagaBody(string Definition, string? Id = null, JsonElement? Input = null);
+
+internal sealed record CommitReply(long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds);

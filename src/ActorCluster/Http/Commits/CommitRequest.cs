@@ -1,0 +1,155 @@
+using System.Buffers.Text;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using ActorCluster.Kv.Wire;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Publish = ActorCluster.Core.Events.Publish;
+using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
+using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
+
+namespace ActorCluster.Http.Commits;
+
+/// <summary>A <see cref="CommitBody"/> that was read. Unknown and repeated fields are refused: they could drop a condition.</summary>
+internal sealed record CommitRequest(
+    IReadOnlyList<Compare> Conditions, IReadOnlyList<RequestOp> Writes, IReadOnlyList<Publish> Batches, IReadOnlyList<StartSaga> Starts)
+{
+    /// <exception cref="BadRequestException">The body is not a commit. The message names the place.</exception>
+    public static async Task<CommitRequest> ReadAsync(HttpContext context)
+    {
+        var body = await JsonBodies.ReadAsync(context);
+        Fields<CommitBody>.Require(body, "the body");
+        var idempotencyKey = context.Request.Headers["Idempotency-Key"].ToString();
+        var request = new CommitRequest(
+            Items<ConditionBody, Compare>(body, "conditions", (item, _) => ConditionOf(item)),
+            [
+                .. Items<KeyPutBody, RequestOp>(body, "put", (item, _) => new() { RequestPut = PutOf(item) }),
+                .. Items<KeyDeleteBody, RequestOp>(body, "delete", (item, _) => new() { RequestDeleteRange = new() { Key = KeyOf(item) } }),
+            ],
+            Items<BatchBody, Publish>(body, "publish", EventBodies.ReadBatch),
+            Items<CommitSagaBody, StartSaga>(body, "start", (item, index) => StartOf(item, index, idempotencyKey)));
+        if (idempotencyKey.Length > 0 && request.Batches.Count == 0)
+        {
+            throw new BadRequestException("an Idempotency-Key is remembered with the commit's events: publish one, or use a condition");
+        }
+
+        var keys = request.Writes.CountBy(write => write.RequestPut?.Key ?? write.RequestDeleteRange.Key);
+        if (keys.FirstOrDefault(key => key.Value > 1).Key is { } twice)
+        {
+            throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
+        }
+
+        return request is ([], [], [], [])
+            ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish or start")
+            : request;
+    }
+
+    private static List<T> Items<TBody, T>(JsonElement body, string name, Func<JsonElement, int, T> read)
+    {
+        List<T> items = [];
+        if (JsonBodies.Optional(body, name) is not { } list)
+        {
+            return items;
+        }
+
+        if (list.ValueKind != JsonValueKind.Array)
+        {
+            throw new BadRequestException($"\"{name}\" must be an array of objects");
+        }
+
+        foreach (var item in list.EnumerateArray())
+        {
+            var place = $"{name}[{items.Count}]";
+            Fields<TBody>.Require(item, place);
+            try
+            {
+                items.Add(read(item, items.Count));
+            }
+            catch (BadRequestException wrong)
+            {
+                throw new BadRequestException($"{place}: {wrong.Message}", wrong.Status);
+            }
+        }
+
+        return items;
+    }
+
+    private static Compare ConditionOf(JsonElement item)
+    {
+        var (name, value) = OneOf(item, "exists", "version", "modRevision", "createRevision", "value", "valueBase64");
+        Compare condition = (name, value.ValueKind) switch
+        {
+            ("exists", JsonValueKind.True) => new() { Version = 0, Result = Compare.Types.CompareResult.Greater },
+            ("exists", JsonValueKind.False) => new() { Version = 0 },
+            ("exists", _) => throw new BadRequestException("\"exists\" must be true or false"),
+            ("version", _) => new() { Version = JsonBodies.Number(item, name, 0, long.MaxValue) },
+            ("modRevision", _) => new() { Target = Target.Mod, ModRevision = JsonBodies.Number(item, name, 0, long.MaxValue) },
+            ("createRevision", _) => new() { Target = Target.Create, CreateRevision = JsonBodies.Number(item, name, 0, long.MaxValue) },
+            _ => new() { Target = Target.Value, Value = BytesOf(item, "value") },
+        };
+        condition.Key = KeyOf(item);
+        return condition;
+    }
+
+    private static PutRequest PutOf(JsonElement item) =>
+        new() { Key = KeyOf(item), Value = BytesOf(item, "value"), Lease = JsonBodies.Number(item, "lease", 0) };
+
+    private static StartSaga StartOf(JsonElement item, int index, string idempotencyKey) => new()
+    {
+        Definition = JsonBodies.Text(item, "definition"),
+        Id = JsonBodies.Optional(item, "id") is not null ? JsonBodies.Text(item, "id")
+            : idempotencyKey.Length == 0 ? $"{Guid.CreateVersion7():N}"
+            : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{idempotencyKey}#{index}")).AsSpan(0, 16)),
+        Input = JsonBodies.Optional(item, "input") is { } input ? Raw(input) : ByteString.Empty,
+    };
+
+    private static ByteString KeyOf(JsonElement item) =>
+        BytesOf(item, "key") is { IsEmpty: false } key ? key : throw new BadRequestException("the key is empty");
+
+    /// <summary>A string stands for its UTF-8, and a value that is any other JSON for its text.</summary>
+    private static ByteString BytesOf(JsonElement item, string plainName)
+    {
+        var (name, value) = OneOf(item, plainName, $"{plainName}Base64");
+        if (value.ValueKind != JsonValueKind.String)
+        {
+            return name == "value" ? Raw(value) : throw new BadRequestException($"\"{name}\" must be a string");
+        }
+
+        var text = JsonBodies.TextOf(value, name);
+        return name == plainName ? ByteString.CopyFromUtf8(text)
+            : Base64.IsValid(text) ? ByteString.FromBase64(text)
+            : throw new BadRequestException($"\"{name}\" is not base64");
+    }
+
+    private static ByteString Raw(JsonElement json) => ByteString.CopyFrom(JsonMarshal.GetRawUtf8Value(json));
+
+    private static (string Name, JsonElement Value) OneOf(JsonElement item, params string[] names) =>
+        Array.FindAll(names, name => JsonBodies.Optional(item, name) is not null) is [var only]
+            ? (only, item.GetProperty(only))
+            : throw new BadRequestException($"give exactly one of {string.Join(", ", names)}");
+
+    private static class Fields<TBody>
+    {
+        private static readonly string[] Known =
+            [.. typeof(TBody).GetProperties().Select(property => JsonNamingPolicy.CamelCase.ConvertName(property.Name))];
+
+        public static void Require(JsonElement json, string place)
+        {
+            if (json.ValueKind != JsonValueKind.Object)
+            {
+                throw new BadRequestException($"{place} must be a JSON object; its fields are {string.Join(", ", Known)}");
+            }
+
+            foreach (var (name, count) in json.EnumerateObject().CountBy(JsonBodies.NameOf))
+            {
+                if (count > 1 || !Known.Contains(name))
+                {
+                    var problem = count > 1 ? " twice" : $", which is not known; there are {string.Join(", ", Known)}";
+                    throw new BadRequestException($"{place} has \"{PlainText.OneLine(name)}\"{problem}");
+                }
+            }
+        }
+    }
+}

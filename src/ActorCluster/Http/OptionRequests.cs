@@ -1,0 +1,23 @@
+using System.Text.Json;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Http;
+
+/// <summary>PUT replaces all options of a topic or group, and PATCH changes those that its body names.</summary>
+internal static class OptionRequests
+{
+    public static async Task ApplyAsync(HttpContext context, ClusterNode node, TopicChange change, JsonElement body, params string[] doubts)
+    {
+        var (calls, given) = (node.TopicService.Calls, OptionResets.NamedIn(body));
+        var (isNew, warnings) = HttpMethods.IsPatch(context.Request.Method)
+            ? ((await calls.ChangeAsync(Only(change, given), context.RequestAborted)).IsNew, new List<string>())
+            : await calls.ReplaceOptionsAsync(change, given, context.RequestAborted);
+        var reply = new ConfiguredReply(isNew, doubts.Concat(warnings).ForReply());
+        await HttpReplies.WriteAsync(context, reply, isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+    }
+
+    private static TopicChange Only(TopicChange change, ChangedOptions given) =>
+        change is ConfigureTopic topic ? topic with { Only = given } : (ConfigureGroup)change with { Only = given };
+}

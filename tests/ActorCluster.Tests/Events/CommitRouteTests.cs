@@ -1,0 +1,56 @@
+using Xunit;
+
+namespace ActorCluster.Tests.Events;
+
+public sealed class CommitRouteTests(EventNode node) : IClassFixture<EventNode>
+{
+    private const string Route = "POST /v1/commit";
+
+    [Fact]
+    public async Task A_commit_takes_text_and_JSON_and_is_repeated_with_an_idempotency_key()
+    {
+        const string Body = """
+            {"conditions": [{"key": "ü", "exists": false}], "put": [{"key": "ü", "value": "text"}, {"key": "j", "value": {"n": 1.50}}],
+             "publish": [{"topic": "plain", "events": [{"type": "t", "data": {"n": 1}}]}]}
+            """;
+
+        Assert.False((await node.CallAsync(200, Route, Body, "Idempotency-Key: a")).GetProperty("isRepeat").GetBoolean());
+        Assert.True((await node.CallAsync(200, Route, Body, "Idempotency-Key: a")).GetProperty("isRepeat").GetBoolean());
+        Assert.Contains("key 'ü' exists", $"{await node.CallAsync(409, Route, Body)}");
+
+        Assert.Equal("text", $"{(await node.Client.Keys.GetAsync("ü"))?.Value}");
+        Assert.Equal("""{"n": 1.50}""", $"{(await node.Client.Keys.GetAsync("j"))?.Value}");
+        Assert.Equal(1, (await node.CallAsync(200, "GET plain")).GetProperty("events").GetInt32());
+    }
+
+    [Theory]
+    [InlineData("{}", "the commit is empty")]
+    [InlineData("[]", "must be a JSON object")]
+    [InlineData("{'condition': []}", "not known")]
+    [InlineData("{'conditions': [], 'conditions': []}", "twice")]
+    [InlineData("{'put': {}}", "must be an array")]
+    [InlineData("{'conditions': [{'key': 'k', 'version': null}]}", "conditions[0]: give exactly one of exists")]
+    [InlineData("{'conditions': [{'key': 'k', 'version': 1, 'value': 1}]}", "exactly one")]
+    [InlineData("{'conditions': [{'key': 'k', 'version': -1}]}", "conditions[0]")]
+    [InlineData("{'put': [{'key': '', 'value': 1}]}", "put[0]: the key is empty")]
+    [InlineData("{'put': [{'key': 'k', 'valueBase64': '!'}]}", "not base64")]
+    [InlineData("{'put': [{'key': 'k', 'value': 1}], 'delete': [{'key': 'k'}]}", "written twice")]
+    [InlineData("{'publish': [{'topic': 'a/b', 'events': [1]}]}", "a name has")]
+    [InlineData("{'start': [{'id': 's'}]}", "start[0]")]
+    public async Task A_wrong_body_is_told_its_cause(string body, string cause) =>
+        Assert.Contains(cause, $"{await node.CallAsync(400, Route, body.Replace('\'', '"'))}");
+
+    [Fact]
+    public async Task The_older_interface_does_not_write_a_key_without_its_event()
+    {
+        Assert.True(await WriteAsync(0, "1"u8.ToArray()));
+        Assert.True(await WriteAsync(1, "1"u8.ToArray()));
+
+        await Assert.ThrowsAsync<CommandFailedException>(() => WriteAsync(1, "2"u8.ToArray()));
+
+        Assert.Equal(1, (await node.Client.Keys.GetAsync("older"))?.Version);
+
+        Task<bool> WriteAsync(long version, byte[] data) =>
+            node.Node.Topics.PutAndPublishAsync("older", data, version, [new("older", [new("", "", data) { MessageId = "x" }])]);
+    }
+}
