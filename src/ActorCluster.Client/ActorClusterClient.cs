@@ -1,3 +1,4 @@
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -38,6 +39,10 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Registers = new RegistersClient(_calls);
         ReadModels = new ReadModelsClient(_calls);
         Shared = new SharedClient(_calls);
+        Members = new MembersClient(_calls);
+        Auth = new AuthClient(_calls);
+        Backups = new BackupsClient(_calls);
+        Breakers = new BreakersClient(_calls);
     }
 
     /// <inheritdoc cref="IActorCluster.Keys" />
@@ -66,6 +71,18 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
 
     /// <inheritdoc cref="IActorCluster.ReadModels" />
     public ReadModelsClient ReadModels { get; }
+
+    /// <inheritdoc />
+    public IMembersClient Members { get; }
+
+    /// <inheritdoc />
+    public IAuthClient Auth { get; }
+
+    /// <inheritdoc />
+    public IBackupsClient Backups { get; }
+
+    /// <inheritdoc />
+    public IBreakersClient Breakers { get; }
 
     IKeysClient IActorCluster.Keys => Keys;
 

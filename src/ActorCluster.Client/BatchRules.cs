@@ -11,13 +11,13 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     public const string EndedReason = "the member ended at this event";
 
     /// <summary>How long one request waits for events.</summary>
-    public static readonly TimeSpan Wait = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan Wait = Wire.GroupCalls.Wait;
 
     /// <summary>How long a member that ends tries to tell its group.</summary>
     public static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
     /// <summary>Before a member asks again, if the group is busy or the node knows no leader.</summary>
-    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    public static readonly TimeSpan RetryPause = Wire.GroupCalls.RetryPause;
 
     /// <summary>More than a group keeps, so that the group still makes the cut, at the end of a character.</summary>
     private const int SentReasonLength = 1000;

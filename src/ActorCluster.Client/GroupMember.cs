@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -9,52 +8,32 @@ namespace ActorCluster.Client;
 /// <param name="options">How it takes part.</param>
 internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptions options)
 {
-    private readonly string _name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
-    private readonly Attempts _fetches = new(calls, Repetition.Idempotent) { Waits = true };
+    private readonly GroupCalls _group =
+        new(calls, path, options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}");
+
     private readonly ExclusiveRules _rules = new(options.RedeliverAfter, TimeProvider.System);
 
-    /// <summary>
-    /// Gets the group's next events, or after a while none. The same name gets the same events again until they are acknowledged, so that
-    /// a lost answer does no harm.
-    /// </summary>
+    /// <summary>Gets the group's next events, or after a while none.</summary>
     public async Task<IEnumerable<ConsumedEvent>> FetchAsync(CancellationToken cancellation)
     {
-        var (turn, attempts) = (calls.Turn, 0);
-        var answer = await _rules.Track(_fetches.RunAsync(AskAsync, cancellation)).ConfigureAwait(false);
-        var hasNoLeader = answer.TryGetProperty("noLeader", out _);
-        if (hasNoLeader)
-        {
-            calls.MoveOn(turn);
-            _fetches.SpareOneRound();
-        }
-
+        var answer = await _rules.Track(_group.FetchAsync(options.MaxEvents, options.RedeliverAfter, cancellation)).ConfigureAwait(false);
         ConsumedEvent[] events =
             [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this) { Values = calls.Values })];
         var offered = _rules.Take(events, each => each.Offset);
-        if (offered is null || hasNoLeader || answer.GetProperty("busyWith").ValueKind == JsonValueKind.String)
+        if (offered is null)
         {
-            await Task.Delay(offered is null ? ExclusiveRules.RedeliveryPause : BatchRules.RetryPause, cancellation).ConfigureAwait(false);
+            await Task.Delay(ExclusiveRules.RedeliveryPause, cancellation).ConfigureAwait(false);
         }
 
         return offered ?? [];
-
-        // A repeated request does not wait: the time for repetitions would pass at a node that is well.
-        Task<JsonElement> AskAsync(NodeCalls node) => node.SendAsync(
-            Fetch(options.MaxEvents, options.RedeliverAfter, attempts++ == 0 ? (int)BatchRules.Wait.TotalMilliseconds : 0), cancellation);
     }
 
     /// <summary>Moves the group's position.</summary>
     public async Task AcknowledgeAsync(long offset, CancellationToken cancellation)
     {
-        var body = Json.Write(writer =>
-        {
-            writer.WriteText("member", _name);
-            writer.WriteNumber("offset", offset);
-        });
-        var request = new ApiRequest(HttpMethod.Post, $"{path}/ack", body);
         try
         {
-            var answer = await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+            var answer = await _group.AcknowledgeAsync(offset, cancellation).ConfigureAwait(false);
             _rules.Acknowledged(answer.GetProperty("position").GetInt64());
         }
         catch (ActorClusterException lost) when (lost.Code == ErrorCodes.Conflict)
@@ -81,20 +60,11 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
                 await calls.NodeAt(calls.Turn).SendAsync(new ApiRequest(HttpMethod.Get, path), patience.Token).ConfigureAwait(false);
             }
 
-            var request = Fetch(max: 1, TimeSpan.FromMilliseconds(1), waitMs: 0);
-            await calls.NodeAt(calls.Turn).SendAsync(request, patience.Token).ConfigureAwait(false);
+            await calls.NodeAt(calls.Turn).SendAsync(_group.Release(), patience.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is CallFailedException or OperationCanceledException or ObjectDisposedException)
         {
             // They are handed out again after the time that was asked for.
         }
     }
-
-    private ApiRequest Fetch(int max, TimeSpan redeliverAfter, int waitMs) => new(HttpMethod.Post, $"{path}/fetch", Json.Write(writer =>
-    {
-        writer.WriteText("member", _name);
-        writer.WriteNumber("max", max);
-        writer.WriteNumber("redeliverAfterMs", (long)redeliverAfter.TotalMilliseconds);
-        writer.WriteNumber("waitMs", waitMs);
-    }));
 }

@@ -11,19 +11,13 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
 
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
+        var group = new GroupCalls(calls, path, member);
         ReceivedEvent? current = null;
         try
         {
             for (var isFirst = true; ; isFirst = false)
             {
-                var turn = calls.Turn;
-                var answer = await AskAsync(isFirst, cancellation).ConfigureAwait(false);
-                if (answer.TryGetProperty("noLeader", out _))
-                {
-                    calls.MoveOn(turn);
-                    await Task.Delay(BatchRules.RetryPause, cancellation).ConfigureAwait(false);
-                }
-
+                var answer = await group.ReceiveAsync(max, isFirst, from: null, cancellation).ConfigureAwait(false);
                 var batch = new Batch(this, member, answer);
                 foreach (var next in batch.Events())
                 {
@@ -38,32 +32,6 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         finally
         {
             await LeaveAsync(cancellation.IsCancellationRequested ? null : current).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>
-    /// A lost answer may have held events: the next attempt rejoins, and gets them again at once. After other failures it does not,
-    /// because a rejoin also takes back the events that the application is still working on.
-    /// </summary>
-    private Task<JsonElement> AskAsync(bool isFirst, CancellationToken cancellation)
-    {
-        var (rejoin, attempts) = (isFirst, 0);
-        return new Attempts(calls, Repetition.Idempotent) { Waits = true }.RunAsync(AskAtAsync, cancellation);
-
-        async Task<JsonElement> AskAtAsync(NodeCalls node)
-        {
-            // A repeated request hardly waits: the time for repetitions would pass at a node that is well. With 0 it would need a leader.
-            var waitMs = rejoin ? 0 : attempts++ > 0 ? 1 : (int)BatchRules.Wait.TotalMilliseconds;
-            var body = new { member, max, rejoin, create = isFirst, waitMs, onePerKey = false };
-            try
-            {
-                return await node.SendAsync(Post("receive", body), cancellation).ConfigureAwait(false);
-            }
-            catch (CallFailedException failure) when (failure.MayBeDone)
-            {
-                rejoin = true;
-                throw;
-            }
         }
     }
 

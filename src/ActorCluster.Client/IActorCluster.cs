@@ -1,3 +1,5 @@
+using ActorCluster.Client.Administration;
+
 namespace ActorCluster.Client;
 
 /// <summary>
@@ -36,6 +38,18 @@ public interface IActorCluster
 
     /// <summary>Queries with parameters, and the control of read models.</summary>
     IReadModelsClient ReadModels { get; }
+
+    /// <summary>The members, their status and the leader.</summary>
+    IMembersClient Members { get; }
+
+    /// <summary>Authentication, users and roles.</summary>
+    IAuthClient Auth { get; }
+
+    /// <summary>Backups.</summary>
+    IBackupsClient Backups { get; }
+
+    /// <summary>The state and the control of the nodes' circuit breakers.</summary>
+    IBreakersClient Breakers { get; }
 
     /// <summary>Queries the read models, which are SQL tables of events.</summary>
     /// <param name="sql">One SELECT.</param>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -41,29 +42,15 @@ public sealed partial class TopicsClient : ITopicsClient
     }
 
     /// <summary>From 0: from the first event that the topic still has.</summary>
-    private async IAsyncEnumerable<Event> FollowAsync(string topic, long from, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private IAsyncEnumerable<Event> FollowAsync(string topic, long from, CancellationToken cancellationToken)
     {
-        var (attempts, cluster) = (new Attempts(_calls, Repetition.Read), new FollowedCluster());
-        while (true)
+        return TopicStream<Event>.FollowAsync(_calls, PathOf(topic), from, Parse, item => item.Data.Offset, cancellationToken);
+
+        Event Parse(string type, ReadOnlySpan<byte> json)
         {
-            var request = new ApiRequest(HttpMethod.Get, $"{PathOf(topic)}/events?from={from}") { NeedsLeader = true };
-            await using var stream = await attempts
-                .RunAsync(node => TopicStream.OpenAsync(node, request, cancellationToken), cancellationToken).ConfigureAwait(false);
-            cluster.Require(stream.Response);
-            while (await stream.NextAsync().ConfigureAwait(false) is { } next)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                from = next.Offset + 1;
-                next.Values = _calls.Values;
-                yield return next;
-            }
-
-            if (stream.IsEndedByNode)
-            {
-                attempts.SpareOneRound();
-            }
-
-            await attempts.AfterAsync(stream.End!, cancellationToken).ConfigureAwait(false);
+            var next = Event.Of(JsonElement.Parse(json, NodeCalls.AnyDepth));
+            next.Values = _calls.Values;
+            return next;
         }
     }
 

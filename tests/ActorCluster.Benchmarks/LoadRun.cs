@@ -3,7 +3,6 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Linearizability;
 using Google.Protobuf;
 

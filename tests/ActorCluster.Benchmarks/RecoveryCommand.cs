@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Google.Protobuf;
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Server.Client;
+using ActorCluster.MultiNode.Tests.Harness;
 using Google.Protobuf;
 
 namespace ActorCluster.Benchmarks;

@@ -1,3 +1,4 @@
+using ActorCluster.Hosting;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Configuration;
@@ -31,7 +32,7 @@ internal sealed class Connections(ActorSystem system) : IExtension
             var reason = $"the settings of an ActorCluster plugin are wrong: {wrong.Message}";
             system.Log.Error("{0}", reason);
             var defaults = ConnectionSettings.Read(ActorClusterPlugins.DefaultConfig, Config.Empty);
-            return new Connection(defaults, new Transports(new RefusingTransport(reason)), system.Scheduler);
+            return new Connection(defaults, calls: null, system.Scheduler) { Refusal = reason };
         }
     }
 
@@ -41,8 +42,9 @@ internal sealed class Connections(ActorSystem system) : IExtension
         {
             if (!_open.TryGetValue(settings, out var connection))
             {
-                var transports = settings.Endpoints.Length > 0 ? new Transports(settings) : new Transports(new LocalTransport(OwnNode()));
-                _open[settings] = connection = new Connection(settings, transports, system.Scheduler);
+                // Each call has a deadline of its own.
+                var calls = settings.Endpoints.Length > 0 ? settings.ToClientOptions().ToCalls() : OwnNode().CreateCalls();
+                _open[settings] = connection = new Connection(settings, calls with { RetryFor = TimeSpan.MaxValue }, system.Scheduler);
                 system.WhenTerminated.ContinueWith(_ => connection.Dispose(), TaskScheduler.Default);
             }
 

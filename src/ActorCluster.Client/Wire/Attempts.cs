@@ -15,16 +15,10 @@ internal enum Repetition
     OnlyIfNotDone,
 }
 
-/// <summary>The attempts of the client's own calls.</summary>
-internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
-    : Attempts<NodeCalls>(cluster, repetition, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
-
 /// <summary>The attempts at one call, or at one stream: where the next one goes, when, and whether there is one.</summary>
 /// <param name="cluster">The endpoints.</param>
 /// <param name="repetition">What may be repeated.</param>
-/// <param name="shortestPause">The first pause.</param>
-/// <param name="longestPause">Pauses double up to this.</param>
-internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetition, TimeSpan shortestPause, TimeSpan longestPause)
+internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 {
     /// <summary>A node that is cut off holds a call for seconds. A caller with a shorter deadline never sees it fail.</summary>
     private static readonly TimeSpan AnswerExpectedWithin = TimeSpan.FromMilliseconds(200);
@@ -34,8 +28,15 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     private readonly HashSet<int> _timedOut = [];
     private long? _firstFailure;
     private int _turn;
+    private bool _isChosen;
     private TimeSpan? _pause;
     private int _spared;
+
+    /// <summary>The first pause.</summary>
+    public TimeSpan ShortestPause { get; init; } = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Pauses double up to this.</summary>
+    public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether the call asks the node to wait, so that a long silence is no fault.</summary>
     public bool Waits { get; init; }
@@ -46,17 +47,27 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     /// <summary>A living node has sent this call away. Its time begins anew, and it comes back before it gives up.</summary>
     public void SpareOneRound() => (_spared, _firstFailure) = (cluster.Count, null);
 
+    /// <summary>The last response said that its node knows no leader.</summary>
+    public void LeaveLeaderlessNode()
+    {
+        cluster.OnRetry?.Invoke(CallFailedException.Of(ErrorCodes.Unavailable, "the node knows no leader"), true);
+        cluster.MoveOn(_turn);
+        SpareOneRound();
+    }
+
     /// <summary>Makes attempts until one succeeds.</summary>
     /// <exception cref="ActorClusterException">None did.</exception>
-    public async Task<T> RunAsync<T>(Func<TNode, Task<T>> attempt, CancellationToken cancellation)
+    public async Task<T> RunAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation)
     {
         while (true)
         {
-            _turn = cluster.Turn;
+            (_turn, _isChosen) = (cluster.Turn, false);
             var began = Stopwatch.GetTimestamp();
             try
             {
+                (_turn, _isChosen) = (await cluster.Choice.ChooseAsync(cancellation).ConfigureAwait(false), true);
                 var result = await attempt(cluster.NodeAt(_turn)).ConfigureAwait(false);
+                cluster.Choice.Answered(_turn);
                 Reset();
                 return result;
             }
@@ -80,7 +91,9 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     {
         cancellation.ThrowIfCancellationRequested();
         MayBeDone |= failure.MayBeDone && repetition != Repetition.Read;
-        if (_firstFailure is null)
+        var (isFirst, isFatal) = (_firstFailure is null, !cluster.Choice.HasBegun && cluster.IsFatalAtStart?.Invoke(failure) == true);
+        cluster.Choice.Failed();
+        if (isFirst || (cluster.WaitsForLeader && failure.IsResponse))
         {
             // One frozen node can use up the time, so each endpoint is asked once in any case.
             _firstFailure = Stopwatch.GetTimestamp();
@@ -92,15 +105,13 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
             cluster.MoveOn(_turn); // Also if this call ends here: the next one is not to meet the same node.
         }
 
-        if (!failure.IsWorthRepeating
-            || (failure.IsTimedOut && _timedOut.Add(_turn % cluster.Count) && _timedOut.Count == cluster.Count)
-            || (MayBeDone && repetition == Repetition.OnlyIfNotDone)
-            || (_spared-- <= 0 && Stopwatch.GetElapsedTime(_firstFailure.Value) >= cluster.RetryFor))
+        if (isFatal || !MayGoOn(failure))
         {
             throw Explain(failure);
         }
 
-        if (failure.IsUnreachable)
+        cluster.OnRetry?.Invoke(failure, isFirst);
+        if (failure.IsUnreachable && _isChosen)
         {
             _unreachable[_turn % cluster.Count] = failure.Message;
             if (_round.Add(_turn % cluster.Count) && _round.Count < cluster.Count)
@@ -114,6 +125,19 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
         await Task.Delay(NextPause(), cancellation).ConfigureAwait(false);
     }
 
+    private bool MayGoOn(CallFailedException failure)
+    {
+        var allTimedOut = failure.IsTimedOut && _timedOut.Add(_turn % cluster.Count) && _timedOut.Count == cluster.Count;
+        if (!failure.IsWorthRepeating || (allTimedOut && !cluster.WaitsForLeader) || (MayBeDone && repetition == Repetition.OnlyIfNotDone))
+        {
+            return false;
+        }
+
+        // An endpoint that has gone since its sign of life got no request. If no endpoint was chosen, all of them were asked.
+        var hasJustGone = cluster.Choice.Probes && failure.IsUnreachable && _unreachable.Count == 0;
+        return (_isChosen && (_spared-- > 0 || hasJustGone)) || Stopwatch.GetElapsedTime(_firstFailure!.Value) < cluster.RetryFor;
+    }
+
     private void Reset()
     {
         (_firstFailure, _pause, MayBeDone, _spared) = (null, null, false, 0);
@@ -125,14 +149,16 @@ internal class Attempts<TNode>(IEndpointTurns<TNode> cluster, Repetition repetit
     /// <summary>Pauses grow. Chance keeps many clients from coming back at the same moment.</summary>
     private TimeSpan NextPause()
     {
-        var pause = _pause ?? shortestPause;
-        _pause = pause * 2 < longestPause ? pause * 2 : longestPause;
+        var pause = _pause ?? ShortestPause;
+        _pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         return pause * (0.5 + (Random.Shared.NextDouble() / 2));
     }
 
     private ActorClusterException Explain(CallFailedException failure)
     {
-        var message = failure.IsUnreachable ? string.Join("; ", _unreachable.Values.Append(failure.Message).Distinct()) : failure.Message;
+        var message = failure.IsUnreachable && _isChosen
+            ? string.Join("; ", _unreachable.Values.Append(failure.Message).Distinct())
+            : failure.Message;
 
         // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done.
         var saysNothing = failure.IsWorthRepeating || failure.MayBeDone

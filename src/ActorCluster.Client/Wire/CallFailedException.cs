@@ -23,6 +23,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the time that the user allows for an answer has passed.</summary>
     public bool IsTimedOut { get; init; }
 
+    /// <summary>Whether the endpoint itself has answered with this failure.</summary>
+    public bool IsResponse { get; init; }
+
     /// <summary>There was no connection.</summary>
     public static CallFailedException Unreachable(string message) =>
         new(ErrorCodes.Unavailable, message) { IsWorthRepeating = true, IsUnreachable = true };
@@ -34,6 +37,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>The node has refused or failed to do it.</summary>
     public static CallFailedException Of(string code, string message) => new(code, message)
     {
+        IsResponse = true,
         IsWorthRepeating = code is ErrorCodes.Unavailable or ErrorCodes.TooManyRequests or ErrorCodes.OutcomeUnknown,
         MayBeDone = code is ErrorCodes.OutcomeUnknown or ErrorCodes.Internal,
     };
@@ -46,6 +50,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         { Code: GrpcStatusCode.PermissionDenied } => Of(ErrorCodes.PermissionDenied, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable, Message: GrpcException.NoLeaderText } => Of(ErrorCodes.Unavailable, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable, Message: GrpcException.TimedOutText } => Of(ErrorCodes.OutcomeUnknown, ReasonOf(failure)),
+        { Message: "etcdserver: unhealthy cluster" } => Of(ErrorCodes.Unavailable, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable } => Lost(ReasonOf(failure)),
         { Code: GrpcStatusCode.DeadlineExceeded } =>
             new(ErrorCodes.Unavailable, ReasonOf(failure)) { IsWorthRepeating = true, MayBeDone = true, IsTimedOut = true },
@@ -75,9 +80,19 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException)
         {
+            // A proxy refuses with these statuses before it passes the request on.
+            var code = status switch
+            {
+                HttpStatusCode.BadRequest => ErrorCodes.Invalid,
+                HttpStatusCode.Unauthorized => ErrorCodes.Unauthenticated,
+                HttpStatusCode.Forbidden => ErrorCodes.PermissionDenied,
+                HttpStatusCode.RequestEntityTooLarge => ErrorCodes.TooLarge,
+                HttpStatusCode.TooManyRequests => ErrorCodes.TooManyRequests,
+                _ => ErrorCodes.Internal,
+            };
             return IsOfProxy(status)
                 ? Lost($"{endpoint} answered HTTP {(int)status}, as a proxy does that cannot reach its node")
-                : Of(ErrorCodes.Internal, $"{endpoint} answered HTTP {(int)status} without a reason; is it a client address of a node?");
+                : Of(code, $"{endpoint} answered HTTP {(int)status} without a reason; is it a client address of a node?");
         }
     }
 

@@ -4,56 +4,113 @@ using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;
 
-/// <summary>Calls to a cluster: they go to one endpoint as long as it answers, then to the next.</summary>
-internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
+/// <summary>
+/// Calls to a cluster: they go to one endpoint as long as it answers, then to the next. A copy made by <c>with</c> has other rules for its
+/// <see cref="Attempts"/>, and shares the connections and the current endpoint. Disposing of one ends all.
+/// </summary>
+internal sealed record ClusterCalls : IDisposable
 {
     private static readonly TimeSpan DefaultRetryFor = TimeSpan.FromSeconds(10);
 
-    private readonly HttpMessageInvoker _http;
-    private readonly OpenConnections? _connections;
-    private readonly NodeCalls[] _nodes;
-    private int _turn;
+    private const int HandshakeMarginMs = 200;
+
+    private readonly HttpMessageInvoker? _inProcess;
+    private readonly Lazy<(HttpMessageInvoker Http, OpenConnections Connections)> _network;
 
     public ClusterCalls(
         IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null, TimeSpan? limit = null)
+        : this(endpoints, GrpcClient.HandlerOf(open), credentials, limit) => RetryFor = retryFor;
+
+    /// <summary>Calls to a node in this process, which <paramref name="transport"/> delivers without a connection.</summary>
+    /// <param name="transport">The way to that node.</param>
+    /// <param name="retryFor">See <see cref="RetryFor"/>.</param>
+    /// <param name="forOtherMembers">The credentials of <see cref="OnceAt"/>; null for none.</param>
+    public ClusterCalls(HttpMessageHandler transport, TimeSpan retryFor, Func<Credentials>? forOtherMembers = null)
     {
-        var handler = Patience.Watch(GrpcClient.HandlerOf(open));
-        handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
-        _connections = new OpenConnections(handler);
-        _http = new HttpMessageInvoker(credentials.Apply(handler));
-        SilentEndpoints.Watch(handler);
-        _nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _http, limit))];
+        _inProcess = new HttpMessageInvoker(transport);
+        _network = new(() => Connect(GrpcClient.HandlerOf(null), forOtherMembers?.Invoke() ?? Credentials.None));
+        Nodes = [new NodeCalls("http://in-process", _inProcess, answersWithin: null)];
         RetryFor = retryFor;
     }
 
-    /// <summary>Calls to a node in this process, which <paramref name="transport"/> delivers without a connection.</summary>
-    public ClusterCalls(HttpMessageHandler transport, TimeSpan retryFor)
+    private ClusterCalls(IReadOnlyList<string> endpoints, SocketsHttpHandler handler, Credentials credentials, TimeSpan? timeout)
     {
-        _http = new HttpMessageInvoker(transport);
-        _nodes = [new NodeCalls("http://in-process", _http, answersWithin: null)];
-        RetryFor = retryFor;
+        _network = new(Connect(handler, credentials));
+        Nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _network.Value.Http, timeout))];
+        Timeout = timeout;
     }
 
     /// <summary>How long a call is repeated after its first failure.</summary>
-    public TimeSpan RetryFor { get; }
+    public TimeSpan RetryFor { get; init; }
+
+    /// <summary>An attempt whose response has not begun after this time has failed; null: it waits while the endpoint lives.</summary>
+    public TimeSpan? Timeout { get; private init; }
+
+    /// <summary>Whether <see cref="RetryFor"/> counts only while no node answers, and timeouts at all endpoints end no call.</summary>
+    public bool WaitsForLeader { get; init; }
+
+    /// <summary>The failures that end the very first attempt's call at once, because they suggest a wrong address.</summary>
+    public Func<CallFailedException, bool>? IsFatalAtStart { get; init; }
+
+    /// <summary>Is told of each failure after which a call goes on, and whether that is the call's first one.</summary>
+    public Action<CallFailedException, bool>? OnRetry { get; init; }
+
+    public EndpointChoice Choice { get; private init; } = new(probed: []);
+
+    public bool IsInProcess => _inProcess is not null;
 
     /// <summary>Converts the application's values.</summary>
     public ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     /// <summary>How many endpoints there are.</summary>
-    public int Count => _nodes.Length;
+    public int Count => Nodes.Length;
 
-    /// <summary>Counts up each time that calls move on to the next endpoint.</summary>
-    public int Turn => Volatile.Read(ref _turn);
+    /// <inheritdoc cref="EndpointChoice.Turn"/>
+    public int Turn => Choice.Turn;
+
+    private NodeCalls[] Nodes { get; init; }
+
+    /// <summary>
+    /// Calls for a short job, which cannot learn from earlier failures. Each goes to an endpoint that has just shown a sign of life, and
+    /// is not repeated.
+    /// </summary>
+    public static ClusterCalls Probing(IReadOnlyList<string> endpoints, Credentials? credentials = null, TimeSpan? timeout = null)
+    {
+        var handler = GrpcClient.HandlerOf(open: null);
+        if (credentials?.HasTls == true || endpoints.Any(endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase)))
+        {
+            // The kernel accepts a plain connection for a busy node, but a handshake waits for the node itself. The limit ends a little
+            // before that of the request, so that the failure says that nothing was sent.
+            var limitMs = (timeout ?? DefaultRetryFor).TotalMilliseconds - HandshakeMarginMs;
+            handler.ConnectTimeout = TimeSpan.FromMilliseconds(Math.Max(limitMs, handler.ConnectTimeout.TotalMilliseconds));
+        }
+
+        var calls = new ClusterCalls(endpoints, handler, credentials ?? Credentials.None, timeout);
+        return calls with { Choice = new EndpointChoice(calls.Nodes) };
+    }
 
     /// <summary>The <see cref="RetryFor"/> for an application's option, which may be missing or infinite.</summary>
-    public static TimeSpan RetryTime(TimeSpan? asked) => asked == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : asked ?? DefaultRetryFor;
+    public static TimeSpan RetryTime(TimeSpan? asked) =>
+        asked == System.Threading.Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : asked ?? DefaultRetryFor;
+
+    /// <summary>A copy whose calls are repeated for as long as the <see cref="Timeout"/>, or for the default time.</summary>
+    public ClusterCalls WithRetries() => this with { RetryFor = Timeout ?? DefaultRetryFor };
+
+    public ClusterCalls WithTimeout(TimeSpan? timeout) =>
+        this with { Timeout = timeout, Nodes = [.. Nodes.Select(node => node.WithTimeout(timeout))] };
+
+    /// <summary>A copy whose calls go to one endpoint, which may be any, and are not repeated.</summary>
+    public ClusterCalls OnceAt(string endpoint) =>
+        this with { RetryFor = TimeSpan.Zero, Choice = new(probed: []), Nodes = [new NodeCalls(endpoint, _network.Value.Http, Timeout)] };
+
+    /// <summary>How long a request may wait at its node for news, so that it is answered within the <see cref="Timeout"/>.</summary>
+    public int WaitMs(TimeSpan longest) => (int)Math.Min(longest.TotalMilliseconds, (Timeout / 2 ?? longest).TotalMilliseconds);
 
     /// <summary>The endpoint whose turn it is.</summary>
-    public NodeCalls NodeAt(int turn) => _nodes[turn % _nodes.Length];
+    public NodeCalls NodeAt(int turn) => Nodes[turn % Nodes.Length];
 
-    /// <summary>Has calls go to the next endpoint, unless another call has seen to that.</summary>
-    public void MoveOn(int from) => Interlocked.CompareExchange(ref _turn, (from + 1) & int.MaxValue, from);
+    /// <inheritdoc cref="EndpointChoice.MoveOn"/>
+    public void MoveOn(int from) => Choice.MoveOn(from);
 
     /// <summary>Calls a method of etcd's interface, for example "/etcdserverpb.KV/Put".</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
@@ -74,7 +131,21 @@ internal sealed class ClusterCalls : IEndpointTurns<NodeCalls>, IDisposable
 
     public void Dispose()
     {
-        _http.Dispose();
-        _connections?.Dispose();
+        _inProcess?.Dispose();
+        if (_network.IsValueCreated)
+        {
+            _network.Value.Http.Dispose();
+            _network.Value.Connections.Dispose();
+        }
+    }
+
+    private static (HttpMessageInvoker, OpenConnections) Connect(SocketsHttpHandler handler, Credentials credentials)
+    {
+        Patience.Watch(handler);
+        handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
+        var connections = new OpenConnections(handler);
+        var http = new HttpMessageInvoker(credentials.Apply(handler));
+        SilentEndpoints.Watch(handler);
+        return (http, connections);
     }
 }

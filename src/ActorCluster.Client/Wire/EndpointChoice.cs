@@ -6,9 +6,8 @@ namespace ActorCluster.Client.Wire;
 /// Chooses the endpoint for a request. A frozen node still accepts connections, and a write that was sent to it cannot be repeated
 /// elsewhere. So of several endpoints, one that has just shown a sign of life is chosen, and one without a leader last.
 /// </summary>
-/// <param name="count">How many endpoints there are.</param>
-/// <param name="probe">Asks the endpoint at an index for a sign of life. Gives null, <see cref="NoLeader"/>, or why there was none.</param>
-internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Task<string?>> probe)
+/// <param name="probed">The endpoints to ask for a sign of life; none if calls just go to the endpoint whose turn it is.</param>
+internal sealed class EndpointChoice(IReadOnlyList<NodeCalls> probed)
 {
     /// <summary>The header in the answer of <c>/livez</c> by which a node says that it knows no leader.</summary>
     public const string NoLeader = "actorcluster-no-leader";
@@ -21,29 +20,49 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
 
     private static readonly TimeSpan TrustedFor = TimeSpan.FromSeconds(1);
 
-    private volatile Choice _last = new(0, AnsweredAt: null);
+    private volatile SignOfLife? _last;
+    private volatile bool _hasBegun;
+    private int _turn;
 
-    public void Answered(int index) => _last = new Choice(index, Stopwatch.GetTimestamp());
+    /// <summary>Counts up each time that calls move on to the next endpoint.</summary>
+    public int Turn => Volatile.Read(ref _turn);
 
-    public void Lost(int index) => _last = new Choice((index + 1) % count, AnsweredAt: null);
+    public bool Probes => probed.Count > 1;
 
-    /// <summary>Leaves the endpoint that answered last, unless it was lost since: it lives, but cannot serve.</summary>
-    public void MoveOn()
-    {
-        if (_last is { AnsweredAt: not null } last)
-        {
-            Lost(last.Index);
-        }
-    }
+    /// <summary>Whether any attempt has ended yet.</summary>
+    public bool HasBegun => _hasBegun;
 
-    /// <returns>The index of the endpoint.</returns>
-    /// <exception cref="UnreachableException">No endpoint shows a sign of life.</exception>
+    public void Answered(int turn) => (_hasBegun, _last) = (true, Probes ? new SignOfLife(turn, Stopwatch.GetTimestamp()) : null);
+
+    public void Failed() => _hasBegun = true;
+
+    /// <summary>Has calls go to the next endpoint, unless another call has seen to that.</summary>
+    public void MoveOn(int from) => Interlocked.CompareExchange(ref _turn, (from + 1) & int.MaxValue, from);
+
+    /// <returns>The turn of the endpoint.</returns>
+    /// <exception cref="CallFailedException">No endpoint shows a sign of life.</exception>
     public ValueTask<int> ChooseAsync(CancellationToken cancellation)
     {
-        var (index, answeredAt) = _last;
-        return count == 1 || (answeredAt is { } at && Stopwatch.GetElapsedTime(at) < TrustedFor)
-            ? new ValueTask<int>(index)
-            : new ValueTask<int>(FindAsync(index, cancellation));
+        var turn = Turn;
+        return !Probes || (_last is { } last && last.Turn == turn && Stopwatch.GetElapsedTime(last.At) < TrustedFor)
+            ? new ValueTask<int>(turn)
+            : new ValueTask<int>(FindAsync(turn, cancellation));
+    }
+
+    /// <returns>Null, <see cref="NoLeader"/>, or why there was no sign of life.</returns>
+    private static async Task<string?> ProblemOfAsync(NodeCalls node, CancellationToken cancellation)
+    {
+        try
+        {
+            using var response = await node.StreamAsync(new ApiRequest(HttpMethod.Get, "/livez"), cancellation);
+            return response.Headers.Contains(NoLeader) ? NoLeader : null;
+        }
+        catch (CallFailedException failure)
+        {
+            return failure.IsResponse ? null
+                : failure.IsTimedOut ? $"{node.Endpoint}: no answer within {node.Timeout?.TotalSeconds} s"
+                : failure.Message;
+        }
     }
 
     private async Task<int> FindAsync(int first, CancellationToken cancellation)
@@ -52,9 +71,9 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
         var living = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         var leaderless = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         List<Task<string?>> probes = [];
-        while (probes.Count < count && !living.Task.IsCompleted)
+        while (probes.Count < probed.Count && !living.Task.IsCompleted)
         {
-            probes.Add(ProbeAsync((first + probes.Count) % count));
+            probes.Add(ProbeAsync((first + probes.Count) & int.MaxValue));
             await Task.WhenAny(living.Task, probes[^1], Task.Delay(HeadStart, ended.Token));
         }
 
@@ -64,17 +83,18 @@ internal sealed class EndpointChoice(int count, Func<int, CancellationToken, Tas
         await ended.CancelAsync();
         var chosen = living.Task.IsCompleted ? await living.Task
             : leaderless.Task.IsCompleted ? await leaderless.Task
-            : throw new UnreachableException(string.Join("; ", await problems));
-        Answered(chosen);
+            : throw CallFailedException.Unreachable(string.Join("; ", await problems));
+        Interlocked.CompareExchange(ref _turn, chosen, first);
+        _last = new SignOfLife(chosen, Stopwatch.GetTimestamp());
         return chosen;
 
-        async Task<string?> ProbeAsync(int index)
+        async Task<string?> ProbeAsync(int turn)
         {
-            var problem = await probe(index, ended.Token);
-            (problem is null ? living : problem == NoLeader ? leaderless : null)?.TrySetResult(index);
+            var problem = await ProblemOfAsync(probed[turn % probed.Count], ended.Token);
+            (problem is null ? living : problem == NoLeader ? leaderless : null)?.TrySetResult(turn);
             return problem;
         }
     }
 
-    private sealed record Choice(int Index, long? AnsweredAt);
+    private sealed record SignOfLife(int Turn, long At);
 }

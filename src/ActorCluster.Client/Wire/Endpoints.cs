@@ -67,14 +67,6 @@ internal static class Endpoints
             : cause;
     }
 
-    /// <summary>The same endpoints, with another one first at each turn: the first that can be reached is asked, and may be one that cannot
-    /// answer.</summary>
-    public static IReadOnlyList<string> AtTurn(this IReadOnlyList<string> endpoints, int turn)
-    {
-        var first = endpoints.Count == 0 ? 0 : turn % endpoints.Count;
-        return [.. endpoints.Skip(first), .. endpoints.Take(first)];
-    }
-
     /// <summary>Whether it ends with a port. 80, where it names none, is no node's.</summary>
     private static bool HasPort(string endpoint) =>
         endpoint.LastIndexOf(':') is > 0 and var colon

@@ -12,21 +12,32 @@ namespace ActorCluster.Client.Wire;
 internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSpan? answersWithin)
 {
     // Data of an event can be 1000 levels deep, and stand in a few levels of the answer's own.
-    private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = 1010 };
+    public static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = 1010 };
 
     private readonly Uri _address = Endpoints.ToUri(endpoint);
     private readonly Patience _patience = new(answersWithin);
     private readonly GrpcClient _grpc = new(endpoint, new Patience(answersWithin), http);
 
+    public string Endpoint => endpoint;
+
+    public TimeSpan? Timeout => _patience.Limit;
+
+    public NodeCalls WithTimeout(TimeSpan? timeout) => new(endpoint, http, timeout);
+
     /// <summary>Calls a method of etcd's interface, for example "/etcdserverpb.KV/Put".</summary>
     /// <exception cref="CallFailedException">It has failed.</exception>
-    public async Task<TResponse> CallAsync<TResponse>(
+    public Task<TResponse> CallAsync<TResponse>(
         string method, IMessage request, MessageParser<TResponse> parser, ReadLevel? level, CancellationToken cancellation)
+        where TResponse : IMessage<TResponse> =>
+        CallWithMetadataAsync(method, request, parser, level is null ? null : new GrpcMetadata([.. level.Headers]), cancellation);
+
+    /// <inheritdoc cref="CallAsync"/>
+    public async Task<TResponse> CallWithMetadataAsync<TResponse>(
+        string method, IMessage request, MessageParser<TResponse> parser, GrpcMetadata? metadata, CancellationToken cancellation)
         where TResponse : IMessage<TResponse>
     {
         try
         {
-            var metadata = level is null ? null : new GrpcMetadata([.. level.Headers]);
             return await _grpc.CallAsync(method, request, parser, cancellation, metadata).ConfigureAwait(false);
         }
         catch (GrpcException e)
@@ -71,10 +82,10 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         if (request.Body is { } body)
         {
             message.Content = new ReadOnlyMemoryContent(body);
-            message.Content.Headers.ContentType = new MediaTypeHeaderValue(request.BodyType);
+            message.Content.Headers.ContentType = request.BodyType is { } type ? new MediaTypeHeaderValue(type) : null;
         }
 
-        foreach (var (name, value) in request.Level?.Headers ?? [])
+        foreach (var (name, value) in request.Level?.Headers ?? request.Headers)
         {
             message.Headers.TryAddWithoutValidation(name, value);
         }
@@ -128,8 +139,11 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 /// <param name="Level">The level of a read; null for linearizable.</param>
 internal sealed record ApiRequest(HttpMethod Method, string Path, ReadOnlyMemory<byte>? Body = null, ReadLevel? Level = null)
 {
-    /// <summary>What the body is.</summary>
-    public string BodyType { get; init; } = "application/json";
+    /// <summary>What the body is; null if that is not known.</summary>
+    public string? BodyType { get; init; } = "application/json";
+
+    /// <summary>The headers of a request without a <see cref="Level"/>.</summary>
+    public IEnumerable<(string Name, string Value)> Headers { get; init; } = [];
 
     /// <summary>Whether a stream or a long gRPC call is to end when its node has lost the leader.</summary>
     public bool NeedsLeader { get; init; }

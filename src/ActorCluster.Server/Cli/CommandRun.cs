@@ -28,7 +28,7 @@ internal static partial class CommandRun
 
     /// <summary>Lets <paramref name="command"/> run <paramref name="action"/> with a client of the cluster.</summary>
     public static void OnCluster(
-        this Command command, Option<string?> endpoints, Func<ClusterClient, ParseResult, CancellationToken, Task<int>> action)
+        this Command command, Option<string?> endpoints, Func<ClusterCalls, ParseResult, CancellationToken, Task<int>> action)
     {
         var timeout = new Option<TimeSpan>("--timeout")
         {
@@ -42,8 +42,8 @@ internal static partial class CommandRun
         command.SetAction((parsed, cancellation) => GuardAsync(async () =>
         {
             var answersWithin = parsed.GetValue(timeout) is { Ticks: > 0 } given ? given : (TimeSpan?)null;
-            using var client = new ClusterClient(
-                KnownEndpoints.Resolve(parsed.GetValue(endpoints)), answersWithin, credentials: credentials.Read(parsed));
+            using var client = ClusterCalls.Probing(
+                KnownEndpoints.Resolve(parsed.GetValue(endpoints)), credentials.Read(parsed), answersWithin);
             return await action(client, parsed, cancellation);
         }));
     }
@@ -59,17 +59,14 @@ internal static partial class CommandRun
         {
             return e.ExitCode;
         }
-        catch (GrpcException e) when (e.IsAboutLogin)
+        catch (ActorClusterException e) when (e.Code == ErrorCodes.Unauthenticated)
         {
-            return Say($"{PlainText.OneLine(e.Detail ?? e.Message)} (see --user and --cert)", ExitCodes.Failed);
-        }
-        catch (GrpcException e)
-        {
-            return Say(PlainText.OneLine(e.Detail ?? e.Message), e.Code == GrpcStatusCode.InvalidArgument ? ExitCodes.Refused : ExitCodes.Failed);
+            return Say($"{PlainText.OneLine(e.Message)} (see --user and --cert)", ExitCodes.Failed);
         }
         catch (ActorClusterException e)
         {
-            return Say(PlainText.OneLine(e.Message), e.Code == ErrorCodes.Invalid ? ExitCodes.Refused : ExitCodes.Failed);
+            var isWrongInput = e.Code is ErrorCodes.Invalid or ErrorCodes.TooLarge;
+            return Say(PlainText.OneLine(e.Message), isWrongInput ? ExitCodes.Refused : ExitCodes.Failed);
         }
         catch (HttpRequestException e)
         {

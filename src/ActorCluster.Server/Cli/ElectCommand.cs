@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Grpc.Wire;
+using ActorCluster.Server.Client;
 using Google.Protobuf;
 
 namespace ActorCluster.Server.Cli;
@@ -25,7 +26,7 @@ internal static class ElectCommand
             }
 
             var request = new LeaderRequest { Name = ByteString.CopyFromUtf8(parsed.GetValue(name)) };
-            var leader = await client.FirstAsync("/v3electionpb.Election/Leader", request, LeaderResponse.Parser, cancellation);
+            var leader = await client.ReadAsync("/v3electionpb.Election/Leader", request, LeaderResponse.Parser, cancellation);
             KvCommand.Print([leader.Kv], withKeys: false);
             return ExitCodes.Ok;
         });

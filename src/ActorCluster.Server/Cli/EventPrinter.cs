@@ -3,15 +3,12 @@ namespace ActorCluster.Server.Cli;
 /// <summary>Prints the events of <c>subscribe</c>, until there are enough or the output's reader has gone.</summary>
 /// <param name="output">Standard output.</param>
 /// <param name="limit">How many; 0: no limit.</param>
-/// <param name="from">The first offset.</param>
-internal sealed class EventPrinter(OutputPipe output, long limit, long from)
+internal sealed class EventPrinter(OutputPipe output, long limit)
 {
     private const int Batch = 100;
 
     private long _printed;
     private bool _isClosed;
-
-    public long Next { get; private set; } = from;
 
     public bool IsDone => _isClosed || (limit > 0 && _printed >= limit);
 
@@ -22,7 +19,7 @@ internal sealed class EventPrinter(OutputPipe output, long limit, long from)
 
     /// <summary>Prints an event.</summary>
     /// <returns>False: the output's reader has gone without reading it.</returns>
-    public async Task<bool> PrintAsync(string json, long offset, CancellationToken cancellation)
+    public async Task<bool> PrintAsync(string json, CancellationToken cancellation)
     {
         if (!output.WriteLine(json) || (AwaitsReader && !await output.IsReadAsync(cancellation)))
         {
@@ -30,7 +27,6 @@ internal sealed class EventPrinter(OutputPipe output, long limit, long from)
             return false;
         }
 
-        Next = offset + 1;
         _printed++;
         return true;
     }

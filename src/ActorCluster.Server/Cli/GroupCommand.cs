@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
-using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventAnswers;
 using static ActorCluster.Server.Cli.EventOptions;
@@ -129,7 +128,8 @@ internal static class GroupCommand
         var group = await get(PathOf(parsed));
         return group.GetProperty("exists").GetBoolean()
             ? group
-            : throw new GrpcException(GrpcStatusCode.NotFound, $"topic '{parsed.GetValue(Topic)}' has no group '{parsed.GetValue(Group)}'");
+            : throw new ActorClusterException(
+                ErrorCodes.NotFound, $"topic '{parsed.GetValue(Topic)}' has no group '{parsed.GetValue(Group)}'");
     }
 
     private static void PrintList(JsonElement answer)

@@ -32,7 +32,7 @@ internal static class KvCommand
             var bytes = text == "-" ? await ByteString.FromStreamAsync(Stdio.OpenInput(), cancellation) : ByteString.CopyFromUtf8(text);
             var request = new PutRequest { Key = ByteString.CopyFromUtf8(parsed.GetValue(Key)!), Value = bytes };
             request.Lease = parsed.GetValue(lease) is { } id ? LeaseCommand.ParseId(id) : 0;
-            var response = await client.PutAsync(request, cancellation);
+            var response = await client.WriteAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, cancellation);
             Print(parsed, new { revision = response.Header.Revision }, "OK");
             return ExitCodes.Ok;
         });
@@ -55,7 +55,8 @@ internal static class KvCommand
 
             var (key, end) = Range(parsed);
             var metadata = read.Metadata(parsed);
-            var response = await client.RangeAsync(new RangeRequest { Key = key, RangeEnd = end, Serializable = parsed.GetValue(local) }, cancellation, metadata);
+            var request = new RangeRequest { Key = key, RangeEnd = end, Serializable = parsed.GetValue(local) };
+            var response = await client.ReadAsync("/etcdserverpb.KV/Range", request, RangeResponse.Parser, cancellation, metadata);
             if (parsed.GetValue(Output) == "json")
             {
                 var rows = response.Kvs.Select(JsonOf);
@@ -81,7 +82,8 @@ internal static class KvCommand
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var (key, end) = Range(parsed);
-            var response = await client.DeleteRangeAsync(new DeleteRangeRequest { Key = key, RangeEnd = end }, cancellation);
+            var request = new DeleteRangeRequest { Key = key, RangeEnd = end };
+            var response = await client.WriteAsync("/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, cancellation);
             Print(parsed, new { revision = response.Header.Revision, deleted = response.Deleted }, response.Deleted.ToString());
             return ExitCodes.Ok;
         });
@@ -94,7 +96,7 @@ internal static class KvCommand
         return new Command("compact", "Forgets old versions of keys") { revision }.Printing(async (client, parsed, cancellation) =>
         {
             var request = new CompactionRequest { Revision = parsed.GetValue(revision) };
-            await client.FirstAsync("/etcdserverpb.KV/Compact", request, CompactionResponse.Parser, cancellation);
+            await client.WriteAsync("/etcdserverpb.KV/Compact", request, CompactionResponse.Parser, cancellation);
             return Printout.Done("OK");
         });
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Server.Client;
 
@@ -9,8 +10,6 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster lease grant|list|show|keep-alive|revoke</c>.</summary>
 internal static class LeaseCommand
 {
-    private const string Service = "/etcdserverpb.Lease";
-
     private static readonly Argument<string> Id = new("id") { Description = "The lease" };
 
     public static Command Create() => new("lease", "Leases: their keys are deleted when they are not renewed in time")
@@ -36,32 +35,36 @@ internal static class LeaseCommand
         };
         return new Command("grant", "Creates a lease and prints its ID") { time }.Printing(async (client, parsed, cancellation) =>
         {
-            var request = new LeaseGrantRequest { TTL = (long)Math.Ceiling(parsed.GetValue(time).TotalSeconds) };
-            var lease = await client.FirstAsync($"{Service}/LeaseGrant", request, LeaseGrantResponse.Parser, cancellation);
-            return new Printout(new { id = $"{lease.ID:x16}", grantedSeconds = lease.TTL }, $"{lease.ID:x16}");
+            try
+            {
+                // Not disposed: that would revoke it.
+                var lease = await new LeasesClient(client).GrantAsync(parsed.GetValue(time), keepAlive: false, cancellation);
+                var id = $"{lease.Id:x16}";
+                return new Printout(new { id, grantedSeconds = (long)lease.TimeToLive.TotalSeconds }, id);
+            }
+            catch (ActorClusterException tooLong) when (tooLong.Code == ErrorCodes.Invalid)
+            {
+                // etcd calls this out of range and not invalid, so its exit code is 1.
+                throw new ActorClusterException(ErrorCodes.Conflict, tooLong.Message);
+            }
         });
     }
 
-    private static async Task<Printout> ListAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<Printout> ListAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
-        var all = await client.FirstAsync($"{Service}/LeaseLeases", new LeaseLeasesRequest(), LeaseLeasesResponse.Parser, cancellation);
-        var leases = all.Leases.Select(lease => $"{lease.ID:x16}");
+        var leases = (await new LeasesClient(client).ListAsync(cancellation)).Select(id => $"{id:x16}");
         return new Printout(new { leases }, leases);
     }
 
-    private static async Task<Printout> ShowAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<Printout> ShowAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
-        var request = new LeaseTimeToLiveRequest { ID = ParseId(parsed.GetValue(Id)!), Keys = true };
-        var lease = await client.FirstAsync($"{Service}/LeaseTimeToLive", request, LeaseTimeToLiveResponse.Parser, cancellation);
-        if (lease.TTL < 0)
-        {
-            throw new ActorClusterException(ErrorCodes.NotFound, $"lease {request.ID:x16} has ended, or never existed");
-        }
-
-        var keys = lease.Keys.Select(key => key.ToStringUtf8());
+        var id = ParseId(parsed.GetValue(Id)!);
+        var lease = await new LeasesClient(client).GetAsync(id, cancellation)
+            ?? throw new ActorClusterException(ErrorCodes.NotFound, $"lease {id:x16} has ended, or never existed");
+        var (grantedSeconds, secondsLeft) = ((long)lease.TimeToLive.TotalSeconds, (long)lease.Remaining.TotalSeconds);
+        var keys = lease.Keys.Select(key => key.ToString());
         return new Printout(
-            new { id = $"{request.ID:x16}", grantedSeconds = lease.GrantedTTL, secondsLeft = lease.TTL, keys },
-            keys.Prepend($"{lease.TTL} s of {lease.GrantedTTL} s left"));
+            new { id = $"{id:x16}", grantedSeconds, secondsLeft, keys }, keys.Prepend($"{secondsLeft} s of {grantedSeconds} s left"));
     }
 
     private static Command KeepAlive()
@@ -71,10 +74,10 @@ internal static class LeaseCommand
         return command;
     }
 
-    private static async Task<int> KeepAliveAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<int> KeepAliveAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
         var id = ParseId(parsed.GetValue(Id)!);
-        using var calls = await client.AcrossNodesAsync(cancellation);
+        var calls = client.WithRetries();
         var lease = await new LeasesClient(calls).KeepAliveAsync(id, cancellation);
         Stdio.Out.WriteLine($"renewing lease {id:x16} until Ctrl-C");
         await Task.WhenAny(Task.Delay(Timeout.Infinite, lease.Lost));
@@ -84,10 +87,11 @@ internal static class LeaseCommand
         throw new ActorClusterException(ErrorCodes.NotFound, $"lease {id:x16} is lost: {cause}");
     }
 
-    private static async Task<Printout> RevokeAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<Printout> RevokeAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
+        // Unlike the typed API, this command fails if the lease has ended.
         var request = new LeaseRevokeRequest { ID = ParseId(parsed.GetValue(Id)!) };
-        await client.FirstAsync($"{Service}/LeaseRevoke", request, LeaseRevokeResponse.Parser, cancellation);
+        await client.WriteAsync("/etcdserverpb.Lease/LeaseRevoke", request, LeaseRevokeResponse.Parser, cancellation);
         return Printout.Done("OK");
     }
 }

@@ -3,7 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using ActorCluster.Client;
-using ActorCluster.Server.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.Server.Cli;
@@ -41,18 +41,19 @@ internal static class LockCommand
     };
 
     /// <summary>Takes a lock and holds it until the program ends, or without one until a signal comes.</summary>
-    public static async Task<int> HoldAsync(ClusterClient client, string name, string value, TimeSpan ttl, string[] program)
+    public static async Task<int> HoldAsync(ClusterCalls client, string name, string value, TimeSpan ttl, string[] program)
     {
         if (name.Length == 0)
         {
             throw new FormatException("a lock or an election needs a name");
         }
 
-        using var calls = await client.AcrossNodesAsync(CancellationToken.None, mayWait: true);
+        // The timeout ends the whole wait, and not one request.
+        var calls = client.WithRetries().WithTimeout(null);
         using var stop = new StopSignal(onlyInput: false);
         using var givenUp = new CancellationTokenSource();
         var taking = new LocksClient(calls).AcquireAsync(name, ttl > TimeSpan.Zero ? ttl : DefaultTtl, value, givenUp.Token);
-        await Task.WhenAny(taking, stop.WhenSignalled, Task.Delay(client.AnswersWithin ?? Timeout.InfiniteTimeSpan));
+        await Task.WhenAny(taking, stop.WhenSignalled, Task.Delay(client.Timeout ?? Timeout.InfiniteTimeSpan));
         await givenUp.CancelAsync();
         if ((await Task.WhenAny(taking)).IsCanceled)
         {

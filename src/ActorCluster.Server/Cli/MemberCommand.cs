@@ -1,7 +1,5 @@
 using System.CommandLine;
-using ActorCluster.Client.Wire;
-using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
+using ActorCluster.Client.Administration;
 
 namespace ActorCluster.Server.Cli;
 
@@ -11,7 +9,7 @@ internal static class MemberCommand
     public static Command Create() => new("member", "Shows and changes the members of the cluster") { List(), Add(), Promote(), Remove(), Update(), RepairCommand.Create() };
 
     private static Command List() => new Command("list", "Shows the members, as a majority knows them")
-        .Printing(async (client, _, cancellation) => PrintoutOf((await client.ConfirmedMembersAsync(cancellation)).Members));
+        .Printing(async (client, _, cancellation) => PrintoutOf(await new MembersClient(client).ListAsync(cancellation)));
 
     private static Command Add()
     {
@@ -23,22 +21,15 @@ internal static class MemberCommand
         var command = new Command("add", "Adds a member, before its node is started with --join") { name, remoting, client, http, learner };
         return command.Printing(async (cluster, parsed, cancellation) =>
         {
-            var added = await cluster.AddMemberAsync(
-                new MemberAddRequest
-                {
-                    Name = parsed.GetValue(name)!,
-                    PeerURLs = { parsed.GetValue(remoting)! },
-                    Client = parsed.GetValue(client) ?? "",
-                    Http = parsed.GetValue(http) ?? "",
-                    IsLearner = parsed.GetValue(learner),
-                },
-                cancellation);
-            var join = added.Members.Where(member => member.ID != added.Member.ID).Select(member => HostOf(member.ClientURLs)).Where(host => host.Length > 0);
+            var addresses = new MemberEndpoints(parsed.GetValue(remoting), parsed.GetValue(client), parsed.GetValue(http));
+            var (added, staysLearner) = (parsed.GetValue(name)!, parsed.GetValue(learner));
+            var members = await new MembersClient(cluster).AddAsync(added, addresses, staysLearner, cancellation);
+            var join = members.Where(member => member.Name != added).Select(member => member.Client).Where(host => host.Length > 0);
             return PrintoutOf(
-                added.Members,
-                $"{added.Member.Name} is a learner{(added.Member.IsToVote ? ", and votes as soon as it has caught up" : "")}. "
+                members,
+                $"{added} is a learner{(staysLearner ? "" : ", and votes as soon as it has caught up")}. "
                     + "Start its node, whose file names it, with an empty folder:",
-                $"  actorcluster node --config FILE --name {added.Member.Name} --join {string.Join(',', join)}");
+                $"  actorcluster node --config FILE --name {added} --join {string.Join(',', join)}");
         });
     }
 
@@ -47,10 +38,7 @@ internal static class MemberCommand
         var name = NameArgument("A learner that has caught up");
         var command = new Command("promote", "Gives a learner a vote") { name };
         return command.Printing(async (client, parsed, cancellation) =>
-        {
-            var id = await IdOfAsync(client, parsed.GetValue(name)!, cancellation);
-            return PrintoutOf((await client.PromoteMemberAsync(id, cancellation)).Members);
-        });
+            PrintoutOf(await new MembersClient(client).PromoteAsync(parsed.GetValue(name)!, cancellation)));
     }
 
     private static Command Remove()
@@ -58,10 +46,7 @@ internal static class MemberCommand
         var name = NameArgument("The member that goes, whether it runs or not");
         var command = new Command("remove", "Removes a member; its node stops for good") { name };
         return command.Printing(async (client, parsed, cancellation) =>
-        {
-            var id = await IdOfAsync(client, parsed.GetValue(name)!, cancellation);
-            return PrintoutOf((await client.RemoveMemberAsync(id, cancellation)).Members);
-        });
+            PrintoutOf(await new MembersClient(client).RemoveAsync(parsed.GetValue(name)!, cancellation)));
     }
 
     private static Command Update()
@@ -78,36 +63,22 @@ internal static class MemberCommand
                 throw new FormatException("give at least one of --remoting, --client and --http");
             }
 
-            var request = new MemberUpdateRequest
-            {
-                ID = await IdOfAsync(client, parsed.GetValue(name)!, cancellation),
-                Client = parsed.GetValue(address) ?? "",
-                Http = parsed.GetValue(http) ?? "",
-            };
-            if (parsed.GetValue(remoting) is { } peers) request.PeerURLs.Add(peers);
-            return PrintoutOf((await client.UpdateMemberAsync(request, cancellation)).Members);
+            var addresses = new MemberEndpoints(parsed.GetValue(remoting), parsed.GetValue(address), parsed.GetValue(http));
+            return PrintoutOf(await new MembersClient(client).UpdateAsync(parsed.GetValue(name)!, addresses, cancellation));
         });
     }
 
     private static Argument<string> NameArgument(string description) => new("name") { Description = description };
 
-    /// <summary>The id of the member with a name, or, for one that has not said its own yet, with that id.</summary>
-    private static async Task<ulong> IdOfAsync(ClusterClient client, string name, CancellationToken cancellation)
-    {
-        var members = (await client.ConfirmedMembersAsync(cancellation)).Members;
-        return (members.FirstOrDefault(member => member.Name == name) ?? members.FirstOrDefault(member => member.ID.ToString("x") == name))?.ID
-            ?? throw new GrpcException(GrpcStatusCode.NotFound, $"no member is called {name}; there are {string.Join(", ", members.Select(member => member.Name))}");
-    }
-
-    private static Printout PrintoutOf(IEnumerable<Member> all, params string[] advice)
+    private static Printout PrintoutOf(IEnumerable<ClusterMember> all, params string[] advice)
     {
         var members = all.Select(member => new
         {
-            id = member.ID.ToString("x"),
+            id = member.Id.ToString("x"),
             name = member.Name,
             role = RoleOf(member),
-            remoting = HostOf(member.PeerURLs),
-            client = HostOf(member.ClientURLs),
+            remoting = member.Remoting,
+            client = member.Client,
         }).ToList();
         return new Printout(new { members }, () =>
         {
@@ -118,7 +89,5 @@ internal static class MemberCommand
         });
     }
 
-    private static string RoleOf(Member member) => !member.IsLearner ? "voter" : member.IsToVote ? "learner, to vote" : "learner";
-
-    private static string HostOf(IReadOnlyList<string> urls) => urls.Count == 0 ? "" : Endpoints.HostAndPort(urls[0]);
+    private static string RoleOf(ClusterMember member) => !member.IsLearner ? "voter" : member.IsToVote ? "learner, to vote" : "learner";
 }

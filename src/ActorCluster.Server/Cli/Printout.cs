@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -41,7 +41,7 @@ internal sealed record Printout(object Json, Action Print)
 /// <summary>Makes commands that ask the cluster and print one <see cref="Printout"/>.</summary>
 internal static class PrintingCommands
 {
-    public static Command Printing(this Command command, Func<ClusterClient, ParseResult, CancellationToken, Task<Printout>> ask)
+    public static Command Printing(this Command command, Func<ClusterCalls, ParseResult, CancellationToken, Task<Printout>> ask)
     {
         var output = CommandRun.OutputOption();
         command.Options.Add(output);

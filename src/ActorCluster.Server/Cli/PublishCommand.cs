@@ -10,7 +10,7 @@ using static ActorCluster.Server.Cli.EventOptions;
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>actorcluster publish TOPIC [DATA]</c>.</summary>
-internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
 {
     private static readonly Argument<string?> Data = new("data")
     {
@@ -166,7 +166,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     /// <summary>A repeated command may have a batch of known and new IDs, which together do not fit the expected offset.</summary>
     private bool MayPassOneByOne(Exception refusal, bool haveIds) => refusal switch
     {
-        GrpcException { Code: GrpcStatusCode.InvalidArgument } or ActorClusterException { Code: ErrorCodes.Invalid } => true,
+        ActorClusterException { Code: ErrorCodes.Invalid or ErrorCodes.TooLarge } => true,
         ActorClusterException { Code: ErrorCodes.Conflict } => _expected is not null && haveIds,
         _ => false,
     };
@@ -174,39 +174,21 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
     /// <summary>Events with IDs are stored once however often they are sent, so those can go to another node after any failure.</summary>
     private async Task<JsonElement> PostAsync(string path, string json, bool haveIds)
     {
+        var calls = haveIds ? client.WithRetries() with { IsFatalAtStart = failure => failure.IsUnreachable } : client;
+        var request = new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json));
         try
         {
-            return await client.CallAsync(HttpMethod.Post, path, json, cancellation);
-        }
-        catch (Exception e) when (haveIds && (IsLost(e) || e is GrpcException { Code: GrpcStatusCode.Unknown }))
-        {
-            var mayBeDone = IsLost(e) || e is ApiFailureException { MayBeDone: true };
-            return await RepeatAsync(new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json)), mayBeDone);
-        }
-        catch (Exception e) when (IsLost(e))
-        {
-            throw InDoubt(e, "with --id they are repeated safely");
-        }
-
-        static bool IsLost(Exception e) => e is HttpRequestException or GrpcException { Code: GrpcStatusCode.DeadlineExceeded };
-    }
-
-    private async Task<JsonElement> RepeatAsync(ApiRequest request, bool mayBeDone)
-    {
-        using var calls = await client.AcrossNodesAsync(cancellation);
-        try
-        {
-            return await new Attempts(calls, Repetition.Idempotent) { MayBeDone = mayBeDone }
-                .RunAsync(node => node.SendAsync(request, cancellation), cancellation);
+            return await calls.SendAsync(request, haveIds ? Repetition.Idempotent : Repetition.OnlyIfNotDone, cancellation);
         }
         catch (OutcomeUnknownException e)
         {
-            throw InDoubt(e, parsed.GetValue(Id) is null ? "publish them again with their IDs" : "repeat the command with the same --id");
+            var advice = !haveIds ? "with --id they are repeated safely"
+                : parsed.GetValue(Id) is null ? "publish them again with their IDs"
+                : "repeat the command with the same --id";
+            throw new OutcomeUnknownException(
+                $"{e.Message.TrimEnd('.')}. Events without a printed offset may or may not be published; {advice}");
         }
     }
-
-    private static OutcomeUnknownException InDoubt(Exception cause, string advice) =>
-        new($"{cause.Message.TrimEnd('.')}. Events without a printed offset may or may not be published; {advice}");
 
     private async Task PutAndPublishAsync((string Key, string Value) put)
     {
@@ -221,7 +203,7 @@ internal sealed class PublishCommand(ClusterClient client, ParseResult parsed, C
         var answer = await client.CallAsync(HttpMethod.Post, "/v1/commands", EventOptions.Json(command), cancellation);
         if (!PublishBodies.HasSucceeded(answer))
         {
-            throw new GrpcException(GrpcStatusCode.FailedPrecondition, $"key '{put.Key}' is not at version {version}: nothing was done");
+            throw new ActorClusterException(ErrorCodes.Conflict, $"key '{put.Key}' is not at version {version}: nothing was done");
         }
 
         var published = answer.GetProperty("results")[1].GetProperty("published");

@@ -34,7 +34,7 @@ internal static class ReadModelCommand
         command.Options.Add(Output);
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
-            using var calls = await client.AcrossNodesAsync(cancellation);
+            var calls = client.WithRetries();
             var all = await call(new ReadModelsClient(calls), parsed, cancellation);
             if (parsed.GetValue(Output) == "json")
             {

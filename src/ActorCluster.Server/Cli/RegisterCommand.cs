@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
@@ -62,11 +63,11 @@ internal static class RegisterCommand
         return command;
     }
 
-    private static async Task<int> WriteAsync(ClusterClient client, ParseResult parsed, HttpMethod method, long? version, CancellationToken cancellation)
+    private static async Task<int> WriteAsync(ClusterCalls client, ParseResult parsed, HttpMethod method, long? version, CancellationToken cancellation)
     {
-        var body = method == HttpMethod.Put ? await BytesOf(parsed.GetValue(Value)!, cancellation) : null;
+        var body = method == HttpMethod.Put ? await BytesOf(parsed.GetValue(Value)!, cancellation) : [];
         var path = PathOf(parsed) + (version is null ? "" : $"?version={version}");
-        var answer = await client.CallAsync(method, path, null, cancellation, body: body);
+        var answer = await client.UploadAsync(method, path, body, cancellation);
         Stdio.Out.WriteLine(parsed.GetValue(Output) == "json" ? answer.GetRawText() : answer.GetProperty("version").GetRawText());
         return ExitCodes.Ok;
     }

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text;
-using ActorCluster.Auth.Wire;
+using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Core.Kv;
-using Google.Protobuf;
 
 namespace ActorCluster.Server.Cli;
 
@@ -28,24 +28,24 @@ internal static class RoleCommand
     {
         new Command("add", "Adds a role without permissions") { Name }.Changes(async (auth, parsed) =>
         {
-            await auth.CallAsync<AuthRoleAddResponse>(new AuthRoleAddRequest { Name = parsed.GetValue(Name) });
+            await auth.AddRoleAsync(parsed.GetValue(Name)!);
             return $"role {parsed.GetValue(Name)} added";
         }),
         new Command("delete", "Deletes a role, and takes it from its users") { Name }.Changes(async (auth, parsed) =>
         {
-            await auth.CallAsync<AuthRoleDeleteResponse>(new AuthRoleDeleteRequest { Role = parsed.GetValue(Name) });
+            await auth.DeleteRoleAsync(parsed.GetValue(Name)!);
             return $"role {parsed.GetValue(Name)} deleted";
         }),
         new Command("get", "Lists a role's permissions") { Name }.Shows(async (auth, parsed) =>
         {
-            var held = (await auth.CallAsync<AuthRoleGetResponse>(new AuthRoleGetRequest { Role = parsed.GetValue(Name) })).Perm;
+            var held = await auth.GetPermissionsAsync(parsed.GetValue(Name)!);
             var permissions = held.Select(
-                one => new { access = Word(one), key = one.Key.ToStringUtf8(), end = one.RangeEnd.ToStringUtf8() });
-            return new Printout(new { permissions }, held.Select(one => $"{Word(one)} {Shown(one)}"));
+                one => new { access = Word(one), key = one.Key.ToString(), end = one.End.ToString() });
+            return new Printout(new { permissions }, held.Select(one => $"{Word(one)} {Shown(one.Key, one.End)}"));
         }),
         new Command("list", "Lists the roles").Shows(async (auth, _) =>
         {
-            var roles = (await auth.CallAsync<AuthRoleListResponse>(new AuthRoleListRequest())).Roles;
+            var roles = await auth.ListRolesAsync();
             return new Printout(new { roles }, roles);
         }),
         new Command("grant-permission", "Lets a role read or write") { Name, Kind, Key, End, Prefix, FromKey }.Changes(GrantAsync),
@@ -53,23 +53,22 @@ internal static class RoleCommand
             .Changes(RevokeAsync),
     };
 
-    private static async Task<string> GrantAsync(AuthCalls auth, ParseResult parsed)
+    private static async Task<string> GrantAsync(IAuthClient auth, ParseResult parsed)
     {
-        var request = new AuthRoleGrantPermissionRequest { Name = parsed.GetValue(Name), Perm = RangeOf(parsed) };
-        request.Perm.PermType = Enum.Parse<Permission.Types.Type>(parsed.GetValue(Kind)!, ignoreCase: true);
-        await auth.CallAsync<AuthRoleGrantPermissionResponse>(request);
-        return $"granted to role {request.Name}: {Word(request.Perm)} {Shown(request.Perm)}";
+        var (role, keys) = (parsed.GetValue(Name)!, RangeOf(parsed));
+        var permission = new RolePermission(Enum.Parse<PermittedAccess>(parsed.GetValue(Kind)!, ignoreCase: true), keys.Key, keys.End);
+        await auth.GrantPermissionAsync(role, permission);
+        return $"granted to role {role}: {Word(permission)} {Shown(keys.Key, keys.End)}";
     }
 
-    private static async Task<string> RevokeAsync(AuthCalls auth, ParseResult parsed)
+    private static async Task<string> RevokeAsync(IAuthClient auth, ParseResult parsed)
     {
-        var range = RangeOf(parsed);
-        var request = new AuthRoleRevokePermissionRequest { Role = parsed.GetValue(Name), Key = range.Key, RangeEnd = range.RangeEnd };
-        await auth.CallAsync<AuthRoleRevokePermissionResponse>(request);
-        return $"revoked from role {request.Role}: {Shown(range)}";
+        var (role, keys) = (parsed.GetValue(Name)!, RangeOf(parsed));
+        await auth.RevokePermissionAsync(role, keys.Key, keys.End);
+        return $"revoked from role {role}: {Shown(keys.Key, keys.End)}";
     }
 
-    private static Permission RangeOf(ParseResult parsed)
+    private static KeyRange RangeOf(ParseResult parsed)
     {
         var key = Encoding.UTF8.GetBytes(parsed.GetValue(Key)!);
         var keys = (parsed.GetValue(End), parsed.GetValue(Prefix), parsed.GetValue(FromKey)) switch
@@ -80,20 +79,20 @@ internal static class RoleCommand
             _ => throw new FormatException("give only one of an end, --prefix and --from-key"),
         };
         return !keys.Key.IsEmpty && keys.Contains(keys.Key.Span)
-            ? new Permission { Key = ByteString.CopyFrom(keys.Key.Span), RangeEnd = ByteString.CopyFrom(keys.End.Span) }
+            ? keys
             : throw new FormatException("the range is empty: give a key that stands before the end, or \"\" --prefix for all keys");
     }
 
-    private static string Word(Permission permission) => permission.PermType.ToString().ToLowerInvariant();
+    private static string Word(RolePermission permission) => permission.Access.ToString().ToLowerInvariant();
 
     /// <summary>A range as a command line names it.</summary>
-    private static string Shown(Permission permission)
+    private static string Shown(Bytes first, Bytes end)
     {
-        var keys = new KeyRange(permission.Key.Memory, permission.RangeEnd.Memory);
-        var key = keys.Key.Span is [] or [0] ? "\"\"" : permission.Key.ToStringUtf8();
+        var keys = new KeyRange(first.Memory, end.Memory);
+        var key = keys.Key.Span is [] or [0] ? "\"\"" : first.ToString();
         return keys.IsSingle ? key
             : keys.IsOpenEnded ? $"{key} --from-key"
             : KeyRange.Prefix(keys.Key).End.Span.SequenceEqual(keys.End.Span) ? $"{key} --prefix"
-            : $"{key} {permission.RangeEnd.ToStringUtf8()}";
+            : $"{key} {end}";
     }
 }

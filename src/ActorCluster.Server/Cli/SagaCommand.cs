@@ -14,6 +14,7 @@ internal static class SagaCommand
     private const int LargestPage = 10_000;
 
     private static readonly string[] Ended = ["completed", "compensated", "stuck"];
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     internal static readonly Option<string?> Endpoints = CommandRun.EndpointsOption();
     internal static readonly Option<string> Output = CommandRun.OutputOption();
@@ -74,7 +75,7 @@ internal static class SagaCommand
 
     /// <summary>Prints the id of a saga that has begun; or, where that is asked for, all of it once it has ended.</summary>
     private static async Task<int> FollowAsync(
-        ClusterClient client, ParseResult parsed, Option<bool> wait, JsonElement saga, CancellationToken cancellation)
+        ClusterCalls client, ParseResult parsed, Option<bool> wait, JsonElement saga, CancellationToken cancellation)
     {
         if (!parsed.GetValue(wait))
         {
@@ -91,15 +92,16 @@ internal static class SagaCommand
         return saga.GetProperty("status").GetString() == Ended[0] ? ExitCodes.Ok : ExitCodes.Failed;
     }
 
-    private static async Task<JsonElement> StartAsync(ClusterClient client, string body, string definition, CancellationToken cancellation)
+    private static async Task<JsonElement> StartAsync(ClusterCalls client, string body, string definition, CancellationToken cancellation)
     {
         try
         {
             return await client.CallAsync(HttpMethod.Post, "/v1/sagas", body, cancellation);
         }
-        catch (GrpcException e) when (!File.Exists(definition) && e.Message.StartsWith("there is no saga definition", StringComparison.Ordinal))
+        catch (ActorClusterException e)
+            when (!File.Exists(definition) && e.Message.StartsWith("there is no saga definition", StringComparison.Ordinal))
         {
-            throw new GrpcException(e.Code, $"there is no file '{PlainText.OneLine(definition)}' here, and {e.Message}");
+            throw new ActorClusterException(e.Code, $"there is no file '{PlainText.OneLine(definition)}' here, and {e.Message}");
         }
     }
 
@@ -170,10 +172,10 @@ internal static class SagaCommand
         return command;
     }
 
-    private static async Task<JsonElement> EndAsync(ClusterClient client, string id, CancellationToken cancellation)
+    private static async Task<JsonElement> EndAsync(ClusterCalls client, string id, CancellationToken cancellation)
     {
-        using var calls = await client.AcrossNodesAsync(cancellation);
-        var request = new ApiRequest(HttpMethod.Get, $"/v1/sagas/{Uri.EscapeDataString(id)}?wait={WaitMs(client)}ms");
+        var calls = client.WithRetries();
+        var request = new ApiRequest(HttpMethod.Get, $"/v1/sagas/{Uri.EscapeDataString(id)}?wait={client.WaitMs(LongestWait)}ms");
         try
         {
             while (true)
@@ -193,8 +195,6 @@ internal static class SagaCommand
         {
             throw new ActorClusterException(e.Code, $"saga '{id}' has begun, but its end is not known: {e.Message}");
         }
-
-        static int WaitMs(ClusterClient client) => Math.Min(1000, client.LongestWaitMs);
     }
 
     private static string Definition(string given) =>

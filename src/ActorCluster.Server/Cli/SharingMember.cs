@@ -1,14 +1,13 @@
 using System.Diagnostics;
-using System.Net;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>subscribe --group</c>: a member that shares a group's events, and acknowledges what was read from its output.</summary>
-internal sealed class SharingMember(Reconnection nodes, string path, string member, EventPrinter printer)
+internal sealed class SharingMember(ClusterCalls nodes, string path, string member, EventPrinter printer)
 {
     private const int AcknowledgeWithinMs = 5000;
 
@@ -16,6 +15,7 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(1.5);
 
     private readonly List<long> _printed = [];
+    private readonly ClusterCalls _quiet = nodes with { OnRetry = null };
     private long _generation;
 
     /// <param name="from">Where the group begins if it is new.</param>
@@ -55,28 +55,11 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
     {
         try
         {
-            for (var rejoin = true; !printer.IsDone || _printed.Count > 0;)
+            var group = new GroupCalls(nodes, path, member);
+            while (!printer.IsDone)
             {
-                try
-                {
-                    if (_printed.Count > 0)
-                    {
-                        await AcknowledgeAsync(cancellation);
-                        continue;
-                    }
-
-                    var waitMs = rejoin ? 0 : nodes.LongestWaitMs;
-                    var request = new { member, max = printer.Left, waitMs, rejoin, create = _generation == 0, from, onePerKey = false };
-                    var received = await PostAsync("receive", request, mayBeFenced: false, ending);
-                    await TakeAsync(received, cancellation);
-                    rejoin = false;
-                    await nodes.LeaveIfCutOffAsync(received, ending);
-                }
-                catch (Exception e) when (nodes.GoesOnAfter(e))
-                {
-                    rejoin = true;
-                    await nodes.MoveOnAsync(e.Message, ending);
-                }
+                await TakeAsync(await group.ReceiveAsync(printer.Left, isFirst: _generation == 0, from, ending), cancellation);
+                await AcknowledgeAsync(nodes, cancellation);
             }
         }
         finally
@@ -110,18 +93,11 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
             while (true)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(1 + (delayMs / 3)), printing);
-                try
-                {
-                    await PostAsync("extend", new { member, generation = _generation, upTo = long.MaxValue, delayMs }, false, printing);
-                }
-                catch (Exception e) when (e is IOException or HttpRequestException or ActorCluster.Client.Wire.UnreachableException
-                    or GrpcException { Code: GrpcStatusCode.DeadlineExceeded })
-                {
-                    nodes.MoveOn(); // The next extension is still in time.
-                }
+                var body = new { member, generation = _generation, upTo = long.MaxValue, delayMs };
+                await PostAsync(_quiet with { RetryFor = LongestExtension }, "extend", body, printing);
             }
         }
-        catch (Exception e) when (e is GrpcException or OperationCanceledException)
+        catch (Exception e) when (e is ActorClusterException or OperationCanceledException)
         {
             // If the events are lost by this, their acknowledgement says so.
         }
@@ -135,21 +111,32 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
         {
             var offset = each.GetProperty("offset").GetInt64();
             var isLate = rest.Count > 0 || (_printed.Count > 0 && Stopwatch.GetElapsedTime(began).TotalMilliseconds > AcknowledgeWithinMs);
-            (!isLate && await printer.PrintAsync(each.GetRawText(), offset, cancellation) ? _printed : rest).Add(offset);
+            (!isLate && await printer.PrintAsync(each.GetRawText(), cancellation) ? _printed : rest).Add(offset);
         }
 
-        await SettleAsync("release", rest, cancellation);
+        await SettleAsync(nodes, "release", rest, cancellation);
     }
 
-    private async Task AcknowledgeAsync(CancellationToken cancellation)
+    private async Task AcknowledgeAsync(ClusterCalls calls, CancellationToken cancellation)
     {
-        await SettleAsync("complete", _printed, cancellation);
+        await SettleAsync(calls, "complete", _printed, cancellation);
         _printed.Clear();
     }
 
-    private Task SettleAsync(string verb, List<long> offsets, CancellationToken cancellation) => offsets.Count == 0
-        ? Task.CompletedTask
-        : PostAsync(verb, new { member, generation = _generation, offsets }, mayBeFenced: true, cancellation);
+    private async Task SettleAsync(ClusterCalls calls, string verb, List<long> offsets, CancellationToken cancellation)
+    {
+        try
+        {
+            if (offsets.Count > 0)
+            {
+                await PostAsync(calls, verb, new { member, generation = _generation, offsets }, cancellation);
+            }
+        }
+        catch (ActorClusterException fenced) when (fenced.Code == ErrorCodes.Conflict)
+        {
+            await Stdio.Error.WriteLineAsync("the group has taken events back from this member; they may be printed again");
+        }
+    }
 
     private async Task LeaveAsync()
     {
@@ -161,25 +148,15 @@ internal sealed class SharingMember(Reconnection nodes, string path, string memb
         using var patience = new CancellationTokenSource(LeaveWithin);
         try
         {
-            await AcknowledgeAsync(patience.Token);
-            await PostAsync("leave", new { member }, mayBeFenced: false, patience.Token);
+            await AcknowledgeAsync(_quiet, patience.Token);
+            await PostAsync(_quiet, "leave", new { member }, patience.Token);
         }
-        catch (Exception e) when (e is IOException or HttpRequestException or GrpcException or OperationCanceledException)
+        catch (Exception e) when (e is ActorClusterException or OperationCanceledException)
         {
             // The group dismisses the member when its time is over.
         }
     }
 
-    /// <exception cref="HttpRequestException">The connection or the leader is lost: the call is worth repeating.</exception>
-    private async Task<JsonElement> PostAsync(string verb, object body, bool mayBeFenced, CancellationToken cancellation)
-    {
-        using var response = await nodes.SendAsync(HttpMethod.Post, $"{path}/{verb}", EventOptions.Json(body), cancellation);
-        if (mayBeFenced && response.StatusCode == HttpStatusCode.Conflict)
-        {
-            await Stdio.Error.WriteLineAsync("the group has taken events back from this member; they may be printed again");
-            return default;
-        }
-
-        return await ApiCalls.ReadForMemberAsync(response, cancellation);
-    }
+    private Task<JsonElement> PostAsync(ClusterCalls calls, string verb, object body, CancellationToken cancellation) => calls.SendAsync(
+        new ApiRequest(HttpMethod.Post, $"{path}/{verb}", JsonSerializer.SerializeToUtf8Bytes(body)), Repetition.Idempotent, cancellation);
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Backups;
-using ActorCluster.Client.Wire;
-using ActorCluster.Grpc.Wire;
+using ActorCluster.Client.Administration;
 
 namespace ActorCluster.Server.Cli;
 
@@ -17,12 +16,16 @@ internal static class SnapshotCommand
     {
         var local = new Option<bool>("--local") { Description = "Take what the node has, if it has lost its majority" };
         var command = new Command("save", "Writes everything that the log holds into a file") { Backup, local };
-        return command.Printing(async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, _) =>
         {
-            var (path, needsLeader) = (PathToWrite(parsed.GetValue(Backup)!), !parsed.GetValue(local));
-            using var calls = await client.AcrossNodesAsync(cancellation);
-            return PrintoutOf(await Interruption.AllowCleanupAsync(stop => new Attempts(calls, Repetition.Read).RunAsync(
-                node => WriteAsync(path, file => DownloadAsync(node, file, needsLeader, stop)), stop)));
+            var path = PathToWrite(parsed.GetValue(Backup)!);
+            return PrintoutOf(await Interruption.AllowCleanupAsync(stop => WriteAsync(path, async file =>
+            {
+                if (await new BackupsClient(client.WithRetries()).SaveAsync(file, parsed.GetValue(local), stop) is { Warning: { } warning })
+                {
+                    await Stdio.Error.WriteLineAsync($"warning: {warning}");
+                }
+            })));
         });
     }
 
@@ -104,28 +107,6 @@ internal static class SnapshotCommand
             // Opening a pipe for reading alone would wait for a writer.
             using var empty = target is { Exists: true, Length: 0 } ? target.Open(FileMode.Open, FileAccess.ReadWrite) : null;
             return empty is { CanSeek: false };
-        }
-    }
-
-    private static async Task DownloadAsync(NodeCalls node, Stream file, bool needsLeader, CancellationToken cancellation)
-    {
-        using var stream = await GrpcStream<SnapshotResponse>.OpenAsync(
-            node, "/etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), SnapshotResponse.Parser, cancellation, needsLeader);
-        var warning = "";
-        while (await stream.NextAsync(cancellation) is { } piece)
-        {
-            warning = piece.Warning;
-            await file.WriteAsync(piece.Blob.Memory, cancellation);
-        }
-
-        if (stream.Failure is { } failure)
-        {
-            throw failure;
-        }
-
-        if (warning.Length > 0)
-        {
-            await Stdio.Error.WriteLineAsync($"warning: {warning}");
         }
     }
 

@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
-using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
-using ActorCluster.Server.Nodes;
 using Spectre.Console;
 
 namespace ActorCluster.Server.Cli;
@@ -11,15 +10,6 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster status</c>: where every member stands.</summary>
 internal static class StatusCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-
-    private sealed record Row(string Name, string Client, string Role, ulong Term, string Leader, ulong Commit, ulong Applied, long Revision, ulong Base, ulong Snapshot, string? Error)
-    {
-        public IReadOnlyList<string> Warnings { get; init; } = [];
-
-        public string Release { get; init; } = "";
-    }
-
     public static Command Create()
     {
         var output = CommandRun.OutputOption();
@@ -29,16 +19,14 @@ internal static class StatusCommand
         {
             if (parsed.GetValue(watch))
             {
-                using var watching = new StatusWatch(client, asJson: parsed.GetValue(output) == "json");
-                return await watching.RunAsync(cancellation);
+                return await new StatusWatch(client, asJson: parsed.GetValue(output) == "json").RunAsync(cancellation);
             }
 
-            var members = await client.MembersAsync(cancellation);
-            var names = members.Members.ToDictionary(member => member.ID, member => member.Name);
-            var rows = await Task.WhenAll(members.Members.Select(member => RowAsync(client, member, names, cancellation)));
+            var members = new MembersClient(client);
+            ClusterMemberStatus[] rows = [.. (await members.GetStatusAsync(cancellation)).Select(WithAdvice)];
             if (parsed.GetValue(output) == "json")
             {
-                Stdio.Out.WriteLine(JsonSerializer.Serialize(new { members = rows }, JsonSerializerOptions.Web));
+                Stdio.Out.WriteLine(JsonSerializer.Serialize(new { members = rows.Select(JsonOf) }, JsonSerializerOptions.Web));
             }
             else
             {
@@ -48,7 +36,7 @@ internal static class StatusCommand
 
             if (rows.Length == 0)
             {
-                var reasons = (await client.StatusAsync(cancellation)).Errors.Where(error => error != GrpcException.NoLeaderText);
+                var reasons = (await members.NodeStatusAsync(cancellation)).Errors.Where(error => error != GrpcException.NoLeaderText);
                 const string Starting = "the node knows no members yet: it reads its log, or waits to meet them";
                 Stdio.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty(Starting)));
             }
@@ -58,53 +46,32 @@ internal static class StatusCommand
         return command;
     }
 
-    private static async Task<Row> RowAsync(ClusterClient client, Member member, Dictionary<ulong, string> names, CancellationToken cancellation)
+    private static ClusterMemberStatus WithAdvice(ClusterMemberStatus row) =>
+        row.Error?.StartsWith("no answer within", StringComparison.Ordinal) == true ? row with { Error = $"{row.Error} (--timeout)" } : row;
+
+    private static string RoleOf(ClusterMemberStatus row) =>
+        row.Role == MemberStanding.NotStarted ? "not started" : row.Role.ToString().ToLowerInvariant();
+
+    private static JsonNode JsonOf(ClusterMemberStatus row)
     {
-        if (member.ClientURLs.Count == 0) return new Row(member.Name, "", "not started", 0, "", 0, 0, 0, 0, 0, "its client address is not known");
-        var endpoint = member.ClientURLs[0];
-        using var channel = client.ChannelTo(endpoint);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var limit = client.AnswersWithin ?? Patience;
-        patience.CancelAfter(limit);
-        try
-        {
-            var status = await channel.CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, patience.Token);
-            if (status.Header.MemberId != member.ID && names.TryGetValue(status.Header.MemberId, out var other))
-            {
-                return Unreachable($"{other} answers at its address");
-            }
-
-            var role = Readiness.RoleOf(status);
-            return new Row(
-                member.Name, endpoint, role, status.RaftTerm, names.GetValueOrDefault(status.Leader, ""),
-                status.RaftIndex, status.RaftAppliedIndex, status.Header.Revision, status.LogBase, status.Snapshot, null)
-            { Warnings = [.. status.Errors.Where(error => error != GrpcException.NoLeaderText)], Release = status.Release };
-        }
-        catch (GrpcException e) when (e.Code != GrpcStatusCode.DeadlineExceeded)
-        {
-            return Unreachable(e.Message);
-        }
-        catch (Exception e) when (e is OperationCanceledException or GrpcException && !cancellation.IsCancellationRequested)
-        {
-            return Unreachable($"no answer within {limit.TotalSeconds} s (--timeout)");
-        }
-
-        Row Unreachable(string cause) => new(member.Name, endpoint, "unreachable", 0, "", 0, 0, 0, 0, 0, cause);
+        var json = JsonSerializer.SerializeToNode(row, JsonSerializerOptions.Web)!;
+        json["role"] = RoleOf(row);
+        return json;
     }
 
-    private static void PrintNotes(Row[] rows)
+    private static void PrintNotes(ClusterMemberStatus[] rows)
     {
         if (Releases.Difference(rows.Where(row => row.Error is null).Select(row => (row.Name, row.Release))) is { } difference)
         {
             Stdio.Out.WriteLine(difference);
         }
 
-        foreach (var row in rows.Where(row => row.Role == "unreachable"))
+        foreach (var row in rows.Where(row => row.Role == MemberStanding.Unreachable))
         {
             Stdio.Out.WriteLine($"{row.Name} is not reached: {PlainText.OneLine(row.Error!)}");
         }
 
-        if (rows.Any(row => row.Role == "leader"))
+        if (rows.Any(row => row.Role == MemberStanding.Leader))
         {
             foreach (var row in rows.Where(row => row is { Error: null, Leader: "" }))
             {
@@ -112,7 +79,8 @@ internal static class StatusCommand
             }
         }
 
-        if (rows.All(row => row.Leader.Length == 0) && 2 * rows.Count(row => row.Role == "unreachable") >= Math.Max(1, rows.Length))
+        if (rows.All(row => row.Leader.Length == 0)
+            && 2 * rows.Count(row => row.Role == MemberStanding.Unreachable) >= Math.Max(1, rows.Length))
         {
             Stdio.Out.WriteLine("A leader needs a majority: start the missing members. If their data is lost for good, make a backup of a "
                 + "member that is left: 'actorcluster snapshot save --local' while it runs, or 'snapshot salvage' once it is stopped.");
@@ -124,7 +92,7 @@ internal static class StatusCommand
         }
     }
 
-    private static Table TableOf(IEnumerable<Row> rows)
+    private static Table TableOf(IEnumerable<ClusterMemberStatus> rows)
     {
         var table = Tables.Of("name", "client", "role", "term", "leader", "commit", "applied", "revision", "base", "snapshot");
         foreach (var row in rows)
@@ -132,7 +100,7 @@ internal static class StatusCommand
             string[] figures = row.Error is null
                 ? [$"{row.Term}", row.Leader, $"{row.Commit}", $"{row.Applied}", $"{row.Revision}", $"{row.Base}", $"{row.Snapshot}"]
                 : ["-", "-", "-", "-", "-", "-", "-"];
-            table.AddRow([Markup.Escape(row.Name), Markup.Escape(row.Client), row.Role, .. figures]);
+            table.AddRow([Markup.Escape(row.Name), Markup.Escape(row.Client), RoleOf(row), .. figures]);
         }
 
         return table;

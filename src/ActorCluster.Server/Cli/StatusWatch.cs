@@ -1,12 +1,12 @@
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 using Spectre.Console;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>actorcluster status --watch</c>: the page's overview, every second until Ctrl-C or the end of its pipe.</summary>
-internal sealed class StatusWatch(ClusterClient client, bool asJson) : IDisposable
+internal sealed class StatusWatch(ClusterCalls client, bool asJson)
 {
     private const string Bars = "▁▂▃▄▅▆▇█";
     private const int SamplesShown = 40;
@@ -17,10 +17,6 @@ internal sealed class StatusWatch(ClusterClient client, bool asJson) : IDisposab
 
     private readonly bool _redraws = !asJson && Stdio.IsOutputTerminal && AnsiConsole.Profile.Capabilities.Ansi;
     private readonly List<(double Rate, double P99)> _samples = [];
-    private readonly List<ClusterClient> _nodes =
-        [.. client.Channels.Select(channel => new ClusterClient([channel.Endpoint], credentials: client.Credentials))];
-
-    private int _current;
 
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
@@ -34,30 +30,28 @@ internal sealed class StatusWatch(ClusterClient client, bool asJson) : IDisposab
         return ExitCodes.Ok;
     }
 
-    public void Dispose() => _nodes.ForEach(node => node.Dispose());
-
     /// <summary>Stays with a node while it answers. A cluster that is away is shown as such. A refused login ends the command.</summary>
     private async Task<string> FrameAsync(CancellationToken cancellation)
     {
-        var limit = client.AnswersWithin ?? AnswerWithin;
+        var limit = client.Timeout ?? AnswerWithin;
         List<string> errors = [];
-        for (; errors.Count < _nodes.Count; _current = (_current + 1) % _nodes.Count)
+        for (; errors.Count < client.Count; client.MoveOn(client.Turn))
         {
+            var node = client.NodeAt(client.Turn).WithTimeout(null);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             patience.CancelAfter(limit);
             try
             {
-                var overview = await _nodes[_current].CallAsync(HttpMethod.Get, "/ui/api/overview", null, patience.Token);
+                var overview = await node.SendAsync(new ApiRequest(HttpMethod.Get, "/ui/api/overview"), patience.Token);
                 return asJson ? overview.GetRawText() : Render(console => Draw(console, overview));
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                errors.Add($"{client.Channels[_current].Endpoint}: no answer within {limit.TotalSeconds} s");
+                errors.Add($"{node.Endpoint}: no answer within {limit.TotalSeconds} s");
             }
-            catch (Exception e) when (e is HttpRequestException or IOException
-                or GrpcException { Code: GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded or GrpcStatusCode.Unknown })
+            catch (CallFailedException e)
             {
-                errors.Add(e is HttpRequestException failed ? Endpoints.Explain(failed) : e.Message);
+                errors.Add(e.IsWorthRepeating || e.MayBeDone ? e.Message : throw new ActorClusterException(e.Code, e.Message));
             }
         }
 

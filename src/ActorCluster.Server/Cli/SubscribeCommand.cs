@@ -1,6 +1,7 @@
 using System.CommandLine;
-using System.Net.ServerSentEvents;
+using System.Text;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Server.Client;
@@ -10,6 +11,8 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster subscribe TOPIC [--group G]</c>: events, a line of JSON each.</summary>
 internal static class SubscribeCommand
 {
+    private const int MaxCausesTold = 3;
+
     public static Command Create()
     {
         var topic = new Argument<string>("topic") { Description = "The topic" };
@@ -53,15 +56,15 @@ internal static class SubscribeCommand
             using var output = new OutputPipe();
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             var watch = EndWithReaderAsync(output, ending);
-            var printer = new EventPrinter(output, parsed.GetValue(count), first) { AwaitsReader = path is not null };
-            var nodes = new Reconnection(client);
+            var printer = new EventPrinter(output, parsed.GetValue(count)) { AwaitsReader = path is not null };
+            var nodes = Reconnecting(client, hasGroup: path is not null);
             var self = Member(parsed.GetValue(member));
             var exitCode = ExitCodes.Ok;
             try
             {
                 if (path is null)
                 {
-                    await FollowAsync(nodes, name, printer, ending.Token);
+                    await FollowAsync(nodes, name, first, printer, ending.Token);
                 }
                 else if (!isShared)
                 {
@@ -85,7 +88,7 @@ internal static class SubscribeCommand
     }
 
     /// <summary>Whether a group has what an exclusive member would pass over: members, options or redriven events.</summary>
-    private static async Task<bool> IsSharedAsync(ClusterClient client, string path, CancellationToken cancellation)
+    private static async Task<bool> IsSharedAsync(ClusterCalls client, string path, CancellationToken cancellation)
     {
         var group = await client.CallAsync(HttpMethod.Get, path, null, cancellation);
         if (!group.GetProperty("exists").GetBoolean())
@@ -101,7 +104,7 @@ internal static class SubscribeCommand
     }
 
     /// <summary>The start as a number, with which a lost connection goes on; 0 is the first event there is.</summary>
-    private static async Task<long> OffsetAsync(ClusterClient client, string topic, string start, CancellationToken cancellation)
+    private static async Task<long> OffsetAsync(ClusterCalls client, string topic, string start, CancellationToken cancellation)
     {
         if (StartAt.Parse(start) is { Kind: StartKind.First or StartKind.Offset } known)
         {
@@ -127,44 +130,42 @@ internal static class SubscribeCommand
         }
     }
 
-    // Goes on behind the last event when a node dies; another endpoint may take over.
-    private static async Task FollowAsync(Reconnection nodes, string topic, EventPrinter printer, CancellationToken cancellation)
+    /// <summary>A subscriber that has begun outlasts elections and restarts, and says why it is waiting.</summary>
+    private static ClusterCalls Reconnecting(ClusterCalls client, bool hasGroup)
     {
-        var cluster = new FollowedCluster();
-        while (!printer.IsDone && !cancellation.IsCancellationRequested)
+        HashSet<string> told = [];
+        return client.WithRetries() with
         {
-            try
+            WaitsForLeader = true,
+            IsFatalAtStart = failure =>
+                failure.IsUnreachable || failure.IsTimedOut || (failure.IsResponse && !hasGroup && client.Count == 1),
+            OnRetry = (failure, isFirst) =>
             {
-                using var response = await nodes.SendAsync(
-                    HttpMethod.Get, $"/v1/topics/{topic}/events?from={printer.Next}", null, cancellation, new(("hasleader", "true")));
-                await RequireStreamAsync(response, cancellation);
-                cluster.Require(response);
-                await using var body = await response.Content.ReadAsStreamAsync(cancellation);
-                await foreach (var item in SseParser.Create(body).EnumerateAsync(cancellation))
+                if (isFirst)
                 {
-                    await printer.PrintAsync(item.Data, long.Parse(item.EventId!), cancellation);
-                    if (printer.IsDone) return;
+                    told.Clear();
                 }
 
-                await nodes.MoveOnAsync("the node has ended the stream", cancellation);
-            }
-            catch (Exception e) when (nodes.GoesOnAfter(e))
-            {
-                await nodes.MoveOnAsync(e.Message, cancellation);
-            }
-        }
+                if ((isFirst || (failure.IsResponse && told.Count < MaxCausesTold)) && told.Add(failure.Message))
+                {
+                    Stdio.Error.WriteLine($"connection lost ({failure.Message}); going on");
+                }
+            },
+        };
     }
 
-    /// <summary>A node that is still reading its log gets as much time as one that cannot be reached.</summary>
-    private static async Task RequireStreamAsync(HttpResponseMessage response, CancellationToken cancellation)
+    private static async Task FollowAsync(ClusterCalls nodes, string topic, long from, EventPrinter printer, CancellationToken cancellation)
     {
-        try
+        var path = $"/v1/topics/{topic}";
+        var events = TopicStream<string>.FollowAsync(
+            nodes, path, from, (_, json) => Encoding.UTF8.GetString(json), item => long.Parse(item.EventId!), cancellation);
+        await foreach (var json in events)
         {
-            await ApiCalls.ThrowUnlessOkAsync(response, cancellation);
-        }
-        catch (GrpcException refusal) when (CallFailedException.IsOfProxy(response.StatusCode))
-        {
-            throw new UnreachableException(refusal.Message);
+            await printer.PrintAsync(json, cancellation);
+            if (printer.IsDone)
+            {
+                return;
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventAnswers;
 using static ActorCluster.Server.Cli.EventOptions;
@@ -46,11 +47,11 @@ internal static class TopicCommand
         };
     }
 
-    private static async Task<Printout> PublishAsync(ClusterClient client, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<Printout> PublishAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
         using var input = new MemoryStream();
         await Stdio.OpenInput().CopyToAsync(input, cancellation);
-        var answer = await client.CallAsync(HttpMethod.Post, "/v1/events", null, cancellation, body: input.ToArray());
+        var answer = await client.UploadAsync(HttpMethod.Post, "/v1/events", input.ToArray(), cancellation);
         return new Printout(answer, () => PrintTable(answer.GetProperty("batches"), "firstOffset", "lastOffset"));
     }
 }

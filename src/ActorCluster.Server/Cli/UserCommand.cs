@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ActorCluster.Auth.Wire;
+using ActorCluster.Client.Administration;
 
 namespace ActorCluster.Server.Cli;
 
@@ -25,34 +25,34 @@ internal static class UserCommand
         new Command("passwd", "Changes a user's password, which voids the user's tokens") { Name, PasswordFile }.Changes(PasswdAsync),
         new Command("delete", "Deletes a user") { Name }.Changes(async (auth, parsed) =>
         {
-            await auth.CallAsync<AuthUserDeleteResponse>(new AuthUserDeleteRequest { Name = parsed.GetValue(Name) });
+            await auth.DeleteUserAsync(parsed.GetValue(Name)!);
             return $"user {parsed.GetValue(Name)} deleted";
         }),
         new Command("get", "Lists a user's roles") { Name }.Shows(async (auth, parsed) =>
         {
-            var roles = (await auth.CallAsync<AuthUserGetResponse>(new AuthUserGetRequest { Name = parsed.GetValue(Name) })).Roles;
+            var roles = await auth.GetRolesAsync(parsed.GetValue(Name)!);
             return new Printout(new { roles }, roles);
         }),
         new Command("list", "Lists the users").Shows(async (auth, _) =>
         {
-            var users = (await auth.CallAsync<AuthUserListResponse>(new AuthUserListRequest())).Users;
+            var users = await auth.ListUsersAsync();
             return new Printout(new { users }, users);
         }),
         new Command("grant-role", "Gives a user a role") { Name, Role }.Changes(async (auth, parsed) =>
         {
-            var request = new AuthUserGrantRoleRequest { User = parsed.GetValue(Name), Role = parsed.GetValue(Role) };
-            await auth.CallAsync<AuthUserGrantRoleResponse>(request);
-            return $"role {request.Role} granted to user {request.User}";
+            var (user, role) = (parsed.GetValue(Name)!, parsed.GetValue(Role)!);
+            await auth.GrantRoleAsync(user, role);
+            return $"role {role} granted to user {user}";
         }),
         new Command("revoke-role", "Takes a role from a user") { Name, Role }.Changes(async (auth, parsed) =>
         {
-            var request = new AuthUserRevokeRoleRequest { Name = parsed.GetValue(Name), Role = parsed.GetValue(Role) };
-            await auth.CallAsync<AuthUserRevokeRoleResponse>(request);
-            return $"role {request.Role} revoked from user {request.Name}";
+            var (user, role) = (parsed.GetValue(Name)!, parsed.GetValue(Role)!);
+            await auth.RevokeRoleAsync(user, role);
+            return $"role {role} revoked from user {user}";
         }),
     };
 
-    private static async Task<string> AddAsync(AuthCalls auth, ParseResult parsed)
+    private static async Task<string> AddAsync(IAuthClient auth, ParseResult parsed)
     {
         var name = NewPassword.NameAlone(parsed.GetValue(Name)!);
         var (file, hasNone) = (parsed.GetValue(PasswordFile), parsed.GetValue(NoPassword));
@@ -61,20 +61,14 @@ internal static class UserCommand
             throw new FormatException("give either --no-password or --new-password-file");
         }
 
-        await auth.CallAsync<AuthUserAddResponse>(new AuthUserAddRequest
-        {
-            Name = name,
-            Password = hasNone ? "" : NewPassword.Read(name, file),
-            Options = new UserAddOptions { NoPassword = hasNone },
-        });
+        await auth.AddUserAsync(name, hasNone ? null : NewPassword.Read(name, file));
         return $"user {name} added";
     }
 
-    private static async Task<string> PasswdAsync(AuthCalls auth, ParseResult parsed)
+    private static async Task<string> PasswdAsync(IAuthClient auth, ParseResult parsed)
     {
         var name = NewPassword.NameAlone(parsed.GetValue(Name)!);
-        var request = new AuthUserChangePasswordRequest { Name = name, Password = NewPassword.Read(name, parsed.GetValue(PasswordFile)) };
-        await auth.CallAsync<AuthUserChangePasswordResponse>(request);
+        await auth.ChangePasswordAsync(name, NewPassword.Read(name, parsed.GetValue(PasswordFile)));
         return $"password of user {name} changed";
     }
 }

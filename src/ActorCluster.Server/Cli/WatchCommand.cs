@@ -18,7 +18,7 @@ internal static class WatchCommand
         var command = new Command("watch", "Prints the changes of a key as they happen") { key, prefix, from, existing, count, output };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
-            using var calls = await client.AcrossNodesAsync(cancellation);
+            var calls = client.WithRetries();
             using var pipe = new OutputPipe();
             var (left, isJson) = (parsed.GetValue(count), parsed.GetValue(output) == "json");
             var options = new WatchOptions

@@ -1,17 +1,15 @@
-using System.Net;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
+using Google.Protobuf;
 
 namespace ActorCluster.Server.Client;
 
-/// <summary>Calls of the HTTP interface that answer with JSON.</summary>
+/// <summary>Builds the client's requests for commands that print more of a response than the typed API has.</summary>
 internal static class ApiCalls
 {
-    // An answer wraps what was published in a few levels of its own.
-    private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = JsonText.MaxDepth + 10 };
-
     /// <summary>A name as it stands in a path.</summary>
     /// <exception cref="FormatException">It is no name; says why.</exception>
     public static string PathName(string what, string name) => Uri.EscapeDataString(Checked(what, name));
@@ -30,78 +28,37 @@ internal static class ApiCalls
             : name;
     }
 
-    /// <summary>Sends and gives the answer's JSON.</summary>
-    /// <exception cref="GrpcException">The answer is a failure; its message is the answer's.</exception>
-    public static async Task<JsonElement> CallAsync(
-        this ClusterClient client, HttpMethod method, string path, string? json, CancellationToken cancellation, GrpcMetadata? metadata = null, byte[]? body = null)
+    /// <summary>Sends a request to the HTTP interface, and returns the response's JSON.</summary>
+    /// <exception cref="ActorClusterException">It has failed.</exception>
+    public static Task<JsonElement> CallAsync(
+        this ClusterCalls calls, HttpMethod method, string path, string? json, CancellationToken cancellation, GrpcMetadata? level = null)
     {
-        using var response = await client.SendAsync(method, path, json, cancellation, metadata, body);
-        return await ReadAsync(response, cancellation);
+        var request = new ApiRequest(method, path) { Headers = level?.Request ?? [] };
+        var repetition = method == HttpMethod.Get ? Repetition.Read : Repetition.OnlyIfNotDone;
+        return calls.SendAsync(json is null ? request : request with { Body = Encoding.UTF8.GetBytes(json) }, repetition, cancellation);
     }
 
-    private static async Task<JsonElement> ReadAsync(HttpResponseMessage response, CancellationToken cancellation)
-    {
-        await ThrowUnlessOkAsync(response, cancellation);
-        try
-        {
-            using var document = JsonDocument.Parse(await response.Content.ReadAsStringAsync(cancellation), AnyDepth);
-            return document.RootElement.Clone();
-        }
-        catch (JsonException e)
-        {
-            throw new GrpcException(GrpcStatusCode.Unknown, $"{PlaceOf(response)} answered something else than JSON; is it a client address of a node? ({JsonText.ProblemOf(e)})");
-        }
-    }
+    /// <summary>Sends bytes of any kind to the HTTP interface, and returns the response's JSON.</summary>
+    /// <exception cref="ActorClusterException">It has failed.</exception>
+    public static Task<JsonElement> UploadAsync(
+        this ClusterCalls calls, HttpMethod method, string path, byte[] body, CancellationToken cancellation) =>
+        calls.SendAsync(new ApiRequest(method, path, body) { BodyType = null }, Repetition.OnlyIfNotDone, cancellation);
 
-    /// <summary>The JSON of an answer to a member of a group, which goes on at another node if this one takes no writes.</summary>
-    /// <exception cref="HttpRequestException">The leader is lost, or the node is overloaded: the call is worth repeating.</exception>
-    /// <exception cref="GrpcException">The answer is another failure.</exception>
-    public static async Task<JsonElement> ReadForMemberAsync(HttpResponseMessage response, CancellationToken cancellation)
-    {
-        if (response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout or HttpStatusCode.TooManyRequests
-            or HttpStatusCode.BadGateway)
-        {
-            throw new HttpRequestException(
-                ErrorOf(await response.Content.ReadAsStringAsync(cancellation)) ?? $"HTTP {(int)response.StatusCode}");
-        }
+    /// <summary>Calls a gRPC method that changes something.</summary>
+    /// <exception cref="ActorClusterException">It has failed.</exception>
+    public static Task<T> WriteAsync<T>(
+        this ClusterCalls calls, string method, IMessage request, MessageParser<T> parser, CancellationToken cancellation)
+        where T : IMessage<T> => calls.CallAsync(method, request, parser, Repetition.OnlyIfNotDone, cancellation);
 
-        return await ReadAsync(response, cancellation);
-    }
-
-    /// <summary>Lets a good answer pass.</summary>
-    /// <exception cref="GrpcException">The answer is a failure; its message is the answer's.</exception>
-    public static async Task ThrowUnlessOkAsync(HttpResponseMessage response, CancellationToken cancellation)
-    {
-        if (!response.IsSuccessStatusCode)
-        {
-            var body = await response.Content.ReadAsStringAsync(cancellation);
-            var code = response.StatusCode switch
-            {
-                HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge => GrpcStatusCode.InvalidArgument,
-                HttpStatusCode.Unauthorized => GrpcStatusCode.Unauthenticated,
-                HttpStatusCode.Forbidden => GrpcStatusCode.PermissionDenied,
-                HttpStatusCode.NotFound => GrpcStatusCode.NotFound,
-                _ => GrpcStatusCode.Unknown,
-            };
-            throw new ApiFailureException(code, ErrorOf(body) ?? $"{PlaceOf(response)} answered HTTP {(int)response.StatusCode}")
-            {
-                MayBeDone = CallFailedException.Of(PlaceOf(response) ?? "", response.StatusCode, Encoding.UTF8.GetBytes(body)).MayBeDone,
-            };
-        }
-    }
-
-    private static string? PlaceOf(HttpResponseMessage response) => response.RequestMessage?.RequestUri?.GetLeftPart(UriPartial.Path);
-
-    private static string? ErrorOf(string body)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(body);
-            return document.RootElement.TryGetProperty("error", out var error) ? error.GetString() : null;
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            return null; // Not from this interface: a proxy, perhaps.
-        }
-    }
+    /// <summary>Calls a gRPC method that only reads. The metadata gets the response's headers.</summary>
+    /// <exception cref="ActorClusterException">It has failed.</exception>
+    public static Task<T> ReadAsync<T>(
+        this ClusterCalls calls,
+        string method,
+        IMessage request,
+        MessageParser<T> parser,
+        CancellationToken cancellation,
+        GrpcMetadata? metadata = null)
+        where T : IMessage<T> => new Attempts(calls, Repetition.Read)
+            .RunAsync(node => node.CallWithMetadataAsync(method, request, parser, metadata, cancellation), cancellation);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -7,7 +8,7 @@ using Spectre.Console;
 namespace ActorCluster.Server.Demo;
 
 /// <summary>The demo's reckoning: what the sagas say, what the services booked, what was published and what was projected.</summary>
-internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterClient client, IReadOnlyList<DemoServiceProcess> services)
+internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCalls client, IReadOnlyList<DemoServiceProcess> services)
 {
     private bool addsUp = true;
 
@@ -65,7 +66,7 @@ internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCli
     private async Task ProjectionRowsAsync(Table table, RunningNode node, IReadOnlyList<int> completed, CancellationToken cancellation)
     {
         const string Sql = "SELECT count(*), coalesce(sum(status = 'completed'), 0), coalesce(sum(CASE status WHEN 'completed' THEN amount END), 0) FROM orders";
-        var rows = await RowsAsync(node, Sql, cancellation) ?? throw new GrpcException(GrpcStatusCode.Unavailable, $"{node.Name} does not answer");
+        var rows = await RowsAsync(node, Sql, cancellation) ?? throw new ActorClusterException(ErrorCodes.Unavailable, $"{node.Name} does not answer");
         Row(table, $"{node.Name}: orders projected", rows[0][0].GetInt64(), orders);
         Row(table, $"{node.Name}: of them completed", rows[0][1].GetInt64(), completed.Count);
         Row(table, $"{node.Name}: turnover in cents", rows[0][2].GetInt64(), completed.Sum(Amount));
@@ -79,13 +80,13 @@ internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCli
 
     private static async Task<JsonElement?> RowsAsync(RunningNode node, string sql, CancellationToken cancellation)
     {
-        using var own = new ClusterClient([node.Client]);
+        using var own = ClusterCalls.Probing([node.Client]);
         try
         {
             var answer = await own.CallAsync(HttpMethod.Get, "/v1/query?sql=" + Uri.EscapeDataString(sql), null, cancellation);
             return answer.GetProperty("rows");
         }
-        catch (Exception e) when (e is GrpcException or HttpRequestException)
+        catch (ActorClusterException)
         {
             return null; // The node that was killed is not back yet, or has not made its table.
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -11,7 +12,7 @@ namespace ActorCluster.Server.Demo;
 /// The demo: orders as sagas over three services, with cards that are declined, a payment service that dies for a while, and a leader that
 /// is killed in the middle. At the end every book must agree with every other.
 /// </summary>
-internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterClient client, IReadOnlyList<DemoServiceProcess> services)
+internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCalls client, IReadOnlyList<DemoServiceProcess> services)
 {
     private const int Parallel = 8;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -41,12 +42,12 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
             var lines = new NodeLines(layout.Nodes);
             await using var cluster = ClusterProcesses.Start(layout, restart: true, fresh: false, verbose ? lines.Print : (_, _) => { });
             await Readiness.WhenAllServeAsync(cluster).WaitAsync(bound.Token);
-            using var client = new ClusterClient([.. layout.Nodes.Select(node => node.Client)]);
-            return await new OrdersDemo(orders, cluster, client, services).PlayAsync(bound.Token);
+            using var client = ClusterCalls.Probing([.. layout.Nodes.Select(node => node.Client)]);
+            return await new OrdersDemo(orders, cluster, client with { RetryFor = Bound }, services).PlayAsync(bound.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new GrpcException(GrpcStatusCode.DeadlineExceeded, $"the demo did not come to its end within {Bound.TotalSeconds} s");
+            throw new ActorClusterException(ErrorCodes.Unavailable, $"the demo did not come to its end within {Bound.TotalSeconds} s");
         }
         finally
         {
@@ -79,9 +80,9 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
             ["id"] = $"order-{order}",
             ["definition"] = "order",
             ["input"] = new JsonObject { ["order"] = order, ["quantity"] = DemoBooks.Quantity(order), ["amount"] = DemoBooks.Amount(order) },
-        }.ToJsonString();
-        while (!await TryAsync(() => client.CallAsync(HttpMethod.Post, "/v1/sagas", body, cancellation)))
-            await Task.Delay(Pause, cancellation);
+        };
+        var start = new ApiRequest(HttpMethod.Post, "/v1/sagas", JsonSerializer.SerializeToUtf8Bytes(body));
+        await client.SendAsync(start, Repetition.Idempotent, cancellation);
         Interlocked.Increment(ref placed);
         await Task.Delay(Pause, cancellation);
     }
@@ -132,12 +133,12 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
 
     private static async Task<JsonElement?> StatusAsync(RunningNode node, CancellationToken cancellation)
     {
-        using var own = new ClusterClient([node.Client]);
+        using var own = ClusterCalls.Probing([node.Client]);
         try
         {
             return await own.CallAsync(HttpMethod.Get, "/status", null, cancellation);
         }
-        catch (Exception e) when (e is GrpcException or HttpRequestException)
+        catch (ActorClusterException)
         {
             return null; // It is being killed or comes back.
         }
@@ -145,23 +146,8 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCl
 
     private async Task<int> CountAsync(string status, CancellationToken cancellation)
     {
-        var answer = default(JsonElement);
-        while (!await TryAsync(async () => answer = await client.CallAsync(HttpMethod.Get, $"/v1/sagas?status={status}&limit=1", null, cancellation)))
-            await Task.Delay(Pause, cancellation);
+        var answer = await client.CallAsync(HttpMethod.Get, $"/v1/sagas?status={status}&limit=1", null, cancellation);
         return answer.GetProperty("sagas").GetArrayLength();
-    }
-
-    private static async Task<bool> TryAsync<T>(Func<Task<T>> call)
-    {
-        try
-        {
-            await call();
-            return true;
-        }
-        catch (Exception e) when (e is GrpcException or HttpRequestException or IOException)
-        {
-            return false; // No leader at the moment, or the node was killed under the call: it is repeated.
-        }
     }
 
     private static async Task WhenAsync(Func<Task<bool>> condition, CancellationToken cancellation)

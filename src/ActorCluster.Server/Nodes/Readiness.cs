@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
-using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
+using ActorCluster.Client.Wire.Keys;
 
 namespace ActorCluster.Server.Nodes;
 
@@ -27,8 +28,7 @@ public static class Readiness
         [.. (await StatusesAsync(cluster)).GroupBy(node => node.Status.Header.ClusterId, node => node.Name).Select(Enumerable.ToList)];
 
     /// <summary>The role of the node that gave a status.</summary>
-    internal static string RoleOf(StatusResponse status) =>
-        status.Leader == status.Header.MemberId ? "leader" : status.IsLearner ? "learner" : status.Leader == 0 ? "candidate" : "follower";
+    private static string RoleOf(MemberStatusResponse status) => MembersClient.RoleOf(status).ToString().ToLowerInvariant();
 
     private static async Task WhenServesAsync(ClusterProcesses cluster, RunningNode node)
     {
@@ -72,21 +72,21 @@ public static class Readiness
         }
     }
 
-    private static async Task<IEnumerable<(string Name, StatusResponse Status)>> StatusesAsync(ClusterProcesses cluster)
+    private static async Task<IEnumerable<(string Name, MemberStatusResponse Status)>> StatusesAsync(ClusterProcesses cluster)
     {
         var all = await Task.WhenAll(cluster.Nodes.Select(async node => (node.Name, Status: await StatusAsync(cluster, node))));
         return all.Where(node => node.Status is not null).Select(node => (node.Name, node.Status!));
     }
 
     /// <returns>Null if the node has ended meanwhile.</returns>
-    private static async Task<StatusResponse?> StatusAsync(ClusterProcesses cluster, RunningNode node)
+    private static async Task<MemberStatusResponse?> StatusAsync(ClusterProcesses cluster, RunningNode node)
     {
-        using var client = new ClusterClient([node.Client], credentials: cluster.CredentialsOf(node));
+        using var client = ClusterCalls.Probing([node.Client], credentials: cluster.CredentialsOf(node));
         try
         {
-            return await client.StatusAsync(CancellationToken.None);
+            return await new MembersClient(client).NodeStatusAsync(CancellationToken.None);
         }
-        catch (GrpcException)
+        catch (ActorClusterException)
         {
             return null;
         }

@@ -13,6 +13,14 @@ public static class ClusterNodeExtensions
     /// </summary>
     /// <param name="node">The node. It may still be starting.</param>
     /// <param name="retryFor">How long a call is repeated after its first failure, if repeating is safe; null: 10 seconds.</param>
-    public static ActorClusterClient CreateClient(this ClusterNode node, TimeSpan? retryFor = null) =>
-        new(new ClusterCalls(new InProcessTransport(InProcessServer.Of(node)), ClusterCalls.RetryTime(retryFor)) { Values = node.Values });
+    public static ActorClusterClient CreateClient(this ClusterNode node, TimeSpan? retryFor = null) => new(node.CreateCalls(retryFor));
+
+    internal static ClusterCalls CreateCalls(this ClusterNode node, TimeSpan? retryFor = null)
+    {
+        var transport = new InProcessTransport(InProcessServer.Of(node));
+        return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
+        {
+            Values = node.Values,
+        };
+    }
 }

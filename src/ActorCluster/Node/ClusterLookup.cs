@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -23,15 +24,15 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
     public async Task<KnownCluster> MembersAsync(NodeSettings settings, CancellationToken cancellation)
     {
         string[] endpoints = [.. settings.Join.Select(member => member.ToString())];
-        var credentials = CredentialsOf(settings);
+        using var cluster = ClusterCalls.Probing(endpoints, CredentialsOf(settings));
         Member? nameless = null; // Outlives a turn that fails between the removal and the addition.
-        for (var turn = 0; ; turn++)
+        while (true)
         {
-            using var cluster = new ClusterConnection(endpoints.AtTurn(turn), credentials: credentials);
             try
             {
-                var answer = await cluster.FirstAsync(
-                    "/etcdserverpb.Cluster/MemberList", new MemberListRequest { Linearizable = true }, MemberListResponse.Parser, cancellation);
+                var listing = new MemberListRequest { Linearizable = true };
+                var answer = await cluster.CallAsync(
+                    "/etcdserverpb.Cluster/MemberList", listing, MemberListResponse.Parser, Repetition.Read, cancellation);
                 CheckName(settings, answer.ClusterName);
                 var members = answer.Members;
                 var listed = members.FirstOrDefault(
@@ -45,11 +46,12 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
                 if (listed is not null)
                 {
                     var removal = new MemberRemoveRequest { ID = listed.ID };
-                    await cluster.FirstAsync("/etcdserverpb.Cluster/MemberRemove", removal, MemberRemoveResponse.Parser, cancellation);
+                    await cluster.CallAsync(
+                        "/etcdserverpb.Cluster/MemberRemove", removal, MemberRemoveResponse.Parser, Repetition.OnlyIfNotDone, cancellation);
                 }
 
                 var self = settings.Self;
-                await cluster.FirstAsync(
+                await cluster.CallAsync(
                     "/etcdserverpb.Cluster/MemberAdd",
                     new MemberAddRequest
                     {
@@ -61,17 +63,18 @@ internal sealed class ClusterLookup(ILoggingAdapter log)
                         NamelessID = nameless.ID,
                     },
                     MemberAddResponse.Parser,
+                    Repetition.OnlyIfNotDone,
                     cancellation);
             }
-            catch (GrpcException e) when (e.Code is GrpcStatusCode.Unavailable or GrpcStatusCode.NotFound)
+            catch (ActorClusterException e) when (e.Code is ErrorCodes.Unavailable or ErrorCodes.OutcomeUnknown or ErrorCodes.NotFound)
             {
-                log.Info("{0} waits for a member of {1} that knows who the members are: {2}", settings.Name, string.Join(", ", settings.Join), e.Detail ?? e.Message);
+                log.Info("{0} waits for a member of {1} that knows who the members are: {2}", settings.Name, string.Join(", ", settings.Join), e.Message);
             }
-            catch (GrpcException e) when (e.IsAboutLogin || e.Code == GrpcStatusCode.PermissionDenied)
+            catch (ActorClusterException e) when (e.Code is ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied)
             {
                 throw new NotAdmittedException(
                     NodeFailureKind.NotAdmitted,
-                    $"{settings.Name} was added without a name, and naming it needs the role root ({e.Detail}). Start it once with "
+                    $"{settings.Name} was added without a name, and naming it needs the role root ({e.Message}). Start it once with "
                     + $"{Credentials.UserVariable} and {Credentials.PasswordVariable}, or add it with 'actorcluster member add' instead");
             }
 

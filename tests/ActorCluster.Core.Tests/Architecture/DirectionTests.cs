@@ -54,7 +54,9 @@ public sealed class DirectionTests
 
     [Fact]
     public void Folders_of_the_client_use_only_lower_layers() =>
-        Check("src/ActorCluster.Client", [["Polyfills"], ["Values", "Tls"], ["Wire"], [SourceFolders.Top], ["Hosting"]]);
+        Check(
+            "src/ActorCluster.Client",
+            [["Polyfills"], ["Values", "Tls"], ["Wire"], ["Administration"], [SourceFolders.Top], ["Hosting"]]);
 
     [Fact]
     public void Folders_of_the_plugins_use_only_lower_layers() =>

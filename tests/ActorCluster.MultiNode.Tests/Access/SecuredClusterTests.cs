@@ -1,9 +1,8 @@
 using System.Text;
 using ActorCluster.Auth.Wire;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Google.Protobuf;
 using Xunit;
@@ -76,13 +75,15 @@ public sealed class SecuredClusterTests : IAsyncLifetime
     {
         var credentials = new Credentials(Credentials.TlsOf(_authority.Issue("root")));
         using var root = new ClusterClient([.. _cluster.Nodes.Select(node => node.Client)], credentials: credentials);
-        var auth = new AuthCalls(root, default);
-        var token = (await auth.CallAsync<AuthenticateResponse>(new AuthenticateRequest { Name = "app", Password = Password })).Token;
+        using var calls = root.CreateCalls();
+        var (auth, login) = (new AuthClient(calls), new AuthenticateRequest { Name = "app", Password = Password });
+        var token = (await root.Channels[0]
+            .CallAsync("/etcdserverpb.Auth/Authenticate", login, AuthenticateResponse.Parser, default)).Token;
         foreach (var node in Enumerable.Repeat(root.Channels, 5).SelectMany(nodes => nodes))
         {
-            await auth.CallAsync<AuthUserGrantRoleResponse>(new AuthUserGrantRoleRequest { User = "app", Role = "app" });
+            await auth.GrantRoleAsync("app", "app");
             await PutAsync(node);
-            await auth.CallAsync<AuthUserRevokeRoleResponse>(new AuthUserRevokeRoleRequest { Name = "app", Role = "app" });
+            await auth.RevokeRoleAsync("app", "app");
             Assert.Equal(GrpcStatusCode.PermissionDenied, (await Assert.ThrowsAsync<GrpcException>(() => PutAsync(node))).Code);
         }
 

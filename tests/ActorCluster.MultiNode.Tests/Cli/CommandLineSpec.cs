@@ -6,7 +6,6 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Google.Protobuf;
 using Xunit;
@@ -14,7 +13,8 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Cli;
 
 /// <summary>The program as a person at a terminal uses it.</summary>
-public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+[Collection(nameof(CommandLineNode))]
+public sealed class CommandLineSpec(CommandLineNode shared) : IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("actorcluster-cli-").FullName;
 
@@ -79,6 +79,7 @@ public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<Shared
     public void ASettingOfTheCommandLineIsWhatStandsThere(string value) => Assert.Equal(value, NodeCommand.Assign("a.b", value).GetString("a.b"));
 
     [Fact]
+    [Long]
     public async Task NoNodeOutlivesUpThatIsKilled()
     {
         var data = Path.Combine(folder, "data");
@@ -95,9 +96,10 @@ public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<Shared
     }
 
     [Fact]
+    [Long]
     public async Task KeysStatusAndJsonWork()
     {
-        var cluster = shared.Cluster;
+        await using var cluster = await LocalCluster.StartAsync();
         var all = string.Join(',', cluster.Nodes.Select(node => node.Client));
         Assert.Equal("OK", (await RunAsync("kv", "put", "colour", "blue", "--endpoints", all)).Output.Trim());
         Assert.Equal("blue", (await RunAsync("kv", "get", "colour", "--endpoints", all)).Output.Trim());
@@ -111,11 +113,30 @@ public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<Shared
         });
     }
 
+    [Fact]
+    public async Task Status_in_JSON_has_its_released_fields_in_their_order()
+    {
+        var member = JsonElement.Parse((await shared.Node.RunAsync("status", "-o", "json")).Output).GetProperty("members")[0];
+        Assert.Equal(
+            "name client role term leader commit applied revision base snapshot error warnings release",
+            string.Join(' ', member.EnumerateObject().Select(field => field.Name)));
+        Assert.Equal("leader", member.GetProperty("role").GetString());
+    }
+
+    [Fact]
+    public async Task Commands_that_run_at_once_have_their_own_input_and_output()
+    {
+        string[] keys = [.. Enumerable.Range(0, 8).Select(number => $"at-once/{number}")];
+        await Task.WhenAll(keys.Select(key => CommandLine.RunAsync(["kv", "put", key, "-", "-e", shared.Node.Client], input: key)));
+        var reads = await Task.WhenAll(keys.Select(key => shared.Node.RunAsync("kv", "get", key, "--raw")));
+        Assert.Equal(keys, reads.Select(read => read.Output));
+    }
+
     /// <summary>Values need not be text: what was written comes out, byte for byte.</summary>
     [Fact]
     public async Task BytesThatAreNoTextComeOutAsTheyWentIn()
     {
-        var client = shared.Cluster.Nodes[0].Client;
+        var client = shared.Node.Client;
         byte[] value = [0xFF, 0, (byte)'\r', (byte)'\n', 0xC3];
         using (var grpc = new GrpcClient(client))
         {
@@ -142,14 +163,15 @@ public sealed class CommandLineSpec(SharedCluster shared) : IClassFixture<Shared
     [InlineData("'ftp://127.0.0.1:1' is no address: give host:port", "n5", "ftp://127.0.0.1:1")]
     public async Task AMemberThatCannotBeIsRefusedWithWhatWasTyped(string message, string name, string remoting)
     {
-        var result = await RunAsync("member", "add", name, "--remoting", remoting, "--endpoints", shared.Cluster.Nodes[0].Client);
+        var result = await RunAsync("member", "add", name, "--remoting", remoting, "--endpoints", shared.Node.Client);
         Assert.Equal((2, $"error: {message}"), (result.ExitCode, result.Error.TrimEnd()));
     }
 
     [Fact]
+    [Long]
     public async Task ANodeIsNotRunTwiceOnOneFolderNorOnATakenPort()
     {
-        var cluster = shared.Cluster;
+        await using var cluster = await LocalCluster.StartAsync();
         var settings = cluster.Layout.SettingsFile;
         var twice = await Tool.RunAsync(
             OwnProcess.Command("node", "--config", settings, "--name", "n1", "--data", cluster.Layout.DataDirectory));

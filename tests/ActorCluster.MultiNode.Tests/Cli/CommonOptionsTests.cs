@@ -42,6 +42,7 @@ public sealed class CommonOptionsTests
     }
 
     [Fact]
+    [Long]
     public async Task Status_waits_for_a_silent_member_as_long_as_the_timeout_says()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);

@@ -115,14 +115,33 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    [Long]
     public async Task A_subscriber_that_has_lost_its_first_call_waits_for_the_node_to_return()
     {
-        using var client = new Server.Client.ClusterClient(["127.0.0.1:1"], TimeSpan.FromHours(1));
-        var nodes = new Server.Cli.Reconnection(client);
-        var refused = new ActorCluster.Client.Wire.UnreachableException("refused");
-        Assert.False(nodes.GoesOnAfter(refused));
-        await nodes.MoveOnAsync("the connection is lost", default);
-        Assert.True(nodes.GoesOnAfter(refused));
+        var lost = new TaskCompletionSource();
+        var node = await ScriptedNode.StartAsync(context =>
+        {
+            lost.TrySetResult();
+            return ScriptedNode.Lose(context);
+        });
+        string[] subscribe = ["subscribe", "t", "--timeout", "3s", "-e", node.Address];
+        var waiting = CommandLine.RunAsync(subscribe);
+        await lost.Task;
+        await node.DisposeAsync();
+
+        Assert.Matches("(?s)going on.*error: .*refused", (await waiting).Error);
+        Assert.StartsWith("error: ", (await CommandLine.RunAsync(subscribe)).Error);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_member_waits_for_a_leader_beyond_its_timeout()
+    {
+        // The pauses after eight failures add up to more than two seconds.
+        var refusals = Enumerable.Repeat(ScriptedNode.Json(503, """{"error": "no leader", "code": "unavailable"}"""), 9);
+        await using var node = await ScriptedNode.StartAsync([.. refusals, ScriptedNode.Json(200, Handed)]);
+        var run = await CommandLine.RunAsync($"subscribe t --group g --shared --count 1 --timeout 2s -e {node.Address}".Split(' '));
+        Assert.Equal((0, "connection lost (no leader); going on"), (run.ExitCode, run.Error.Trim()));
     }
 
     [Theory]
@@ -169,6 +188,7 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    [Long]
     public async Task A_member_goes_on_after_a_request_that_was_not_answered_in_time()
     {
         await using var node = await ScriptedNode.StartAsync(
@@ -191,6 +211,7 @@ public sealed class EventCommandsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Long]
     public async Task A_sharing_member_goes_on_extending_after_a_passing_failure(bool isSilence)
     {
         // Nobody reads the output, and the event is larger than any pipe.

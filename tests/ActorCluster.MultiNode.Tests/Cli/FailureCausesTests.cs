@@ -11,6 +11,7 @@ namespace ActorCluster.MultiNode.Tests.Cli;
 public sealed class FailureCausesTests
 {
     [Fact]
+    [Long]
     public async Task A_lease_that_is_lost_names_the_last_refusal()
     {
         await using var node = await ScriptedNode.StartAsync(RenewAsync, ScriptedNode.Refuse(7, "etcdserver: permission denied"));
@@ -54,6 +55,7 @@ public sealed class FailureCausesTests
     }
 
     [Fact]
+    [Long]
     public async Task Status_says_for_whom_a_founder_waits()
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;

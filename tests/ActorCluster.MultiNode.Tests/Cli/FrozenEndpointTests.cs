@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
-using Google.Protobuf;
+using ActorCluster.Tests.Client;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Cli;
@@ -19,14 +20,8 @@ public sealed class FrozenEndpointTests : IDisposable
     [Fact]
     public async Task Requests_go_to_the_next_node_and_the_frozen_one_gets_no_write()
     {
-        await using var served = await ServedNode.AloneAsync();
-        using (var client = new ClusterClient([Frozen, served.Client]))
-        {
-            var listing = client.SendAsync(HttpMethod.Get, "/v1/topics", null, default);
-            var put = await client.PutAsync(new() { Key = ByteString.CopyFromUtf8("written once") }, default);
-            using var topics = await listing;
-            Assert.Equal((2, HttpStatusCode.OK), (put.Header.Revision, topics.StatusCode));
-        }
+        await using var served = await ScriptedNode.StartAsync(ScriptedNode.PutAsync);
+        Assert.Equal("OK", (await CommandLine.RunAsync("kv", "put", "written once", "", "-e", $"{Frozen},{served.Address}")).Output.Trim());
 
         do
         {
@@ -40,18 +35,16 @@ public sealed class FrozenEndpointTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Long]
     public async Task A_TLS_handshake_waits_as_long_as_the_timeout_allows(bool isToOneMember)
     {
         using var stop = new CancellationTokenSource();
-        using var patient = new ClusterClient([$"https://{Frozen}"], TimeSpan.FromHours(1));
-        using var hasty = new ClusterClient([$"https://{Frozen}"]);
-        using var member = patient.ChannelTo($"https://{Frozen}");
-        Task waiting = isToOneMember
-            ? member.CallAsync("/etcdserverpb.KV/Range", new Kv.Wire.RangeRequest(), Kv.Wire.RangeResponse.Parser, stop.Token)
-            : patient.StatusAsync(stop.Token);
+        using var patient = ClusterCalls.Probing([$"https://{Frozen}"], timeout: TimeSpan.FromHours(1));
+        using var hasty = ClusterCalls.Probing([$"https://{Frozen}"]);
+        var waiting = new MembersClient(isToOneMember ? patient.OnceAt($"https://{Frozen}") : patient).ListAsync(stop.Token);
         using var accepted = await _frozen.AcceptTcpClientAsync().WaitAsync(ServedNode.Patience);
 
-        var failure = await Assert.ThrowsAsync<UnreachableException>(() => hasty.StatusAsync(default));
+        var failure = await Assert.ThrowsAsync<ActorClusterException>(() => new MembersClient(hasty).ListAsync());
         await stop.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
@@ -59,27 +52,33 @@ public sealed class FrozenEndpointTests : IDisposable
     }
 
     [Fact]
+    [Long]
     public async Task A_node_without_a_leader_is_chosen_only_if_no_other_answers()
     {
         await using var served = await ServedNode.AloneAsync();
         await using var cut = new ServedNode("n1", ServedNode.Member("n1") + ServedNode.Member("n2"));
         await cut.StartAsync();
-        await MemberCommands.GetAsync(served.Client, "k");
-        using var warm = new ClusterClient([served.Client]);
-        (await warm.SendAsync(HttpMethod.Get, "/livez", null, default)).Dispose(); // The first request builds the table of routes.
-        using var both = new ClusterClient([cut.Client, served.Client]);
-        Assert.Equal(2, (await both.PutAsync(new() { Key = ByteString.CopyFromUtf8("k") }, default)).Header.Revision);
+        await served.GetAsync("/readyz"); // The first request builds the table of routes.
+        Assert.Equal(0, (await CommandLine.RunAsync("kv", "put", "k", "", "-e", $"{cut.Client},{served.Client}")).ExitCode);
 
-        using var alone = new ClusterClient([cut.Client, Frozen]);
-        using var status = await alone.SendAsync(HttpMethod.Get, "/status", null, default);
-        Assert.Equal(HttpStatusCode.OK, status.StatusCode);
+        using var alone = ClusterCalls.Probing([cut.Client, Frozen]);
+        Assert.Equal(0, await alone.Choice.ChooseAsync(default));
+    }
+
+    [Fact]
+    public async Task A_write_goes_to_the_next_node_if_the_last_one_has_just_gone()
+    {
+        await using var next = await ScriptedNode.StartAsync(ScriptedNode.PutAsync);
+        using var calls = ClusterCalls.Probing([$"127.0.0.1:{Server.Nodes.FreePorts.Take(1)[0]}", next.Address]);
+        calls.Choice.Answered(turn: 0);
+        Assert.Equal(7, await new KeysClient(calls).PutAsync("k", ""));
     }
 
     [Fact]
     public async Task The_failure_names_every_endpoint_when_all_are_frozen()
     {
-        using var client = new ClusterClient([Frozen, $"http://{Frozen}"], TimeSpan.FromMilliseconds(100));
-        var failure = await Assert.ThrowsAsync<UnreachableException>(() => client.StatusAsync(default));
+        using var client = ClusterCalls.Probing([Frozen, $"http://{Frozen}"], timeout: TimeSpan.FromMilliseconds(100));
+        var failure = await Assert.ThrowsAsync<ActorClusterException>(() => new MembersClient(client).ListAsync());
         Assert.Equal([Frozen, $"http://{Frozen}"], failure.Message.Split("; ").Select(part => part.Split(": no answer within")[0]));
     }
 
@@ -88,7 +87,7 @@ public sealed class FrozenEndpointTests : IDisposable
     {
         using var calls = new ClusterCalls([Frozen, Frozen], ServedNode.Patience, Credentials.None, limit: TimeSpan.FromMilliseconds(100));
         var attempts = 0;
-        await Assert.ThrowsAsync<ActorCluster.Client.ActorClusterException>(() => new Attempts(calls, Repetition.Read).RunAsync(
+        await Assert.ThrowsAsync<ActorClusterException>(() => new Attempts(calls, Repetition.Read).RunAsync(
             node => ++attempts <= 2 ? node.SendAsync(new(HttpMethod.Get, "/"), default) : throw new InvalidOperationException("again"),
             default));
         Assert.Equal(2, attempts);

@@ -5,15 +5,12 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Cli;
 
 /// <summary>The program that <c>lock</c> runs. Only on Linux are its children looked for.</summary>
-public sealed class LockedProgramTests : IAsyncLifetime
+[Collection(nameof(CommandLineNode))]
+public sealed class LockedProgramTests(CommandLineNode shared)
 {
     private const string Child = "tail -f /dev/null >/dev/null 2>&1 & echo $!";
 
-    private ServedNode _node = null!;
-
-    public async Task InitializeAsync() => _node = await ServedNode.AloneAsync();
-
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    private readonly ServedNode _node = shared.Node;
 
     [Theory]
     [InlineData($"{Child}; kill -TERM $PPID; wait")]
@@ -25,6 +22,7 @@ public sealed class LockedProgramTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long]
     public async Task A_script_that_waits_for_its_job_gets_to_clean_up()
     {
         var run = await RunAsync("trap 'echo cleaned' TERM; sh -c \"kill -TERM $PPID; exec tail -f /dev/null\"; :");
@@ -32,6 +30,7 @@ public sealed class LockedProgramTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long]
     public async Task A_process_that_the_lock_has_inherited_is_left_alone()
     {
         var own = OwnProcess.Command("lock", "a", "-e", _node.Client, "--", "sh", "-c", "kill -TERM $PPID; exec tail -f /dev/null");
@@ -43,6 +42,7 @@ public sealed class LockedProgramTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long]
     public async Task A_file_in_the_working_directory_does_not_hide_a_program_of_the_path()
     {
         await File.WriteAllTextAsync(Path.Combine(_node.Folder, "sh"), "");
@@ -54,7 +54,7 @@ public sealed class LockedProgramTests : IAsyncLifetime
     [Fact]
     public async Task A_closed_pipe_ends_its_writer_as_in_a_shell()
     {
-        var run = await RunAsync("yes | head -n 1");
+        var run = await RunAsync("while echo y; do :; done | head -n 1");
         Assert.Equal(("y\n", ""), (run.Output, run.Error));
     }
 

@@ -2,9 +2,7 @@ using System.Net;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.MultiNode.Tests.Events;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Telemetry;
 using Microsoft.AspNetCore.Http;
@@ -13,7 +11,8 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Cli;
 
 /// <summary>What a node refuses has its reason in the answer, and the command line ends with the exit code for a wrong argument.</summary>
-public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFixture<EventTextsSpec.WithReadModel>
+[Collection(nameof(CommandLineNode))]
+public sealed class RefusalsSpec(CommandLineNode shared)
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
@@ -60,7 +59,7 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     [InlineData("query?sql=select+1%00", null, "zero character")]
     public async Task ARequestThatCannotBeIsAnsweredWithTheReason(string path, string? body, string reason)
     {
-        var url = $"http://{shared.Cluster.Nodes[0].Http}/v1/{path}";
+        var url = $"http://{shared.Node.Http}/v1/{path}";
         using var response = await (body is null ? Http.GetAsync(url) : Http.PostAsync(url, new StringContent(body)));
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
@@ -77,7 +76,7 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     [InlineData("GET", "shared?level=all", "the query parameter level is not known; there is none")]
     public async Task AMistypedQueryParameterIsRefusedAndNothingIsWritten(string method, string path, string error)
     {
-        var url = $"http://{shared.Cluster.Nodes[0].Http}/v1";
+        var url = $"http://{shared.Node.Http}/v1";
         using var request = new HttpRequestMessage(new HttpMethod(method), $"{url}/{path}");
         using var response = await Http.SendAsync(request);
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
@@ -91,7 +90,7 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     [Fact]
     public async Task FieldsThatSagasAndGroupsDoNotKnowAreIgnored()
     {
-        var url = $"http://{shared.Cluster.Nodes[0].Http}";
+        var url = $"http://{shared.Node.Http}";
         foreach (var (path, body) in new[]
         {
             ("topics/ignoring/events", "1"),
@@ -110,7 +109,7 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     [InlineData("PUT", "v1/sagas", 405, "invalid", "/v1/sagas takes GET, POST, and no PUT")]
     public async Task WhatNoRouteTakesIsAnsweredWithTheReason(string method, string path, int status, string code, string error)
     {
-        using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{shared.Cluster.Nodes[0].Http}/{path}");
+        using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{shared.Node.Http}/{path}");
         using var response = await Http.SendAsync(request);
         Assert.Equal(status, (int)response.StatusCode);
         Assert.Equal($$"""{"error":"{{error}}","code":"{{code}}"}""", await response.Content.ReadAsStringAsync());
@@ -139,7 +138,7 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     [Fact]
     public async Task AByteOrderMarkIsNoPartOfASagasInputNorOfAQuery()
     {
-        var definition = $$$"""{"name":"s","steps":[{"name":"a","action":{"url":"http://{{{shared.Cluster.Nodes[0].Http}}}/v1/topics/done/events","body":"{input}"}}]}""";
+        var definition = $$$"""{"name":"s","steps":[{"name":"a","action":{"url":"http://{{{shared.Node.Http}}}/v1/topics/done/events","body":"{input}"}}]}""";
         var file = Path.GetTempFileName();
         try
         {
@@ -154,11 +153,12 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     }
 
     [Fact]
+    [Long]
     public async Task LettersThatWouldBeLostAreRefused()
     {
         if (OperatingSystem.IsWindows()) return;
-        Assert.Equal(0, (await RunAsync("", "publish", "letters", "\uFFFD")).ExitCode);
-        var own = OwnProcess.Command("publish", "letters", "--endpoints", shared.Cluster.Nodes[0].Client);
+        Assert.Equal(0, (await Tool.RunAsync(OwnProcess.Command("publish", "letters", "\uFFFD", "-e", shared.Node.Client))).ExitCode);
+        var own = OwnProcess.Command("publish", "letters", "--endpoints", shared.Node.Client);
         var command = string.Join(' ', own.ArgumentList.Prepend(own.FileName).Select(word => $"'{word}'"));
         var result = await Tool.RunAsync("sh", "", "-c", $$"""{{command}} "$(printf '{"name":"J\374rgen"}')" """);
         Assert.Equal(2, result.ExitCode);
@@ -171,7 +171,7 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     public async Task AnEndpointThatDropsWhatItIsSentLeavesTheRequestToTheNext(params string[] arguments)
     {
         using var full = await FullPort.OpenAsync();
-        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", $"{full.Address},{shared.Cluster.Nodes[0].Client}"]);
+        var result = await CommandLine.RunAsync([.. arguments, "--endpoints", $"{full.Address},{shared.Node.Client}"]);
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
     }
 
@@ -184,5 +184,5 @@ public sealed class RefusalsSpec(EventTextsSpec.WithReadModel shared) : IClassFi
     }
 
     private Task<ToolResult> RunAsync(string input, params string[] arguments) =>
-        CommandLine.RunAsync([.. arguments, "--endpoints", shared.Cluster.Nodes[0].Client], input);
+        CommandLine.RunAsync([.. arguments, "--endpoints", shared.Node.Client], input);
 }

@@ -11,6 +11,7 @@ namespace ActorCluster.MultiNode.Tests.Cli;
 public sealed class StatusWatchTests
 {
     [Fact]
+    [Long]
     public async Task Watching_moves_on_from_a_node_that_takes_the_request_and_never_answers()
     {
         var builder = WebApplication.CreateEmptyBuilder(new());

@@ -4,12 +4,13 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Cli;
 
 /// <summary>Arguments and files reach the cluster as they were typed, and come back as they are.</summary>
-public sealed class TypedInputTests
+[Collection(nameof(CommandLineNode))]
+public sealed class TypedInputTests(CommandLineNode shared)
 {
     [Fact]
     public async Task Data_are_not_taken_for_a_request_for_help()
     {
-        await using var node = await ServedNode.AloneAsync();
+        var node = shared.Node;
         Assert.Equal("OK\n", (await node.RunAsync("kv", "put", "/h", "-hello there")).Output);
         Assert.Equal("-hello there\n", (await node.RunAsync("kv", "get", "/h")).Output);
         Assert.Contains("Usage:", (await CommandLine.RunAsync("kv", "put", "/h")).Output);
@@ -21,7 +22,7 @@ public sealed class TypedInputTests
     [Fact]
     public async Task Output_is_UTF8_in_any_locale_and_a_value_can_be_had_without_a_line_end()
     {
-        await using var node = await ServedNode.AloneAsync();
+        var node = shared.Node;
         await node.RunAsync("register", "set", "town", "Łódź €");
         var get = OwnProcess.Command("register", "get", "town", "-e", node.Client);
         get.Environment["LC_ALL"] = "en_US.ISO-8859-1";
@@ -35,18 +36,18 @@ public sealed class TypedInputTests
     [Fact]
     public async Task A_publish_from_standard_input_with_IDs_and_an_expected_offset_goes_on_where_it_broke_off()
     {
-        await using var node = await ServedNode.AloneAsync();
+        var node = shared.Node;
         Assert.Equal("1\n2\n", await PublishAsync("1\n2\n"));
         Assert.Equal("1\n2\n3\n4\n", await PublishAsync("1\n2\n3\n4\n"));
 
         async Task<string> PublishAsync(string lines) => (await CommandLine.RunAsync(
-            ["publish", "t", "-", "--id", "x", "--expected-last-offset", "0", "-e", node.Client], lines)).Output;
+            ["publish", "resumed", "-", "--id", "x", "--expected-last-offset", "0", "-e", node.Client], lines)).Output;
     }
 
     [Fact]
     public async Task A_backup_goes_where_its_link_leads()
     {
-        await using var node = await ServedNode.AloneAsync();
+        var node = shared.Node;
         var target = Path.Combine(node.Node.Settings.DataDirectory, "real");
         var link = File.CreateSymbolicLink(target + "-link", "real");
         Assert.Equal(0, (await node.RunAsync("snapshot", "save", link.FullName)).ExitCode);
@@ -77,6 +78,7 @@ public sealed class TypedInputTests
     }
 
     [Fact]
+    [Long]
     public async Task A_node_warns_of_a_setting_without_its_prefix_and_of_a_log_file_that_it_cannot_write()
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;

@@ -66,6 +66,7 @@ public sealed class WrongArgumentsSpec
     [Theory]
     [InlineData("kv", "get", "a")]
     [InlineData("saga", "list")]
+    [Long]
     public async Task AnAddressThatDropsWhatItIsSentIsNamed(params string[] arguments)
     {
         using var full = await FullPort.OpenAsync();
@@ -80,6 +81,7 @@ public sealed class WrongArgumentsSpec
     [InlineData("no json")]
     [InlineData("{\"nodes\":[{\"name\":\"theirs\"}]}")]
     [InlineData("{\"nodes\":[]}")]
+    [Long]
     public async Task ANodesFileOfAnotherProgramIsNamed(string text)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-cli-").FullName;
@@ -118,6 +120,7 @@ public sealed class WrongArgumentsSpec
     [InlineData("no answer within 1 s", "readmodel", "list", "--timeout", "1")]
     [InlineData("no answer within 1 s", "kv", "watch", "a", "--timeout", "1")]
     [InlineData("it accepts connections and does not answer", "kv", "get", "a")]
+    [Long]
     public async Task APortThatAcceptsAndStaysSilentIsGivenUpAndNamed(string message, params string[] arguments)
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
@@ -140,9 +143,8 @@ public sealed class WrongArgumentsSpec
     [InlineData(null, "lock", "a", "ls", "--all")]
     public async Task AnArgumentThatLooksLikeAnOptionGetsAWarning(string? warning, params string[] arguments)
     {
-        var start = OwnProcess.Command(arguments);
-        start.Environment["ACTORCLUSTER_ENDPOINTS"] = "no endpoint";
-        var lines = Lines((await Tool.RunAsync(start)).Error);
+        var command = arguments[0] == "kv" ? 2 : 1;
+        var lines = Lines((await CommandLine.RunAsync([.. arguments[..command], "-e", "no endpoint", .. arguments[command..]])).Error);
 
         Assert.Contains("is not an endpoint", lines[^1]);
         Assert.Equal(warning, lines[..^1].SingleOrDefault()?.Split(';')[0]);

@@ -5,7 +5,6 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

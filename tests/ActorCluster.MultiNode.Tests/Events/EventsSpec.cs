@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Events;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Events;

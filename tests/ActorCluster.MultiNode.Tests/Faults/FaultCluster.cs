@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Google.Protobuf;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 
@@ -13,7 +12,7 @@ internal sealed class LockLoad(string name)
 
     public async Task RunAsync(ClusterClient client, CancellationToken stop)
     {
-        using var calls = client.AcrossNodes(mayWait: true);
+        using var calls = client.CreateCalls();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (!stop.IsCancellationRequested && await pace.WaitForNextTickAsync(CancellationToken.None))
         {
@@ -35,7 +34,7 @@ internal sealed class LockLoad(string name)
     /// <returns>The promise that was broken at this client's node; null for none.</returns>
     public async Task<string?> JudgeAsync(ClusterClient client)
     {
-        using var calls = client.AcrossNodes(mayWait: true);
+        using var calls = client.CreateCalls();
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var keys = new KeysClient(calls);
         await keys.PutAsync(name, End, patience.Token);

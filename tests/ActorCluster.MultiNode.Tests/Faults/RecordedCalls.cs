@@ -5,7 +5,6 @@ using ActorCluster.Core.Histories;
 using ActorCluster.Core.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server;
-using ActorCluster.Server.Client;
 using Google.Protobuf;
 
 namespace ActorCluster.MultiNode.Tests.Faults;

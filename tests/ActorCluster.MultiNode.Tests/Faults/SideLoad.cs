@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.MultiNode.Tests.Registers;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 

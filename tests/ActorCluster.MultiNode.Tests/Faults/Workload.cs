@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Histories;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Linearizability;
 
 namespace ActorCluster.MultiNode.Tests.Faults;

@@ -2,7 +2,6 @@ using System.Text;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Server.Client;
 using Google.Protobuf;
 using Xunit;
 

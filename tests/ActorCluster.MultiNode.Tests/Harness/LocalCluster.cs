@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Harness;

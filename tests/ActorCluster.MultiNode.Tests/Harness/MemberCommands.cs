@@ -1,6 +1,5 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Google.Protobuf;
 using Xunit;

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using ActorCluster.Client;
 using ActorCluster.Hocon;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
@@ -51,7 +50,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
     [Fact]
     public async Task Too_many_clients_are_refused_and_the_status_says_so()
     {
-        using var early = new Server.Client.ClusterClient([Endpoint]);
+        using var early = new ClusterClient([Endpoint]);
         await early.CallAsync(HttpMethod.Get, "/status", null, default);
 
         ConnectTooOften(Settings.Self.Client.Port);
@@ -76,7 +75,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
         await service.StartAsync();
         var definition = $$"""{ "name": "d", "steps": [{ "name": "a", "action": { "url": "{{service.Urls.Single()}}" } }] }""";
         using var client = new ActorClusterClient(Endpoint, ServedNode.Patience);
-        using var status = new Server.Client.ClusterClient([Endpoint]);
+        using var status = new ClusterClient([Endpoint]);
 
         var ids = await Task.WhenAll(Enumerable.Range(0, Limit).Select(_ => client.Sagas.StartAsync(definition)));
         await WarnsAsync(status, "calls of sagas wait");
@@ -88,7 +87,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
         }
     }
 
-    private static Task WarnsAsync(Server.Client.ClusterClient node, string text) => Eventually.HoldsAsync(
+    private static Task WarnsAsync(ClusterClient node, string text) => Eventually.HoldsAsync(
         text,
         async () => !OperatingSystem.IsLinux() || $"{await node.CallAsync(HttpMethod.Get, "/status", null, default)}".Contains(text));
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Xunit;
 using Xunit.Abstractions;

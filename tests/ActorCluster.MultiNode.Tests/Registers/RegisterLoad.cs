@@ -5,7 +5,6 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Histories;
 using ActorCluster.Core.Kv;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.MultiNode.Tests.Registers;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Core.Histories;
-using ActorCluster.Server.Client;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 

@@ -1,6 +1,5 @@
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 

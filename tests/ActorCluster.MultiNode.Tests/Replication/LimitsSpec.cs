@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Server.Client;
 using Google.Protobuf;
 using Xunit;
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using Google.Protobuf;
 using Xunit;

@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Cli;
-using ActorCluster.Server.Client;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 

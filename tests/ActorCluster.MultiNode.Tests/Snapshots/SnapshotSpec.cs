@@ -1,7 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Server.Client;
 using Google.Protobuf;
 using Xunit;
 

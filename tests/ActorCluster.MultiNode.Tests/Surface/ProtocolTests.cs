@@ -2,7 +2,6 @@ using System.Net;
 using System.Reflection;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Xunit;

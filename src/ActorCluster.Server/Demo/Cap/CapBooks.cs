@@ -9,7 +9,7 @@ namespace ActorCluster.Server.Demo.Cap;
 /// <summary>Compares what the clients were told with what each node has in the end.</summary>
 /// <param name="writers">All clients that have written.</param>
 /// <param name="nodes">A client for each node, by its name.</param>
-internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionary<string, ClusterClient> nodes)
+internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionary<string, ClusterCalls> nodes)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -35,10 +35,11 @@ internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionar
         return _addsUp;
     }
 
-    private async Task LogRowAsync(string node, ClusterClient client)
+    private async Task LogRowAsync(string node, ClusterCalls client)
     {
         var all = new RangeRequest { Key = ByteString.CopyFromUtf8(LogWriter.Prefix), RangeEnd = ByteString.CopyFromUtf8("cap0"), KeysOnly = true };
-        var keys = (await RepeatAsync(() => client.RangeAsync(all, CancellationToken.None))).Kvs.Select(kv => kv.Key.ToStringUtf8()).ToHashSet();
+        var keys = (await Patient(client).ReadAsync("/etcdserverpb.KV/Range", all, RangeResponse.Parser, CancellationToken.None))
+            .Kvs.Select(kv => kv.Key.ToStringUtf8()).ToHashSet();
         var acknowledged = writers.OfType<LogWriter>().SelectMany(writer => writer.Keys).ToList();
         var lost = acknowledged.Count(key => !keys.Contains(key));
         Row($"keys in the log, read at {node}", acknowledged.Count, UnknownOf<LogWriter>(), keys.Count, lost == 0, $"{lost} lost");
@@ -51,7 +52,7 @@ internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionar
         Row("numbers from the register", given.Count, UnknownOf<RegisterWriter>(), given.Distinct().Count(), twice == 0, $"{twice} given twice");
         foreach (var (name, client) in nodes)
         {
-            var (last, _) = await RepeatAsync(() => RegisterWriter.ReadAsync(client));
+            var (last, _) = await RegisterWriter.ReadAsync(Patient(client));
             var isPossible = last >= given.Count && last <= given.Count + UnknownOf<RegisterWriter>() && last >= given.DefaultIfEmpty().Max();
             Row($"last number, read at {name}", given.Count, UnknownOf<RegisterWriter>(), last, isPossible, "wrong");
         }
@@ -78,28 +79,14 @@ internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionar
         }
     }
 
-    private static async Task<long> ValueAsync(ClusterClient client)
+    private static async Task<long> ValueAsync(ClusterCalls client)
     {
-        var answer = await RepeatAsync(() => client.CallAsync(HttpMethod.Get, CounterWriter.Path, null, CancellationToken.None));
+        var answer = await Patient(client).CallAsync(HttpMethod.Get, CounterWriter.Path, null, CancellationToken.None);
         return answer.GetProperty("value").GetInt64();
     }
 
     /// <summary>The node that was killed may still start.</summary>
-    private static async Task<T> RepeatAsync<T>(Func<Task<T>> read)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        while (true)
-        {
-            try
-            {
-                return await read();
-            }
-            catch (Exception failure) when (failure is GrpcException or HttpRequestException && !patience.IsCancellationRequested)
-            {
-                await Task.Delay(Pause);
-            }
-        }
-    }
+    private static ClusterCalls Patient(ClusterCalls client) => client.WithTimeout(null) with { RetryFor = Patience };
 
     private int UnknownOf<T>()
         where T : Writer => writers.OfType<T>().Sum(writer => writer.Unknown);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -10,7 +11,7 @@ namespace ActorCluster.Server.Demo.Cap;
 /// Three nodes with a client at each that writes keys of the log, a register and a shared counter. The leader is cut off, comes back, and the next
 /// leader is killed. Each second a line says what every node could do; at the end the books must add up.
 /// </summary>
-internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<string, ClusterClient> nodes)
+internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<string, ClusterCalls> nodes)
 {
     private const int Seconds = 18;
     private const int CutAt = 4;
@@ -29,7 +30,7 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
     public static async Task<int> RunAsync(bool verbose, CancellationToken cancellation)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-demo-").FullName;
-        var clients = new Dictionary<string, ClusterClient>();
+        var clients = new Dictionary<string, ClusterCalls>();
         try
         {
             var settings = Path.Combine(folder, "demo.conf");
@@ -41,7 +42,7 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
             await Readiness.WhenAllServeAsync(cluster).WaitAsync(cancellation);
             foreach (var node in layout.Nodes)
             {
-                clients[node.Name] = new ClusterClient([node.Client], AnswersWithin);
+                clients[node.Name] = ClusterCalls.Probing([node.Client], timeout: AnswersWithin);
             }
 
             return await new CapDemo(cluster, clients).PlayAsync(cancellation);
@@ -115,13 +116,13 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
         }
     }
 
-    private static async Task<string?> RoleAsync(ClusterClient client, CancellationToken cancellation)
+    private static async Task<string?> RoleAsync(ClusterCalls client, CancellationToken cancellation)
     {
         try
         {
             return (await client.CallAsync(HttpMethod.Get, "/status", null, cancellation)).GetProperty("role").GetString();
         }
-        catch (Exception failure) when (failure is GrpcException or HttpRequestException or JsonException)
+        catch (ActorClusterException)
         {
             return null;
         }

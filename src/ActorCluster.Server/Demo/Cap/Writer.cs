@@ -1,5 +1,5 @@
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Demo.Cap;
 
@@ -19,7 +19,7 @@ internal enum WriteResult
 /// <summary>A client of one node that writes one kind of data again and again.</summary>
 /// <param name="kind">The column that it counts for.</param>
 /// <param name="client">Calls this node alone.</param>
-internal abstract class Writer(string kind, ClusterClient client)
+internal abstract class Writer(string kind, ClusterCalls client)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
@@ -34,7 +34,7 @@ internal abstract class Writer(string kind, ClusterClient client)
     /// <summary>Writes of which nobody knows whether they had an effect.</summary>
     public int Unknown => Volatile.Read(ref _unknown);
 
-    protected ClusterClient Client => client;
+    protected ClusterCalls Client => client;
 
     /// <summary>Writes until it is told to stop.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -64,7 +64,7 @@ internal abstract class Writer(string kind, ClusterClient client)
         {
             return await WriteAsync();
         }
-        catch (Exception failure) when (failure is GrpcException or HttpRequestException or IOException)
+        catch (ActorClusterException)
         {
             return WriteResult.Unknown;
         }

@@ -1,15 +1,13 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Net;
-using System.Text.Json;
-using ActorCluster.Kv.Wire;
+using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
-using Google.Protobuf;
 
 namespace ActorCluster.Server.Demo.Cap;
 
 /// <summary>Writes a new key of the log each time.</summary>
-internal sealed class LogWriter(string node, ClusterClient client) : Writer("log", client)
+internal sealed class LogWriter(string node, ClusterCalls client) : Writer("log", client)
 {
     /// <summary>What all its keys begin with.</summary>
     public const string Prefix = "cap/";
@@ -22,54 +20,44 @@ internal sealed class LogWriter(string node, ClusterClient client) : Writer("log
     protected override async Task<WriteResult> WriteAsync()
     {
         var key = $"{Prefix}{node}/{++_last}";
-        await Client.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8("1") }, CancellationToken.None);
+        await new KeysClient(Client).PutAsync(key, "1");
         Keys.Enqueue(key);
         return WriteResult.Done;
     }
 }
 
 /// <summary>Takes the next number from one register that all nodes write: it reads the last one, then compares and sets.</summary>
-internal sealed class RegisterWriter(ClusterClient client) : Writer("register", client)
+internal sealed class RegisterWriter(ClusterCalls client) : Writer("register", client)
 {
     /// <summary>The register.</summary>
-    public const string Path = "/v1/registers/cap";
+    private const string Key = "cap";
 
     /// <summary>The numbers that it was given.</summary>
     public ConcurrentQueue<long> Numbers { get; } = [];
 
     /// <summary>The register's number and version; zeros where it does not exist.</summary>
-    public static async Task<(long Number, long Version)> ReadAsync(ClusterClient client)
+    public static async Task<(long Number, long Version)> ReadAsync(ClusterCalls client)
     {
-        using var response = await client.SendAsync(HttpMethod.Get, Path, null, CancellationToken.None);
-        if (response.StatusCode == HttpStatusCode.NotFound)
-        {
-            return default;
-        }
-
-        response.EnsureSuccessStatusCode();
-        using var answer = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
-        var number = long.Parse(answer.RootElement.GetProperty("value").GetString()!, CultureInfo.InvariantCulture);
-        return (number, answer.RootElement.GetProperty("version").GetInt64());
+        var register = await new RegistersClient(client).GetAsync(Key);
+        return register.Value is { } value ? (long.Parse(value.Span, CultureInfo.InvariantCulture), register.Version) : default;
     }
 
     protected override async Task<WriteResult> WriteAsync()
     {
         var (number, version) = await ReadAsync(Client);
         var next = (number + 1).ToString(CultureInfo.InvariantCulture);
-        using var response = await Client.SendAsync(HttpMethod.Put, $"{Path}?version={version}", next, CancellationToken.None);
-        if (response.StatusCode == HttpStatusCode.Conflict)
+        if (!(await new RegistersClient(Client).SetIfVersionAsync(Key, next, version)).IsDone)
         {
             return WriteResult.Overtaken;
         }
 
-        response.EnsureSuccessStatusCode();
         Numbers.Enqueue(number + 1);
         return WriteResult.Done;
     }
 }
 
 /// <summary>Adds one to a shared counter.</summary>
-internal sealed class CounterWriter(ClusterClient client) : Writer("shared", client)
+internal sealed class CounterWriter(ClusterCalls client) : Writer("shared", client)
 {
     /// <summary>The counter.</summary>
     public const string Path = "/v1/shared/counters/cap";

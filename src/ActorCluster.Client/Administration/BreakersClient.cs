@@ -1,0 +1,83 @@
+using System.Text.Json;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client.Administration;
+
+/// <inheritdoc />
+internal sealed class BreakersClient(ClusterCalls calls) : IBreakersClient
+{
+    public static ApiRequest Listing { get; } = new(HttpMethod.Get, "/v1/breakers");
+
+    public static ApiRequest Change(string name, string verb) =>
+        new(HttpMethod.Post, $"/v1/breakers/{ApiRequest.Escape("breaker", name)}/{verb}");
+
+    public async Task<BreakerReports> ListAsync(CancellationToken cancellationToken = default)
+    {
+        var (nodes, failures) = await AskAllAsync(Listing, cancellationToken).ConfigureAwait(false);
+        return nodes.Length > 0
+            ? new BreakerReports([.. nodes.SelectMany(Read)], [.. failures.Select(failure => failure.Message)])
+            : throw new ActorClusterException(failures[0].Code, Join(failures));
+    }
+
+    public Task<IReadOnlyList<BreakerReport>> IsolateAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(name, "isolate", cancellationToken);
+
+    public Task<IReadOnlyList<BreakerReport>> ResetAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(name, "reset", cancellationToken);
+
+    /// <summary>Sends a request to every endpoint once.</summary>
+    public async Task<(JsonElement[] Nodes, CallFailedException[] Failures)> AskAllAsync(ApiRequest request, CancellationToken cancellation)
+    {
+        var all = await Task.WhenAll(Enumerable.Range(0, calls.Count).Select(calls.NodeAt).Select(AskAsync)).ConfigureAwait(false);
+        JsonElement[] nodes = [.. all.Select(each => each.Response).OfType<JsonElement>()];
+        var failures = all.Select(each => each.Failure).OfType<CallFailedException>();
+
+        // A node that has made no call has nothing to reset. If none has, the name is wrong.
+        return (nodes, [.. failures.Where(failure => failure.Code != ErrorCodes.NotFound || nodes.Length == 0)]);
+
+        async Task<(JsonElement? Response, CallFailedException? Failure)> AskAsync(NodeCalls node)
+        {
+            try
+            {
+                return (await node.SendAsync(request, cancellation).ConfigureAwait(false), null);
+            }
+            catch (CallFailedException failure)
+            {
+                return (null, failure);
+            }
+        }
+    }
+
+    private static string Join(CallFailedException[] failures) => string.Join("; ", failures.Select(failure => failure.Message).Distinct());
+
+    private static IEnumerable<BreakerReport> Read(JsonElement node) =>
+        from breaker in node.GetProperty("breakers").EnumerateArray()
+        let state = Enum.Parse<BreakerPosition>(breaker.GetProperty("state").GetString()!, ignoreCase: true)
+        let retryAt = breaker.GetProperty("retryAtUnixMs")
+        select new BreakerReport(node.GetProperty("node").GetString()!, breaker.GetProperty("name").GetString()!, state)
+        {
+            Reason = breaker.GetProperty("reason").GetString(),
+            RetryAt = retryAt.ValueKind == JsonValueKind.Null ? null : DateTimeOffset.FromUnixTimeMilliseconds(retryAt.GetInt64()),
+            Openings = breaker.GetProperty("openings").GetInt64(),
+            Active = breaker.GetProperty("active").GetInt64(),
+            Succeeded = breaker.GetProperty("succeeded").GetInt64(),
+            Failed = breaker.GetProperty("failed").GetInt64(),
+            Slow = breaker.GetProperty("slow").GetInt64(),
+            Refused = breaker.GetProperty("refused").GetInt64(),
+        };
+
+    private async Task<IReadOnlyList<BreakerReport>> ChangeAsync(string name, string verb, CancellationToken cancellation)
+    {
+        var (nodes, failures) = await AskAllAsync(Change(name, verb), cancellation).ConfigureAwait(false);
+        if (failures.Length == 0)
+        {
+            return [.. nodes.SelectMany(Read)];
+        }
+
+        // The breaker is missing only if every node says so.
+        var code = Array.Find(failures, failure => failure.Code != ErrorCodes.NotFound)?.Code ?? ErrorCodes.NotFound;
+        throw nodes.Length > 0 || failures.Any(failure => failure.MayBeDone)
+            ? new OutcomeUnknownException($"{nodes.Length} of {calls.Count} nodes have confirmed the change: {Join(failures)}")
+            : new ActorClusterException(code, Join(failures));
+    }
+}
