@@ -8,22 +8,17 @@ namespace ActorCluster.Core.Events;
 /// <param name="Command">The hash of everything that the event's command wrote.</param>
 internal readonly record struct EventDigest(ulong Content, ulong Command)
 {
-    public static ulong Of(NewEvent each) => Of(each.Type, each.Key, each.Data, each.Headers);
+    public static ulong Of(NewEvent each) => Of(each.Type, each.Key, each.Data);
 
-    public static ulong Of(Event each) => Of(each.Type, each.Key, each.Data, each.Headers);
+    public static ulong Of(Event each) => Of(each.Type, each.Key, each.Data);
 
-    private static ulong Of(string type, string key, ReadOnlyMemory<byte> data, IReadOnlyDictionary<string, string> headers)
+    /// <summary>Headers are left out: a timestamp or correlation ID may differ between attempts.</summary>
+    private static ulong Of(string type, string key, ReadOnlyMemory<byte> data)
     {
         var parts = new RecordWriter();
         parts.Text(type);
         parts.Text(key);
         parts.Number((long)StableId.Of(data.Span));
-        foreach (var (name, value) in headers.OrderBy(header => header.Key, StringComparer.Ordinal))
-        {
-            parts.Text(name);
-            parts.Text(value);
-        }
-
         return StableId.Of(parts.Written.Span);
     }
 }

@@ -91,7 +91,7 @@ internal static class RepeatRules
             : topic.Log.Find(seen.Offset) is { } kept ? EventDigest.Of(kept)
             : null;
         return stored is null ? $"was used at offset {seen.Offset}, whose event is removed and cannot be compared"
-            : stored != EventDigest.Of(again) ? $"was used at offset {seen.Offset} with other data, type, key or headers"
+            : stored != EventDigest.Of(again) ? $"was used at offset {seen.Offset} with other data, type or key"
             : hasWrites ? $"was used at offset {seen.Offset} by a request with other writes"
             : null;
     }

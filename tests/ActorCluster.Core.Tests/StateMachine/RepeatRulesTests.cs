@@ -30,14 +30,15 @@ public sealed class RepeatRulesTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Any_difference_under_a_known_ID_is_a_conflict(long expected)
+    public void Any_difference_but_headers_under_a_known_ID_is_a_conflict(long expected)
     {
         _bus.Agree();
         _bus.Do(Append(0, First));
         Dictionary<string, string> headers = new() { ["a"] = "b" };
-        NewEvent[] others = [Event("x", 2), First with { Type = "t" }, First with { Key = "k" }, First with { Headers = headers }];
+        NewEvent[] others = [Event("x", 2), First with { Type = "t" }, First with { Key = "k" }];
 
         Assert.All(others, other => AssertConflict("other data", Append(expected, other)));
+        Assert.Equal(1, ((Published)_bus.Do(Append(expected, First with { Headers = headers }))).Duplicates);
     }
 
     [Fact]
