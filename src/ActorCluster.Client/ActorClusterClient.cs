@@ -1,4 +1,5 @@
 using ActorCluster.Client.Administration;
+using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -99,6 +100,15 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     ISharedClient IActorCluster.Shared => Shared;
 
     IReadModelsClient IActorCluster.ReadModels => ReadModels;
+
+    /// <inheritdoc />
+    public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(commit);
+        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(_calls.Values));
+        var response = await _calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
+        return response.Deserialize<CommitResult>(TopicsClient.BodyOptions)!;
+    }
 
     /// <inheritdoc />
     public Task<QueryTable> QueryAsync(string sql, ReadLevel? level = null, CancellationToken cancellationToken = default) =>

@@ -51,6 +51,16 @@ public interface IActorCluster
     /// <summary>The state and the control of the nodes' circuit breakers.</summary>
     IBreakersClient Breakers { get; }
 
+    /// <summary>
+    /// Checks conditions, writes keys, publishes events and starts sagas in one log entry: all of it, or nothing. If the commit has events
+    /// and each has a message ID, it is retried after a lost response, and takes effect once within the topics' duplicate window.
+    /// </summary>
+    /// <exception cref="ActorClusterException">
+    /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed, or an ID is known with other content.
+    /// </exception>
+    /// <exception cref="OutcomeUnknownException">The commit may have been applied, as a whole.</exception>
+    Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default);
+
     /// <summary>Queries the read models, which are SQL tables of events.</summary>
     /// <param name="sql">One SELECT.</param>
     /// <param name="level">How fresh the answer must be; null: linearizable.</param>

@@ -82,7 +82,11 @@ public interface ITopicsClient
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default);
 
     /// <summary>Creates a topic, or replaces its settings. What they do not keep is removed at once.</summary>
+    /// <remarks>A null setting is reset to its default, with a warning in the log. <see cref="UpdateAsync"/> keeps it.</remarks>
     Task ConfigureAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default);
+
+    /// <summary>Changes the settings that are not null, and keeps the others. A missing topic is created.</summary>
+    Task UpdateAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default);
 
     /// <summary>All topics, ordered by name.</summary>
     Task<IReadOnlyList<TopicSummary>> ListAsync(CancellationToken cancellationToken = default);
@@ -108,7 +112,12 @@ public interface ITopicsClient
     /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
     Task DeleteAsync(string topic, CancellationToken cancellationToken = default);
 
+    /// <summary>Changes the settings that are not null, and keeps the others. A missing group begins at <paramref name="from"/>.</summary>
+    Task UpdateGroupAsync(
+        string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default);
+
     /// <summary>Creates a group at <paramref name="from"/>, or replaces its settings and leaves it where it is.</summary>
+    /// <remarks>A null setting is reset to its default, with a warning in the log. <see cref="UpdateGroupAsync"/> keeps it.</remarks>
     Task ConfigureGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default);
 

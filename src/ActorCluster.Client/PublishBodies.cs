@@ -77,7 +77,7 @@ internal static class PublishBodies
     private static IEnumerable<KeyValuePair<string, string>>? HeadersOf(NewEvent each) =>
         each.Headers?.Where(header => header.Value is not null);
 
-    private static void Write(Utf8JsonWriter writer, EventBatch batch)
+    public static void Write(Utf8JsonWriter writer, EventBatch batch)
     {
         if (batch.ExpectedLastOffset is { } expected)
         {

@@ -49,7 +49,7 @@ public sealed record TopicSettings
     /// <summary>The oldest events are removed while there are more.</summary>
     public long? MaxEvents { get; init; }
 
-    /// <summary>Events are removed once every group has done them.</summary>
+    /// <summary>Events are removed once every group and read model has consumed them.</summary>
     public bool? RemoveConsumed { get; init; }
 
     /// <summary>How long a message ID is remembered, in milliseconds.</summary>

@@ -12,6 +12,9 @@ public sealed partial class TopicsClient
     internal static JsonSerializerOptions BodyOptions { get; } =
         new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
+    /// <summary>Receives the path of a request that changed settings, and each warning of the node about it.</summary>
+    internal Action<string, string>? Warn { get; set; }
+
     /// <inheritdoc />
     public async Task<IReadOnlyList<PublishedBatch>> PublishAllAsync(
         IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
@@ -65,7 +68,11 @@ public sealed partial class TopicsClient
 
     /// <inheritdoc />
     public Task ConfigureAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default) =>
-        SendAsync(HttpMethod.Put, PathOf(topic), settings, Repetition.Idempotent, cancellationToken);
+        SetAsync(HttpMethod.Put, PathOf(topic), settings, cancellationToken);
+
+    /// <inheritdoc />
+    public Task UpdateAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default) =>
+        SetAsync(HttpMethod.Patch, PathOf(topic), settings, cancellationToken);
 
     /// <inheritdoc />
     public Task<IReadOnlyList<TopicSummary>> ListAsync(CancellationToken cancellationToken = default) =>
@@ -78,7 +85,12 @@ public sealed partial class TopicsClient
     /// <inheritdoc />
     public Task ConfigureGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
-        SendAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from}", settings, Repetition.Idempotent, cancellationToken);
+        SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from}", settings, cancellationToken);
+
+    /// <inheritdoc />
+    public Task UpdateGroupAsync(
+        string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
+        SetAsync(HttpMethod.Patch, $"{PathOf(topic, group)}?from={from}", settings, cancellationToken);
 
     /// <inheritdoc />
     public Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>
@@ -104,6 +116,18 @@ public sealed partial class TopicsClient
         _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic, group)), Repetition.OnlyIfNotDone, cancellationToken);
 
     private static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
+
+    private async Task SetAsync(HttpMethod method, string path, object settings, CancellationToken cancellationToken)
+    {
+        var response = await SendAsync(method, path, settings, Repetition.Idempotent, cancellationToken).ConfigureAwait(false);
+        if (response.TryGetProperty("warnings", out var warnings))
+        {
+            foreach (var warning in warnings.EnumerateArray())
+            {
+                Warn?.Invoke(path, $"{warning}");
+            }
+        }
+    }
 
     private async Task<PublishedBatch> PublishBatchAsync(EventBatch batch, CancellationToken cancellationToken)
     {

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 // The namespace of AddActorCluster, so that an application keeps its usings when it moves between embedded and remote.
 namespace ActorCluster.Hosting;
@@ -53,7 +54,12 @@ public static class ActorClusterClientServices
     public static IServiceCollection AddActorClusterClient(
         this IServiceCollection services, Func<IServiceProvider, ActorClusterClientOptions> options)
     {
-        services.AddClusterApi(provider => new ActorClusterClient(options(provider)));
+        services.AddClusterApi(provider =>
+        {
+            var (client, log) = (new ActorClusterClient(options(provider)), provider.GetService<ILogger<ActorClusterClient>>());
+            client.Topics.Warn = (path, warning) => log?.LogWarning("{Path}: {Warning}", path, warning);
+            return client;
+        });
         ClusterHealthCheck.AddTo(services);
         return services.AddHostedService<SettingsCheck>();
     }

@@ -24,9 +24,13 @@ internal static class EventAnswers
             await read(path => client.CallAsync(HttpMethod.Get, path, null, cancellation, level.Metadata(parsed)), parsed), print));
     }
 
-    public static void PrintConfigured(JsonElement answer)
+    public static void PrintConfigured(JsonElement answer) => PrintChanged(answer, "it exists; its options were replaced");
+
+    public static void PrintUpdated(JsonElement answer) => PrintChanged(answer, "updated");
+
+    private static void PrintChanged(JsonElement answer, string ifExisting)
     {
-        Stdio.Out.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : "it exists; its options were replaced");
+        Stdio.Out.WriteLine(answer.GetProperty("created").GetBoolean() ? "created" : ifExisting);
         if (answer.TryGetProperty("warnings", out var warnings))
         {
             Stdio.Error.WriteLine($"warning: {string.Join("; ", warnings.EnumerateArray().Select(TextOf))}");

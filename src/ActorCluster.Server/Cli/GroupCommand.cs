@@ -8,7 +8,7 @@ using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster group create|list|show|seek|redrive|delete</c>.</summary>
+/// <summary><c>actorcluster group create|update|list|show|seek|redrive|delete</c>.</summary>
 internal static class GroupCommand
 {
     private const string SecretVariable = "ACTORCLUSTER_WEBHOOK_SECRET";
@@ -20,7 +20,8 @@ internal static class GroupCommand
 
     public static Command Create() => new("group", "Shows and moves consumer groups, and sets how they treat failures")
     {
-        Configure(),
+        Configure("create", "Creates a group, or replaces all its options", HttpMethod.Put, PrintConfigured),
+        Configure("update", "Changes the given options of a group, and keeps the others", HttpMethod.Patch, PrintUpdated),
         new Command("list", "Lists groups with their lag") { AnyTopic }.Reading(ListAsync, PrintList),
         new Command("show", "Shows a group, its options and its members") { Topic, Group }.Reading(ShowAsync, Print),
         new Command("seek", "Moves a group, forwards or back") { Topic, Group, To }.Calling(
@@ -33,7 +34,7 @@ internal static class GroupCommand
             .Calling(HttpMethod.Delete, PathOf, null, _ => Stdio.Out.WriteLine("deleted")),
     };
 
-    private static Command Configure()
+    private static Command Configure(string name, string description, HttpMethod method, Action<JsonElement> print)
     {
         var from = Text("--from", $"Where a new group begins: {Starts}; default: first");
         var hold = Text("--redeliver-after", "How long a member may hold an event; default: the node's setting, or 30s for a web hook");
@@ -42,16 +43,16 @@ internal static class GroupCommand
         var backoff = Text("--backoff", "The pause after an event's first failure, which then doubles; default: 1s");
         var longest = Text("--max-backoff", "The longest such pause; default: 1m, or --backoff if that is longer");
         var dead = Text("--dead-letter-topic", "Default: TOPIC.GROUP.dead");
-        var block = new Option<bool>("--block-key") { Description = "Later events of a dead letter's key wait for it" };
+        var block = new Option<bool?>("--block-key") { Description = "Later events of a dead letter's key wait for it" };
         var url = Text("--webhook", "Push the events to this URL");
         var secret = Text("--secret", $"Signs the requests: a text, or {{secrets.NAME}} of the nodes; default: ${SecretVariable}");
         var cloud = new Option<bool>("--cloud-events") { Description = "Push structured CloudEvents" };
-        var command = new Command("create", "Creates a group, or replaces all its options")
+        var command = new Command(name, description)
         {
             Topic, Group, from, hold, session, attempts.AtLeast(0), backoff, longest, dead, block, url, secret, cloud,
         };
         return command.Calling(
-            HttpMethod.Put,
+            method,
             parsed => $"{PathOf(parsed)}?from={Uri.EscapeDataString(Start(from.Name, parsed.GetValue(from)))}",
             parsed => new GroupSettings
             {
@@ -64,7 +65,7 @@ internal static class GroupCommand
                 BlockKey = parsed.GetValue(block),
                 Webhook = WebhookOf(parsed.GetValue(url), parsed.GetValue(secret), parsed.GetValue(cloud)),
             },
-            PrintConfigured);
+            print);
     }
 
     private static WebhookSettings? WebhookOf(string? url, string? secret, bool cloudEvents)

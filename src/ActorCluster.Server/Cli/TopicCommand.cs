@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
@@ -7,7 +8,7 @@ using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster topic create|list|show|delete|batch</c>.</summary>
+/// <summary><c>actorcluster topic create|update|list|show|delete|batch</c>.</summary>
 internal static class TopicCommand
 {
     private static readonly string[] Fields = ["topic", "firstOffset", "lastOffset", "events", "bytes", "groups"];
@@ -15,7 +16,8 @@ internal static class TopicCommand
 
     public static Command Create() => new("topic", "Creates, shows and deletes topics, and sets what they keep")
     {
-        Configure(),
+        Configure("create", "Creates a topic, or replaces all its options", HttpMethod.Put, PrintConfigured),
+        Configure("update", "Changes the given options of a topic, and keeps the others", HttpMethod.Patch, PrintUpdated),
         new Command("list", "Lists the topics") { Prefix }.Reading(
             (get, parsed) => get($"/v1/topics?prefix={Uri.EscapeDataString(parsed.GetValue(Prefix) ?? "")}"),
             answer => PrintTable(answer.GetProperty("topics"), Fields)),
@@ -27,15 +29,15 @@ internal static class TopicCommand
             .Printing(PublishAsync),
     };
 
-    private static Command Configure()
+    private static Command Configure(string name, string description, HttpMethod method, Action<JsonElement> print)
     {
         var age = Text("--max-age", "Remove events that are older, like 7d");
         var bytes = Text("--max-bytes", "Remove the oldest events while all are larger, like 10GiB");
         var events = new Option<long?>("--max-events") { Description = "Remove the oldest events while there are more" }.AtLeast(0);
-        var consumed = new Option<bool>("--remove-consumed") { Description = "Remove events once every group has done them" };
+        var consumed = new Option<bool?>("--remove-consumed") { Description = "Remove events once groups and read models have them" };
         var window = Text("--duplicate-window", "How long a message ID is remembered; default: 2m");
-        var command = new Command("create", "Creates a topic, or replaces all its options") { Topic, age, bytes, events, consumed, window };
-        return command.Calling(HttpMethod.Put, EventOptions.TopicPath, SettingsOf, PrintConfigured);
+        var command = new Command(name, description) { Topic, age, bytes, events, consumed, window };
+        return command.Calling(method, EventOptions.TopicPath, SettingsOf, print);
 
         TopicSettings SettingsOf(ParseResult parsed) => new()
         {

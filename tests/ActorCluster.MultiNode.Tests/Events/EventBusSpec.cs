@@ -191,6 +191,21 @@ public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedClu
     }
 
     [Fact]
+    public async Task The_command_line_updates_single_options()
+    {
+        await RunAsync("topic", "create", "--remove-consumed", "updated", "--max-events", "5");
+        await RunAsync("group", "create", "updated", "g", "--block-key");
+
+        Assert.Equal("updated", await RunAsync("topic", "update", "updated", "--max-age", "1s"));
+        await RunAsync("group", "update", "updated", "g", "--max-attempts", "3");
+
+        Assert.Matches(@"(?si)maxAgeMs +1000.*maxEvents +5\s+removeConsumed +true", await RunAsync("topic", "show", "updated"));
+        Assert.Matches("(?si)maxAttempts +3.*blockKey +true", await RunAsync("group", "show", "updated", "g"));
+        await RunAsync("topic", "update", "updated", "--remove-consumed", "false");
+        Assert.Matches("(?i)removeConsumed +false", await RunAsync("topic", "show", "updated"));
+    }
+
+    [Fact]
     public async Task The_command_line_discards_one_dead_letter_and_redrives_the_other()
     {
         await _client.Topics.PublishAsync("redriven", [new("", "a", "1"), new("", "b", "2")]);

@@ -1,0 +1,152 @@
+using System.Text.Json;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <summary>
+/// Conditions, key writes, events and saga starts that <see cref="IActorCluster.CommitAsync"/> applies together or not at all. Each method
+/// adds to this object and returns it. Objects are serialized when the commit is sent. Not thread-safe.
+/// </summary>
+/// <example>
+/// <code>
+/// await cluster.CommitAsync(new AtomicCommit()
+///     .IfMissing("orders/17")
+///     .PutValue("orders/17", order)
+///     .Publish("orders", NewEvent.Of("placed", "17", order))
+///     .StartSaga("order", order, id: "order-17"));
+/// </code>
+/// </example>
+public sealed class AtomicCommit
+{
+    private readonly List<(string List, Action<Utf8JsonWriter, ValueSerializer> Write)> _items = [];
+    private readonly List<EventBatch> _batches = [];
+
+    /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
+    internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
+
+    /// <summary>Requires that a key does not exist.</summary>
+    public AtomicCommit IfMissing(Bytes key) => If(key, json => json.WriteBoolean("exists", false));
+
+    /// <summary>Requires that a key exists.</summary>
+    public AtomicCommit IfExists(Bytes key) => If(key, json => json.WriteBoolean("exists", true));
+
+    /// <summary>Requires that a key has this <see cref="KeyValue.Version"/>; 0: that it does not exist.</summary>
+    public AtomicCommit IfVersion(Bytes key, long version) => If(key, json => json.WriteNumber("version", version));
+
+    /// <summary>Requires that a key has exactly these bytes as its value.</summary>
+    public AtomicCommit IfValue(Bytes key, Bytes value) => If(key, json => WriteBytes(json, "value", value));
+
+    /// <summary>Requires that a key was not written since it was read. Unlike a version, this notices a key that was recreated.</summary>
+    public AtomicCommit IfUnchanged(KeyValue read)
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        return If(read.Key, json => json.WriteNumber("modRevision", read.ModRevision));
+    }
+
+    /// <summary>Requires that a lock is still held.</summary>
+    public AtomicCommit IfHeld(IHeldLock held)
+    {
+        ArgumentNullException.ThrowIfNull(held);
+        return If(held.Key, json => json.WriteNumber("createRevision", held.Token));
+    }
+
+    /// <summary>Writes a string or bytes to a key. With a lease, the key is deleted when the lease ends.</summary>
+    public AtomicCommit Put(Bytes key, Bytes value, IKeyLease? lease = null) => AddPut(key, _ => value, lease);
+
+    /// <summary>Writes an object to a key, as <see cref="IKeysClient.PutValueAsync"/> does.</summary>
+    public AtomicCommit PutValue(Bytes key, object value, IKeyLease? lease = null) =>
+        AddPut(key, values => values.WriteKeyValue(value), lease);
+
+    /// <summary>Deletes a key if it exists.</summary>
+    public AtomicCommit Delete(Bytes key) => Add("delete", (json, _) => WriteBytes(json, "key", key));
+
+    /// <summary>Appends one or more events to a topic.</summary>
+    public AtomicCommit Publish(string topic, params NewEvent[] events) => Publish(new EventBatch(topic, events));
+
+    /// <summary>Appends events to a topic. An expected offset is a condition of the whole commit.</summary>
+    public AtomicCommit Publish(EventBatch batch)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        NewEvent[] events = [.. batch.Events];
+        _batches.Add(batch with { Events = events });
+        return Add("publish", (json, values) =>
+        {
+            json.WriteText("topic", batch.Topic);
+            PublishBodies.Write(json, batch with { Events = [.. events.Select(each => each.With(values))] });
+        });
+    }
+
+    /// <summary>Starts a saga. One that exists with the same definition and input is left alone; any other is a conflict.</summary>
+    /// <param name="definition">The name of a definition that the nodes know.</param>
+    /// <param name="input">The saga's input; null: an empty object.</param>
+    /// <param name="id">The saga's ID; null: a random one, which stays the same if this object is committed again.</param>
+    public AtomicCommit StartSaga(string definition, object? input = null, string? id = null)
+    {
+        ArgumentNullException.ThrowIfNull(definition);
+        id ??= $"{Guid.NewGuid():N}";
+        return Add("start", (json, values) =>
+        {
+            json.WriteText("definition", definition);
+            json.WriteText("id", id);
+            if (input is not null)
+            {
+                json.WriteJson("input", values.WriteInput(input));
+            }
+        });
+    }
+
+    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values) => Json.Write(json =>
+    {
+        foreach (var list in _items.GroupBy(item => item.List, item => item.Write))
+        {
+            json.WriteStartArray(list.Key);
+            foreach (var write in list)
+            {
+                json.WriteStartObject();
+                write(json, values);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+        }
+    });
+
+    /// <summary>Escapes can make a string six times as long, so only plain text is sent as one.</summary>
+    private static void WriteBytes(Utf8JsonWriter json, string name, Bytes bytes)
+    {
+        if (bytes.Span.ContainsAnyExceptInRange((byte)' ', (byte)'~') || bytes.Span.ContainsAny((byte)'"', (byte)'\\'))
+        {
+            json.WriteBase64String($"{name}Base64", bytes.Span);
+        }
+        else
+        {
+            json.WriteString(name, bytes.Span);
+        }
+    }
+
+    private AtomicCommit If(Bytes key, Action<Utf8JsonWriter> writeCondition) => Add("conditions", (json, _) =>
+    {
+        WriteBytes(json, "key", key);
+        writeCondition(json);
+    });
+
+    private AtomicCommit AddPut(Bytes key, Func<ValueSerializer, Bytes> valueOf, IKeyLease? lease) => Add("put", (json, values) =>
+    {
+        WriteBytes(json, "key", key);
+        WriteBytes(json, "value", valueOf(values));
+        json.WriteNumber("lease", lease?.Id ?? 0);
+    });
+
+    private AtomicCommit Add(string list, Action<Utf8JsonWriter, ValueSerializer> write)
+    {
+        _items.Add((list, write));
+        return this;
+    }
+}
+
+/// <summary>The result of a commit that was applied.</summary>
+/// <param name="Revision">The key store's revision after the commit; for a repeat, the current one.</param>
+/// <param name="IsRepeat">Whether message IDs showed that the same commit was applied before, so that this call changed nothing.</param>
+/// <param name="Batches">The offsets of each publish, in the order in which they were added.</param>
+/// <param name="SagaIds">The ID of each saga, in the order in which they were added.</param>
+public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<PublishedBatch> Batches, IReadOnlyList<string> SagaIds);
