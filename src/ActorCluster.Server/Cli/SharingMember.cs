@@ -55,11 +55,14 @@ internal sealed class SharingMember(ClusterCalls nodes, string path, string memb
     {
         try
         {
+            // Once the reader has gone, a settlement gets one attempt, and another when the member leaves.
+            var settling = nodes with { OnRetry = nodes.OnRetry + ((_, _) => ending.ThrowIfCancellationRequested()) };
             var group = new GroupCalls(nodes, path, member);
             while (!printer.IsDone)
             {
-                await TakeAsync(await group.ReceiveAsync(printer.Left, isFirst: _generation == 0, from, ending), cancellation);
-                await AcknowledgeAsync(nodes, cancellation);
+                var received = await group.ReceiveAsync(printer.Left, isFirst: _generation == 0, from, ending);
+                await SettleAsync(settling, "release", await TakeAsync(received, cancellation), cancellation);
+                await AcknowledgeAsync(settling, cancellation);
             }
         }
         finally
@@ -68,7 +71,8 @@ internal sealed class SharingMember(ClusterCalls nodes, string path, string memb
         }
     }
 
-    private async Task TakeAsync(JsonElement received, CancellationToken cancellation)
+    /// <returns>The offsets that were not printed.</returns>
+    private async Task<List<long>> TakeAsync(JsonElement received, CancellationToken cancellation)
     {
         _generation = received.GetProperty("generation").GetInt64();
         var holdMs = received.GetProperty("redeliverAfterMs").GetInt64();
@@ -76,7 +80,7 @@ internal sealed class SharingMember(ClusterCalls nodes, string path, string memb
         var extending = holdMs > 0 ? ExtendAsync(holdMs, printing.Token) : Task.CompletedTask;
         try
         {
-            await PrintAsync(received, cancellation);
+            return await PrintAsync(received, cancellation);
         }
         finally
         {
@@ -103,7 +107,7 @@ internal sealed class SharingMember(ClusterCalls nodes, string path, string memb
         }
     }
 
-    private async Task PrintAsync(JsonElement received, CancellationToken cancellation)
+    private async Task<List<long>> PrintAsync(JsonElement received, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
         List<long> rest = [];
@@ -114,7 +118,7 @@ internal sealed class SharingMember(ClusterCalls nodes, string path, string memb
             (!isLate && await printer.PrintAsync(each.GetRawText(), cancellation) ? _printed : rest).Add(offset);
         }
 
-        await SettleAsync(nodes, "release", rest, cancellation);
+        return rest;
     }
 
     private async Task AcknowledgeAsync(ClusterCalls calls, CancellationToken cancellation)

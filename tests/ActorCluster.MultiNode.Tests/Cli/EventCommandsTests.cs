@@ -98,6 +98,18 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    [Long]
+    public async Task A_member_whose_reader_has_gone_does_not_wait_for_a_leader()
+    {
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Json(200, Handed), ScriptedNode.Json(503, """{"error": "no leader", "code": "unavailable"}"""));
+        var own = OwnProcess.Command($"subscribe t --group g --shared -e {node.Address}".Split(' '));
+        var run = await Tool.RunAsync("sh", "", ["-c", "\"$@\" | head -n 1", "sh", own.FileName, .. own.ArgumentList]);
+        Assert.Equal("{\"offset\":1}", run.Output.Trim());
+        Assert.DoesNotContain("error", run.Error);
+    }
+
+    [Fact]
     public async Task Publish_sends_a_text_without_escapes()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));
