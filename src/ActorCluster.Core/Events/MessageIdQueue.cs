@@ -147,7 +147,8 @@ internal sealed class MessageIdQueue
         {
             var header = this[place];
             var text = _bytes.AsSpan(place + HeaderBytes, header.TextBytes);
-            var id = (header.Form & EntryForm.Utf16) != 0 ? new string(MemoryMarshal.Cast<byte, char>(text)) : Encoding.UTF8.GetString(text);
+            var isUtf16 = (header.Form & EntryForm.Utf16) != 0;
+            var id = isUtf16 ? new string(MemoryMarshal.Cast<byte, char>(text)) : Encoding.UTF8.GetString(text);
             var digest = (header.Form & EntryForm.WithDigest) == 0
                 ? default
                 : MemoryMarshal.Read<EventDigest>(_bytes.AsSpan(place + HeaderBytes + text.Length));

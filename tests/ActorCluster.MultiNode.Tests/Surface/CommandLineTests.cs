@@ -33,7 +33,7 @@ public sealed class CommandLineTests
 
     private static IEnumerable<string> AdditionsOf(Option option) =>
         from name in option.Aliases.Append(option.Name)
-        from value in option.Arity.MaximumNumberOfValues == 0 || option.ValueType == typeof(bool) ? [""] : ValuesOf(option)
+        from value in option.Arity.MaximumNumberOfValues == 0 || option is Option<bool> or Option<bool?> ? [""] : ValuesOf(option)
         let once = $"{name} {value}".Trim()
         from line in option.Arity.MaximumNumberOfValues > 1 ? new[] { once, $"{once} {once}" } : [once]
         select line;

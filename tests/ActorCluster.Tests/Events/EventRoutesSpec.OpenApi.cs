@@ -15,7 +15,8 @@ public sealed partial class EventRoutesSpec
     {
         var document = await node.CallAsync(200, "GET /v1/openapi.json");
         var paths = document.GetProperty("paths");
-        Assert.Equal(["get", "put", "patch", "delete"], paths.GetProperty("/v1/topics/{topic}").EnumerateObject().Select(each => each.Name));
+        Assert.Equal(
+            ["get", "put", "patch", "delete"], paths.GetProperty("/v1/topics/{topic}").EnumerateObject().Select(each => each.Name));
         Assert.True(paths.TryGetProperty("/v1/sagas", out _));
         Assert.Equal(
             document.GetProperty("components").GetProperty("schemas").EnumerateObject()
