@@ -56,8 +56,13 @@ internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptio
         {
             if (!_rules.HoldsEvents)
             {
-                // It fails if the group is gone.
-                await calls.NodeAt(calls.Turn).SendAsync(new ApiRequest(HttpMethod.Get, path), patience.Token).ConfigureAwait(false);
+                // A fetch would create a deleted group again.
+                var request = new ApiRequest(HttpMethod.Get, path);
+                var group = await calls.NodeAt(calls.Turn).SendAsync(request, patience.Token).ConfigureAwait(false);
+                if (group.TryGetProperty("exists", out var exists) && !exists.GetBoolean())
+                {
+                    return;
+                }
             }
 
             await calls.NodeAt(calls.Turn).SendAsync(_group.Release(), patience.Token).ConfigureAwait(false);
