@@ -1,4 +1,5 @@
 using System.Net.ServerSentEvents;
+using System.Text.Json;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Wire;
 
@@ -80,6 +81,11 @@ internal sealed class TopicStream<T> : IAsyncDisposable
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
             End = _node.Explain(e);
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException
+            or (InvalidOperationException and not ObjectDisposedException))
+        {
+            End = CallFailedException.Of(ErrorCodes.Internal, $"the stream has a malformed event: {e.Message}");
         }
 
         return null;

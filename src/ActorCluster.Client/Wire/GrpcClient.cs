@@ -70,13 +70,17 @@ internal sealed class GrpcClient : IDisposable
                 metadata.Response = response.Headers.ToDictionary(header => header.Key, header => header.Value.First());
             }
 
-            return parser.ParseFrom(body.AsSpan(FrameHeaderSize));
+            return body.Length >= FrameHeaderSize ? parser.ParseFrom(body.AsSpan(FrameHeaderSize)) : throw Malformed();
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            throw Malformed();
         }
         catch (Exception e) when (Endpoints.IsUnreachable(e))
         {
             throw new UnreachableException($"{Endpoint}: {Endpoints.Explain(e)}");
         }
-        catch (HttpRequestException e)
+        catch (Exception e) when (e is HttpRequestException or IOException)
         {
             throw new GrpcException(GrpcStatusCode.Unavailable, $"{Endpoint}: {Endpoints.Explain(e)}");
         }
@@ -132,12 +136,15 @@ internal sealed class GrpcClient : IDisposable
             ?? throw new GrpcException(GrpcStatusCode.Unknown, $"{Endpoint} answered without a grpc-status; is it a client endpoint?");
         if (status != "0")
         {
-            throw new GrpcException((GrpcStatusCode)int.Parse(status), Uri.UnescapeDataString(Header(response, "grpc-message") ?? ""))
+            var code = int.TryParse(status, out var number) ? (GrpcStatusCode)number : throw Malformed();
+            throw new GrpcException(code, Uri.UnescapeDataString(Header(response, "grpc-message") ?? ""))
             {
                 Detail = Header(response, GrpcException.DetailHeader) is { } detail ? Uri.UnescapeDataString(detail) : null,
             };
         }
     }
+
+    private GrpcException Malformed() => new(GrpcStatusCode.Unknown, $"{Endpoint} answered with malformed gRPC; is it a client endpoint?");
 
     private static string? Header(HttpResponseMessage response, string name) =>
         response.TrailingHeaders.TryGetValues(name, out var trailing) ? trailing.First()

@@ -51,7 +51,10 @@ internal sealed class GrpcStream<T>(NodeCalls node, HttpResponseMessage response
             }
 
             await body.ReadExactlyAsync(_header.AsMemory(1), cancellation).ConfigureAwait(false);
-            var message = new byte[BinaryPrimitives.ReadInt32BigEndian(_header.AsSpan(1))];
+            var length = BinaryPrimitives.ReadInt32BigEndian(_header.AsSpan(1));
+            var message = _header[0] == 0 && length >= 0
+                ? new byte[length]
+                : throw new GrpcException(GrpcStatusCode.Unknown, "the stream is not gRPC; is this a client address of a node?");
             await body.ReadExactlyAsync(message, cancellation).ConfigureAwait(false);
             return parser.ParseFrom(message);
         }

@@ -74,6 +74,12 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
     private async Task<HttpResponseMessage> OpenAsync(ApiRequest request, CancellationToken cancellation)
     {
+        if (request.Path.Length > ApiRequest.MaxPathLength)
+        {
+            throw CallFailedException.Of(
+                ErrorCodes.TooLarge, $"a name, reason or filter is too long: the URL may have {ApiRequest.MaxPathLength} characters");
+        }
+
         using var message = new HttpRequestMessage(request.Method, new Uri(_address, request.Path))
         {
             Version = HttpVersion.Version20,
@@ -139,6 +145,9 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 /// <param name="Level">The level of a read; null for linearizable.</param>
 internal sealed record ApiRequest(HttpMethod Method, string Path, ReadOnlyMemory<byte>? Body = null, ReadLevel? Level = null)
 {
+    /// <summary>Kestrel resets a request whose method and URL exceed 8 KiB, which would look like a lost connection.</summary>
+    public const int MaxPathLength = 8100;
+
     /// <summary>What the body is; null if that is not known.</summary>
     public string? BodyType { get; init; } = "application/json";
 
@@ -155,7 +164,11 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, ReadOnlyMemory
     /// <param name="what">What it names, such as "topic".</param>
     /// <param name="name">The name.</param>
     /// <exception cref="ActorClusterException">A path cannot hold it.</exception>
-    public static string Escape(string what, string name) => name is "" or "." or ".."
-        ? throw new ActorClusterException(ErrorCodes.Invalid, $"{what} '{name}': this cannot be sent as a name")
-        : Uri.EscapeDataString(name);
+    public static string Escape(string what, string name) => name switch
+    {
+        "" or "." or ".." => throw new ActorClusterException(ErrorCodes.Invalid, $"{what} '{name}': this cannot be sent as a name"),
+        { Length: > MaxPathLength } => throw new ActorClusterException(ErrorCodes.Invalid, $"the {what} name is too long"),
+        _ when name.Contains('\0') => throw new ActorClusterException(ErrorCodes.Invalid, $"the {what} name contains a null character"),
+        _ => Uri.EscapeDataString(name),
+    };
 }
