@@ -54,6 +54,7 @@ public sealed partial class TopicsClient
             foreach (var each in events.TakeWhile(each => each.Offset <= end))
             {
                 cancellationToken.ThrowIfCancellationRequested();
+                each.Values = _calls.Values;
                 yield return each;
             }
 
