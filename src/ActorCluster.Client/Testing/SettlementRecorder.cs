@@ -1,0 +1,24 @@
+using System.Text.Json.Nodes;
+
+namespace ActorCluster.Client.Testing;
+
+/// <summary>Takes the place of a consumer group: it accepts every settlement, and reports it to a test.</summary>
+internal sealed class SettlementRecorder(Action<EventSettlement>? settled) : HttpMessageHandler
+{
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var body = JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancellationToken).ConfigureAwait(false))!;
+        var kind = request.RequestUri!.Segments[^1] switch
+        {
+            "ack" or "complete" => EventSettlementKind.Acknowledged,
+            "refuse" => EventSettlementKind.Refused,
+            "dead-letter" => EventSettlementKind.DeadLettered,
+            "extend" => EventSettlementKind.Extended,
+            var other => throw new NotSupportedException($"'{other}' is not a call of a single event"),
+        };
+        TimeSpan? delay = (long?)body["delayMs"] is { } delayMs ? TimeSpan.FromMilliseconds(delayMs) : null;
+        settled?.Invoke(new EventSettlement(kind, (string?)body["reason"], delay));
+        return new HttpResponseMessage { Content = new StringContent("""{"position":0,"notHeld":[]}""") };
+    }
+}
