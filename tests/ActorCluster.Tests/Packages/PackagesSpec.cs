@@ -80,9 +80,13 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
         await PackedClone.RunAsync(packed.Clone, PackedClone.Git, "remote", "set-url", "origin", "git@github.com:example/actorcluster.git");
         await packed.PackAsync("src/ActorCluster.Client", hosted);
         var commit = (await PackedClone.RunAsync(packed.Clone, PackedClone.Git, "rev-parse", "HEAD")).Trim();
-        var client = Assert.Single(PackageSymbols.In(hosted));
-        Assert.Equal($$$"""{"documents":{"/_/*":"https://raw.githubusercontent.com/example/actorcluster/{{{commit}}}/*"}}""", client.Link);
-        Assert.All(client.Embedded, source => Assert.Contains("/obj/", source, StringComparison.Ordinal)); // What the build has generated.
+        var frameworks = PackageSymbols.In(hosted);
+        Assert.Equal(["net10.0", "net8.0"], frameworks.Select(client => client.File.Split('/')[^2]).Order());
+        var link = $$$"""{"documents":{"/_/*":"https://raw.githubusercontent.com/example/actorcluster/{{{commit}}}/*"}}""";
+        Assert.All(frameworks, client => Assert.Equal(link, client.Link));
+
+        // Only generated sources are embedded.
+        Assert.All(frameworks.SelectMany(client => client.Embedded), source => Assert.Contains("/obj/", source, StringComparison.Ordinal));
     }
 
     private string WriteProject()
