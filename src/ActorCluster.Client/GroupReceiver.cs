@@ -5,19 +5,22 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <summary>A member that shares a group's events.</summary>
-internal sealed class GroupReceiver(ClusterCalls calls, string path, string member, int max)
+internal sealed class GroupReceiver(ClusterCalls calls, string path, string member, int max, GroupReceiver.Demand? demand = null)
 {
+    private TimeProvider Time => calls.Time;
+
     private ValueSerializer Values => calls.Values;
 
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var group = new GroupCalls(calls, path, member);
+        var group = new GroupCalls(calls, path, member) { OnePerKey = demand is not null, MayCreate = demand?.MayCreate ?? true };
         ReceivedEvent? current = null;
         try
         {
             for (var isFirst = true; ; isFirst = false)
             {
-                var answer = await group.ReceiveAsync(max, isFirst, from: null, cancellation).ConfigureAwait(false);
+                var answer = await group.ReceiveAsync(demand?.Room() ?? max, isFirst, from: null, cancellation).ConfigureAwait(false);
+                demand?.Answered(!answer.TryGetProperty("noLeader", out _));
                 var batch = new Batch(this, member, answer);
                 foreach (var next in batch.Events())
                 {
@@ -31,7 +34,11 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         }
         finally
         {
-            await LeaveAsync(cancellation.IsCancellationRequested ? null : current).ConfigureAwait(false);
+            // After a failure, a concurrent member's handlers are still running, and the member joins again.
+            if (demand is null || cancellation.IsCancellationRequested)
+            {
+                await LeaveAsync(cancellation.IsCancellationRequested ? null : current).ConfigureAwait(false);
+            }
         }
     }
 
@@ -74,13 +81,19 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         }
     }
 
+    /// <summary>For a member that handles events concurrently. It gets one event of a key at a time.</summary>
+    /// <param name="Room">How many events the member can start now; at least 1.</param>
+    /// <param name="Answered">Called for each response, with whether its node knows a leader.</param>
+    /// <param name="MayCreate">Whether joining creates a missing group.</param>
+    internal sealed record Demand(Func<int> Room, Action<bool> Answered, bool MayCreate);
+
     private sealed record SettleBody(
         string Member, long Generation, IReadOnlyList<long> Offsets, string? Reason, long? DelayMs, int[]? Deliveries);
 
     /// <summary>The events of one answer.</summary>
     internal sealed class Batch(GroupReceiver receiver, string member, JsonElement answer)
     {
-        private readonly BatchRules _rules = new(answer.GetProperty("redeliverAfterMs").GetInt64(), TimeProvider.System);
+        private readonly BatchRules _rules = new(answer.GetProperty("redeliverAfterMs").GetInt64(), receiver.Time);
 
         private IEnumerable<JsonElement> All => answer.GetProperty("events").EnumerateArray();
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ActorCluster.Client;
 
 /// <summary>An event that a member of a group holds, in a client or in a node.</summary>
@@ -30,21 +28,28 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     /// <summary>A handler that hangs must not keep its events for ever.</summary>
     public TimeSpan ExtendFor { get; init; } = TimeSpan.FromMinutes(5);
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public async Task RunAsync(IAsyncEnumerable<T> events, CancellationToken stop)
     {
         await foreach (var each in events.WithCancellation(stop).ConfigureAwait(false))
         {
-            var failure = await HandleAsync(each, stop).ConfigureAwait(false);
-            if (failure is not null)
-            {
-                failed?.Invoke(each, failure);
-                stop.ThrowIfCancellationRequested(); // Libraries wrap a cancellation in exceptions of their own.
-            }
+            await RunOneAsync(each, stop).ConfigureAwait(false);
+        }
+    }
 
-            if (!each.IsSettled)
-            {
-                await SettleAsync(each, failure, stop).ConfigureAwait(false);
-            }
+    public async Task RunOneAsync(T each, CancellationToken stop)
+    {
+        var failure = await HandleAsync(each, stop).ConfigureAwait(false);
+        if (failure is not null)
+        {
+            failed?.Invoke(each, failure);
+            stop.ThrowIfCancellationRequested(); // Libraries wrap a cancellation in exceptions of their own.
+        }
+
+        if (!each.IsSettled)
+        {
+            await SettleAsync(each, failure, stop).ConfigureAwait(false);
         }
     }
 
@@ -80,14 +85,15 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     /// <summary>It goes on during a stop, and if the handler has settled early: it keeps the later events of the member too.</summary>
     private async Task KeepAsync(T each, CancellationTokenSource useless, CancellationToken handled)
     {
-        for (var began = Stopwatch.GetTimestamp(); !handled.IsCancellationRequested;)
+        for (var began = Time.GetTimestamp(); !handled.IsCancellationRequested;)
         {
             // The handler may have extended the event itself during a wait, or its extension may have failed.
-            var ((left, whole), mayExtend) = (each.Hold, Stopwatch.GetElapsedTime(began) < ExtendFor);
+            var ((left, whole), mayExtend) = (each.Hold, Time.GetElapsedTime(began) < ExtendFor);
             if ((mayExtend ? left - (whole / 2) : left) is { TotalMilliseconds: >= 1 } wait)
             {
                 var lookAgain = (whole / 4) + TimeSpan.FromMilliseconds(1);
-                await Task.Delay(wait < lookAgain ? wait : lookAgain, handled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(wait < lookAgain ? wait : lookAgain, Time, handled)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             else if (!mayExtend || !(await TryExtendAsync(each, handled).ConfigureAwait(false) || each.IsSettled))
             {

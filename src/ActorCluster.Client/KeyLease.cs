@@ -29,6 +29,7 @@ public sealed class KeyLease : IKeyLease
     internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
     {
         (_calls, Id, TimeToLive, _askedAt) = (calls, id, timeToLive, askedAt);
+        (calls.Time as SkippingTime)?.AddLease(id, keepAlive ? null : Age, Ended);
         _keeping = keepAlive ? KeepAsync() : Task.CompletedTask;
     }
 
@@ -126,6 +127,12 @@ public sealed class KeyLease : IKeyLease
             // The process may start no more threads.
             _ = _lost.CancelAsync();
         }
+    }
+
+    private void Age(TimeSpan skipped)
+    {
+        Interlocked.Add(ref _askedAt, -(long)(skipped.TotalSeconds * Stopwatch.Frequency));
+        WatchTime();
     }
 
     /// <summary>Only if somebody waits for the end: the clock would keep each lease that is left to run out.</summary>

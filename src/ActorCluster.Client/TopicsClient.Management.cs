@@ -8,6 +8,8 @@ namespace ActorCluster.Client;
 /// <content>Batches, shared groups, and the settings of topics and groups. Failures are an <see cref="ActorClusterException"/>.</content>
 public sealed partial class TopicsClient
 {
+    internal ClusterCalls Calls => _calls;
+
     /// <summary>What is null is left out, and gets the cluster's default.</summary>
     internal static JsonSerializerOptions BodyOptions { get; } =
         new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
@@ -114,6 +116,9 @@ public sealed partial class TopicsClient
     /// <inheritdoc />
     public Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic, group)), Repetition.OnlyIfNotDone, cancellationToken);
+
+    internal IAsyncEnumerable<ReceivedEvent> ReceiveOnDemandAsync(string topic, string group, string member, GroupReceiver.Demand demand) =>
+        new GroupReceiver(_calls, PathOf(topic, group), member, max: 1, demand).ReceiveAsync(CancellationToken.None);
 
     private static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
 

@@ -22,7 +22,8 @@ public static class ActorClusterClientServices
     /// <param name="services">The host's services.</param>
     /// <param name="json">How the application's values are serialized; null: the defaults.</param>
     public static IServiceCollection AddActorClusterClient(this IServiceCollection services, JsonSerializerOptions? json = null) =>
-        services.AddActorClusterClient(provider => ClientConfiguration.OfHost(provider.GetService<IConfiguration>()).ToOptions(json));
+        services.AddActorClusterClient(provider => ClientConfiguration.OfHost(provider.GetService<IConfiguration>()).ToOptions(json))
+            .AddSingleton(new ClientJson(json));
 
     /// <summary>Adds a client of the given nodes.</summary>
     /// <param name="services">The host's services.</param>
@@ -44,7 +45,7 @@ public static class ActorClusterClientServices
         this IServiceCollection services, IConfiguration configuration, JsonSerializerOptions? json = null) =>
         services.AddActorClusterClient(_ => configuration is IConfigurationSection section
             ? new ClientConfiguration().Add(section).ToOptions(json)
-            : ClientConfiguration.OfHost(configuration).ToOptions(json));
+            : ClientConfiguration.OfHost(configuration).ToOptions(json)).AddSingleton(new ClientJson(json));
 
     /// <summary>Adds a client with these options.</summary>
     public static IServiceCollection AddActorClusterClient(this IServiceCollection services, ActorClusterClientOptions options) =>
@@ -60,6 +61,7 @@ public static class ActorClusterClientServices
             client.Topics.Warn = (path, warning) => log?.LogWarning("{Path}: {Warning}", path, warning);
             return client;
         });
+        services.AddSingleton(provider => new ClientJson(options(provider).Json));
         ClusterHealthCheck.AddTo(services);
         return services.AddHostedService<SettingsCheck>();
     }

@@ -59,6 +59,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     /// <exception cref="ActorClusterException">None did.</exception>
     public async Task<T> RunAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation)
     {
+        using var observed = Waits ? null : (cluster.Time as SkippingTime)?.BeginRequest();
         while (true)
         {
             (_turn, _isChosen) = (cluster.Turn, false);

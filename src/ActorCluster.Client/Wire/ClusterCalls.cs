@@ -62,6 +62,9 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>Converts the application's values.</summary>
     public ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
+    /// <summary>The time by which the cluster ends holds and leases. Only a test host replaces it.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>How many endpoints there are.</summary>
     public int Count => Nodes.Length;
 

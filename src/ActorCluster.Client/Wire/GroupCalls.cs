@@ -16,6 +16,10 @@ internal sealed class GroupCalls(ClusterCalls calls, string path, string member)
 
     private readonly Attempts _attempts = new(calls, Repetition.Idempotent) { Waits = true };
 
+    public bool OnePerKey { get; init; }
+
+    public bool MayCreate { get; init; } = true;
+
     /// <summary>
     /// Gets the next events of a member that shares the group, or after a while none. A lost response may have held events: the next
     /// attempt rejoins, and gets them again at once. After other failures it does not, because a rejoin also takes back the events that
@@ -33,11 +37,11 @@ internal sealed class GroupCalls(ClusterCalls calls, string path, string member)
             var rejoin = isFirst || _attempts.MayBeDone;
             writer.WriteNumber("max", max);
             writer.WriteBoolean("rejoin", rejoin);
-            writer.WriteBoolean("create", isFirst);
+            writer.WriteBoolean("create", isFirst && MayCreate);
 
             // A repeated request hardly waits: the time for repetitions would pass at a node that is well. With 0 it would need a leader.
             writer.WriteNumber("waitMs", rejoin ? 0 : attempts++ > 0 ? 1 : calls.WaitMs(Wait));
-            writer.WriteBoolean("onePerKey", false);
+            writer.WriteBoolean("onePerKey", OnePerKey);
             if (from is not null)
             {
                 writer.WriteText("from", from);

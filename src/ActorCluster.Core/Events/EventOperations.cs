@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.ComponentModel;
 
 namespace ActorCluster.Core.Events;
 
@@ -46,6 +47,7 @@ internal sealed record RepeatedPublish(Publish Publish) : EventOperation;
 /// <param name="Type">What kind of event, in the publisher's own words; may be empty.</param>
 /// <param name="Key">What it is about; may be empty.</param>
 /// <param name="Data">JSON where it is to be projected.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Events with the same ID are stored once within the topic's window; empty for none.</summary>

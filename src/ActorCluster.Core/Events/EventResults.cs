@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace ActorCluster.Core.Events;
@@ -9,6 +10,7 @@ namespace ActorCluster.Core.Events;
 /// <param name="Type">The publisher's.</param>
 /// <param name="Key">The publisher's.</param>
 /// <param name="Data">The publisher's, shared with the command that brought it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key, ReadOnlyMemory<byte> Data)
 {
     /// <summary>The trace in which it was published; null for none, and where a member of an earlier release has lost it.</summary>

@@ -89,6 +89,8 @@ public sealed partial class EventStore
             [.. _topics.Values.Select(topic => (topic.Name, topic.DueUnixMs)).Where(due => due.DueUnixMs < long.MaxValue)],
             [.. _topics.Values.SelectMany(topic => topic.Groups.Values.Select(each => HookOf(topic.Name, each))).OfType<WebhookGroup>()])
         {
+            RedeliveryAtUnixMs =
+                _topics.Values.SelectMany(topic => topic.Groups.Values).Min(each => each.Backlog.NextDue?.DueUnixMs) ?? long.MaxValue,
             Pauses =
             [
                 .. from topic in _topics.Values

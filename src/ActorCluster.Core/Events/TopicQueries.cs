@@ -130,6 +130,9 @@ public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Ma
 
     /// <summary>For each web hook with events in an <see cref="AskedPause"/>: the one whose pause ends last.</summary>
     public IReadOnlyList<(string Topic, string Group, FailingEvent Event)> Pauses { get; init; } = [];
+
+    /// <summary>When the next hold or back-off of an event ends, in any group; <see cref="long.MaxValue"/>: never.</summary>
+    public long RedeliveryAtUnixMs { get; init; } = long.MaxValue;
 }
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>A put or a deletion of one key.</summary>
 /// <param name="Current">The version that it made. A deletion has only the key and the revision.</param>
 /// <param name="Previous">The version before; null if the key did not exist, and possibly if that version is compacted.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyChange(KeyValue Current, KeyValue? Previous)
 {
     public bool IsDeletion => Current.IsDeletion;

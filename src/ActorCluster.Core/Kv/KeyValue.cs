@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Text;
 
@@ -10,6 +11,7 @@ namespace ActorCluster.Core.Kv;
 /// <param name="Version">Counts the key's versions from 1 since it was created; 0 only inside the store, for "deleted here".</param>
 /// <param name="Value">The value's bytes, shared with the command that brought them.</param>
 /// <param name="Lease">The lease the key is bound to; 0 for none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyValue(
     ReadOnlyMemory<byte> Key, Revision CreateRevision, Revision ModRevision, long Version, ReadOnlyMemory<byte> Value, long Lease)
 {

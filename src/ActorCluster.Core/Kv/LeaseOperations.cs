@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>A lease: its keys are deleted when it ends.</summary>
 /// <param name="Id">Not 0.</param>
 /// <param name="TtlSeconds">How long it lasts after its grant or its last renewal.</param>
 /// <param name="Stamp">Names that grant or renewal. A lease never has the same stamp twice, even if its ID is used again.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyLease(long Id, long TtlSeconds, long Stamp);
 
 /// <summary>Operations on leases. A command that has one has no other operation on keys or leases.</summary>

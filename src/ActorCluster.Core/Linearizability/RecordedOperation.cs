@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Histories;
@@ -39,6 +40,7 @@ public enum OperationOutcome
 }
 
 /// <summary>What the answer to a read is said to be.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReadLevel
 {
     Linearizable,

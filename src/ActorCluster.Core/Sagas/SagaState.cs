@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>Where a saga stands.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SagaStatus
 {
     /// <summary>Its actions are being done.</summary>

@@ -26,7 +26,7 @@ internal sealed class ActorCalls(ClusterNode node)
 
         var room = ActorRoom.Of(node);
         room.Limit(changes);
-        var answer = await node.ExecuteAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
+        var answer = await node.SubmitAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
         var outcomes = answer.EnsureSuccess().Results[0].Actors;
         room.Explain(outcomes);
         return outcomes;

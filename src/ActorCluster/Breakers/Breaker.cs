@@ -19,7 +19,7 @@ internal sealed class Breaker
     private readonly BreakerRule _rule;
     private readonly ActorSystem _system;
     private readonly IActorRef _supervisor;
-    private readonly SchedulerTime _time;
+    private readonly TimeProvider _time;
     private readonly CallDeadlines _deadlines;
     private readonly Circuit _circuit;
     private long _succeeded;
@@ -31,12 +31,12 @@ internal sealed class Breaker
     public Breaker(string dependency, BreakerRule rule, ActorSystem system, IActorRef supervisor)
     {
         (_dependency, _rule, _system, _supervisor) = (dependency, rule, system, supervisor);
-        _time = new SchedulerTime(system.Scheduler);
+        _time = TimeSetup.TimeOf(system);
         _deadlines = new CallDeadlines(rule.CallTimeout, _time);
         _circuit = new Circuit(rule);
     }
 
-    private TimeSpan Now => _system.Scheduler.HighResMonotonicClock;
+    private TimeSpan Now => TimeSpan.FromTicks(_time.GetTimestamp());
 
     /// <summary>Makes a call, or refuses it.</summary>
     /// <param name="call">The call.</param>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace ActorCluster.Events.Wire;
 
 /// <content>The trace of an event for those who process it.</content>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Event
 {
     /// <summary>

@@ -142,7 +142,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         ByteString.CopyFrom(await node.Gate.Passwords.HashAsync(password, hashed, context.CancellationToken));
 
     private async Task<ResponseHeader> ChangeAsync(ChangeAuth change, ServerCallContext context) =>
-        node.Header((await node.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), context.CancellationToken)).EnsureSuccess());
+        node.Header((await node.SubmitAsync(CommandBytes.Of(new Operation { Auth = change }), context.CancellationToken)).EnsureSuccess());
 
     private async Task<(AuthState State, ResponseHeader Header)> ReadAsync(ServerCallContext context)
     {
@@ -165,7 +165,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
             }
 
             // A caller who gives up must not free the turn.
-            var answer = await node.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), CancellationToken.None);
+            var answer = await node.SubmitAsync(CommandBytes.Of(new Operation { Auth = change }), CancellationToken.None);
             return node.Header(answer.EnsureSuccess());
         }
         finally

@@ -71,6 +71,6 @@ internal sealed class ElectionService(ClusterNode node, Contenders contenders, L
     {
         var leads = new Compare { Key = leader.Key, Target = Compare.Types.CompareTarget.Create, CreateRevision = leader.Rev };
         var txn = new TxnRequest { Compare = { leads }, Success = { operation } };
-        return (await node.ExecuteAsync(CommandBytes.Txn(txn.ToByteArray()), context.CancellationToken)).EnsureSuccess();
+        return (await node.SubmitAsync(CommandBytes.Txn(txn.ToByteArray()), context.CancellationToken)).EnsureSuccess();
     }
 }

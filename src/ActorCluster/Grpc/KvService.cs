@@ -165,7 +165,7 @@ internal sealed class KvService
 
     private async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
-        var answer = await node.ExecuteAsync(command, cancellation);
+        var answer = await node.SubmitAsync(command, cancellation);
         Require(answer.Failure);
         return answer;
     }

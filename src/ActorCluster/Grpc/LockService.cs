@@ -18,6 +18,6 @@ internal sealed class LockService(ClusterNode node, Contenders contenders) : Wir
     public override async Task<UnlockResponse> Unlock(UnlockRequest request, ServerCallContext context)
     {
         var delete = CommandBytes.DeleteRange(new DeleteRangeRequest { Key = request.Key }.ToByteArray());
-        return new UnlockResponse { Header = node.Header((await node.ExecuteAsync(delete, context.CancellationToken)).EnsureSuccess()) };
+        return new UnlockResponse { Header = node.Header((await node.SubmitAsync(delete, context.CancellationToken)).EnsureSuccess()) };
     }
 }

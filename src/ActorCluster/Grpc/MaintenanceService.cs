@@ -36,7 +36,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             return new AlarmResponse { Header = node.Header() };
         }
 
-        var answer = await node.ExecuteAsync(CommandBytes.Of(new Operation { Alarm = request }), context.CancellationToken);
+        var answer = await node.SubmitAsync(CommandBytes.Of(new Operation { Alarm = request }), context.CancellationToken);
         var response = new AlarmResponse { Header = node.Header(answer.EnsureSuccess()) };
         if (request.Action == AlarmAction.Activate || answer.Results[0].AlarmWasRaised)
         {

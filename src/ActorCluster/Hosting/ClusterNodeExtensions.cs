@@ -21,6 +21,7 @@ public static class ClusterNodeExtensions
         return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
         {
             Values = node.Values,
+            Time = TimeSetup.Find(node.System) ?? TimeProvider.System,
         };
     }
 }

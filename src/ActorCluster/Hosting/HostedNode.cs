@@ -28,11 +28,14 @@ internal sealed class HostedNode : IAsyncDisposable
     {
         var host = services.GetService<IConfiguration>();
         var name = options.Node ?? (options.Configuration ?? host)?[$"{HostSettings.Section}:{HostSettings.NodeKey}"];
-        (var settings, NodeId node) = HostSettings.Complete(options.Settings(host), name);
-        options.ServesClients &= HostSettings.ServesClients(options.Configuration ?? host);
+        var (given, overrides) = (options.Settings(host), services.GetService<NodeOverrides>());
+        (var settings, NodeId node) = HostSettings.Complete(overrides?.Settings(given) ?? given, name);
+        options.Json ??= overrides?.Json;
+        options.ServesClients &= overrides is null && HostSettings.ServesClients(options.Configuration ?? host);
         var loggers = services.GetService<ILoggerFactory>();
         Setup[] setups = loggers is null ? [new ApplicationEnd(services)] : [new ApplicationEnd(services), new HostLoggerSetup(loggers)];
         setups = services.GetService<IHostApplicationLifetime>() is { } lifetime ? [.. setups, new ApplicationStart(lifetime)] : setups;
+        setups = overrides is null ? setups : [.. setups, new TimeSetup(overrides.Time)];
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
         setups = [.. setups, new ApplicationValues(Client.ValueSerializer.For(options.Json))];
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];

@@ -94,7 +94,7 @@ internal sealed class HealthApi(ClusterNode node)
             memberId = node.MemberId(node.Name).ToString("x16"),
             warnings = status.Warnings,
             breakers = new BreakersApi(node).JsonOf(context, node.Breakers.Status()),
-            readModels = node.ReadModels.Status().Select(model => new
+            readModels = node.QueryService.Status().Select(model => new
             {
                 name = model.Name,
                 topic = model.Topic,

@@ -90,7 +90,7 @@ internal sealed class QueryApi(ClusterNode node)
         try
         {
             var (isCsv, rights) = (WantsCsv(context), new QueryRights(node.Gate.GrantsOf(context)));
-            var table = await node.ReadModels.RunAsync(
+            var table = await node.QueryService.RunAsync(
                 sql, parameters, maxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
             ReadHeaders.Prove(context.Response.Headers, table.Proof!);
             var (stale, skipped) = (table.Stale.Count == 0 ? null : table.Stale, table.Skipped.Count == 0 ? null : table.Skipped);

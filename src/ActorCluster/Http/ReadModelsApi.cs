@@ -45,7 +45,7 @@ internal sealed class ReadModelsApi(ClusterNode node)
         {
             // The server leaves an escaped slash as it came.
             var name = (context.Request.RouteValues["name"] as string)?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
-            var all = await node.ReadModels.Controls.AskAsync(move, name, context.RequestAborted);
+            var all = await node.QueryService.Controls.AskAsync(move, name, context.RequestAborted);
             await HttpReplies.WriteAsync(
                 context, node.Gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all);
         }

@@ -13,7 +13,7 @@ internal sealed class RegistersApi(ClusterNode node)
     {
         QueryParameters.AllowOnly(context);
         var key = KeyOf(context);
-        await WriteAsync(context, key, await node.Registers.GetAsync(key, context.RequestAborted), isWrite: false);
+        await WriteAsync(context, key, await node.RegisterService.GetAsync(key, context.RequestAborted), isWrite: false);
     }
 
     public async Task SetAsync(HttpContext context)
@@ -25,15 +25,16 @@ internal sealed class RegistersApi(ClusterNode node)
             context,
             key,
             version is { } expected
-                ? await node.Registers.CompareAndSetAsync(key, expected, value, context.RequestAborted)
-                : await node.Registers.SetAsync(key, value, context.RequestAborted),
+                ? await node.RegisterService.CompareAndSetAsync(key, expected, value, context.RequestAborted)
+                : await node.RegisterService.SetAsync(key, value, context.RequestAborted),
             isWrite: true);
     }
 
     public async Task DeleteAsync(HttpContext context)
     {
         var key = KeyOf(context);
-        await WriteAsync(context, key, await node.Registers.DeleteAsync(key, VersionOf(context), context.RequestAborted), isWrite: true);
+        var answer = await node.RegisterService.DeleteAsync(key, VersionOf(context), context.RequestAborted);
+        await WriteAsync(context, key, answer, isWrite: true);
     }
 
     private static string KeyOf(HttpContext context) => (string)context.Request.RouteValues["key"]!;

@@ -70,6 +70,20 @@ internal sealed class KeyLeases(IReplica replica, LeaseDeadlines deadlines, Time
         }
     }
 
+    /// <summary>Takes time that a test has skipped off all leases but the given ones.</summary>
+    public void Age(TimeSpan skipped, HashSet<long> except)
+    {
+        lock (deadlines)
+        {
+            var now = time.GetElapsedTime(0);
+            foreach (var lease in deadlines.Due(TimeSpan.MaxValue).Where(lease => !except.Contains(lease.Id)).ToList())
+            {
+                var renewedAt = now + deadlines.Remaining(lease.Id, now) - TimeSpan.FromSeconds(lease.TtlSeconds);
+                deadlines.Applied(new LeaseResult([lease], HaveEnded: false), renewedAt - skipped);
+            }
+        }
+    }
+
     private async Task RenewWaitingAsync()
     {
         while (TakeWaiting() is { Length: > 0 } batch)

@@ -11,9 +11,9 @@ internal static class BackupGaps
     {
         string?[] kinds =
         [
-            await node.Registers.MayHaveAnyAsync(cancellation) ? "registers" : null,
+            await node.RegisterService.MayHaveAnyAsync(cancellation) ? "registers" : null,
             await HasSharedAsync(node, cancellation) ? "shared data" : null,
-            .. (await node.ReadModels.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}"),
+            .. (await node.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}"),
         ];
         if (string.Join(" and ", kinds.OfType<string>()) is not { Length: > 0 } lacking)
         {

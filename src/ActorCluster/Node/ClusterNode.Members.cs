@@ -98,7 +98,7 @@ public sealed partial class ClusterNode
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);
         }
 
-        if (!await Registers.MoveAsync())
+        if (!await RegisterService.MoveAsync())
         {
             const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
                 + "repeat it once a majority runs with this version and has had time to copy them";

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Auth;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
@@ -32,6 +33,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     private readonly NodeCapacity _capacity;
     private readonly NodeFeatures _features;
     private readonly IActorRef _member;
+    private readonly RefusalLog _refusals;
     private readonly ulong _clusterIdFromNames;
 
     /// <summary>Starts a node's actors in an existing actor system.</summary>
@@ -120,8 +122,9 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         };
         Peers = parts.Peers;
         _features.Start(system, this);
-        var refusals = new RefusalLog(Akka.Event.Logging.GetLogger(system, typeof(RefusalLog)));
+        var refusals = _refusals = new RefusalLog(Akka.Event.Logging.GetLogger(system, typeof(RefusalLog)));
         (Topics, Sagas) = (new Topics(TopicService, refusals) { Values = Values }, new SagaClient(SagaService, refusals));
+        (Registers, ReadModels) = (new NodeRegisters(RegisterService, refusals), new ReadModelQueries(QueryService, refusals));
         _features.StartRegisters(system, _view, _fault, parts.Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
         _member = system.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
         WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, parts.Mark!);
@@ -167,6 +170,12 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     internal SagaService SagaService => _features.Sagas;
 
+    internal RegisterService RegisterService => _features.Registers;
+
+    internal QueryService QueryService => _features.ReadModels;
+
+    internal int RequestsInFlight => _requests.Count;
+
     /// <summary>Leases of keys.</summary>
     internal KeyLeases Leases { get; }
 
@@ -200,24 +209,30 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     public ActorSystem System { get; }
 
     /// <summary>Keys and values.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IKeyValueStore Keys { get; }
 
     /// <summary>Topics and consumer groups.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Topics Topics { get; }
 
     /// <summary>Registers: single keys that are replicated without a leader.</summary>
-    public NodeRegisters Registers => _features.Registers;
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public NodeRegisters Registers { get; }
 
     /// <summary>Sagas, and the definitions that this node knows.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public SagaClient Sagas { get; }
 
     /// <summary>The circuit breakers of this node.</summary>
     public CircuitBreakers Breakers => _features.Breakers;
 
     /// <summary>SQL on this node's read models.</summary>
-    public ReadModelQueries ReadModels => _features.ReadModels;
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ReadModelQueries ReadModels { get; }
 
     /// <summary>Counters, flags, sets and maps that this node can read and write even while it is cut off from all other members.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public SharedData Shared => _features.Shared;
 
     /// <summary>The size of this node's journal on disk, in bytes; 0 if the journal is in a database server.</summary>
@@ -249,6 +264,13 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     /// <inheritdoc />
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
+        _refusals.WatchAsync("command", SubmitAsync(command, cancellationToken));
+
+    Task<Answer> IReplica.ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
+        SubmitAsync(command, cancellationToken);
+
+    /// <summary>Executes a command for a protocol, which passes a refusal on to its caller instead of logging it.</summary>
+    internal Task<Answer> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         SagaService.StartsInCommands.TryExecute(command, cancellationToken) ?? _capacity.ExecuteAsync(command, cancellationToken);
 
     /// <inheritdoc />
@@ -279,7 +301,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
         // Warnings are shown without a login, and a cause can quote data.
         var withCauses = Gate.ShowsCauses;
-        var featureWarnings = ReadModels.Status().Where(model => model.Problem is not null)
+        var featureWarnings = QueryService.Status().Where(model => model.Problem is not null)
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(SagaService.Stranded.Warnings(withCauses))
             .Concat(SagaService.Warnings?.Current(withCauses) ?? [])

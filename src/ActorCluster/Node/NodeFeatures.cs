@@ -30,7 +30,7 @@ internal sealed class NodeFeatures
     private readonly Signals _sagaSignals = new();
     private TopicService? _topics;
     private SagaService? _sagas;
-    private ReadModelQueries? _readModels;
+    private QueryService? _readModels;
     private SharedData? _shared;
     private SharedParts? _sharedParts;
 
@@ -51,7 +51,7 @@ internal sealed class NodeFeatures
             throw new ArgumentException($"there are two read models named '{duplicate.Key}'");
         }
 
-        Registers = new NodeRegisters(settings.Requests);
+        Registers = new RegisterService(settings.Requests);
         _http = ServiceClient.Create();
         _registry = new SagaRegistry(new HttpSteps(_http, Breakers) { Secrets = new SagaSecrets(settings.Sagas.Secrets) });
         foreach (var definition in definitions)
@@ -73,14 +73,14 @@ internal sealed class NodeFeatures
 
     public CircuitBreakers Breakers { get; } = new();
 
-    public NodeRegisters Registers { get; }
+    public RegisterService Registers { get; }
 
     /// <summary>The progress of the read models; null before <see cref="Start"/>.</summary>
     public ProjectionProgress? Projections { get; private set; }
 
     public PositionReporter Positions { get => field ?? throw NotStarted(); private set; }
 
-    public ReadModelQueries ReadModels => _readModels ?? throw NotStarted();
+    public QueryService ReadModels => _readModels ?? throw NotStarted();
 
     public SharedData Shared => _shared ?? throw NotStarted();
 
@@ -90,7 +90,8 @@ internal sealed class NodeFeatures
     public void Start(ActorSystem system, ClusterNode replica)
     {
         var time = new SchedulerTime(system.Scheduler);
-        _topics = new TopicService(replica, _topicSignals, _settings.Events, time, _settings.Memory.TransferBytes);
+        var topicTime = (TimeSetup.Find(system) as Client.SkippingTime)?.ForPolling ?? time;
+        _topics = new TopicService(replica, _topicSignals, _settings.Events, topicTime, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
         _topics.Calls.IsFormatAgreed = () => replica.View.Counts?.AgreedFormat >= Machine.LogFormat.CheckedOutcomes;
         _topics.Calls.Warn = warning => system.Log.Warning("{0}", warning);
@@ -154,7 +155,7 @@ internal sealed class NodeFeatures
             system.Log.Warning("{0}", warning);
         }
 
-        _readModels = new ReadModelQueries(databaseFile, _settings.Queries.Timeout ?? _settings.Requests.Timeout, parts, system)
+        _readModels = new QueryService(databaseFile, _settings.Queries.Timeout ?? _settings.Requests.Timeout, parts, system)
         {
             MaxBytes = _settings.Memory.RowBytes,
         };

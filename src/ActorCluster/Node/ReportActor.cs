@@ -116,7 +116,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         node.Metrics.PausedModels.Select(name => new Concern($"read model {name} is paused", "models"));
 
     private static IEnumerable<Concern> SkippingModels(ClusterNode node) =>
-        from model in node.ReadModels.Status()
+        from model in node.QueryService.Status()
         where model.Skipped > 0
         select new Concern($"read model {model.Name} has skipped {PlainText.Count(model.Skipped, "event", "events")}", "models");
 

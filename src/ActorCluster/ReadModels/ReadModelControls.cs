@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Core;
@@ -9,6 +10,7 @@ namespace ActorCluster.ReadModels;
 /// Shows and controls the read models of all members. Each call can throw <see cref="ActorClusterException"/>, with the code not_found,
 /// conflict or unavailable. Safe for use by many threads at once.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReadModelControls
 {
     private static readonly TimeSpan ReportWithin = TimeSpan.FromSeconds(2);

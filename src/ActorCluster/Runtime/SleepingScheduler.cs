@@ -37,7 +37,8 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     /// <inheritdoc/>
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
-    public ClusterClock Clock { get; } = new(TimeProvider.System);
+    /// <summary>The time of day. A <see cref="TimeSetup"/> replaces it before the node's actors start.</summary>
+    public ClusterClock Clock { get; set; } = new(TimeProvider.System);
 
     /// <inheritdoc/>
     protected override DateTimeOffset TimeNow => Clock.Now;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
@@ -5,6 +6,7 @@ using ActorCluster.Core.Sagas;
 namespace ActorCluster.Sagas;
 
 /// <summary>What a person changes in a saga that has not ended: the URL of one call, the input, or both.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SagaMend
 {
     /// <summary>The step whose call gets <see cref="Url"/>.</summary>

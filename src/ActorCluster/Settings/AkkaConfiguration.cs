@@ -56,7 +56,13 @@ internal static class AkkaConfiguration
         {
             var setup = ActorSystemSetup.Create(
                 [BootstrapSetup.Create().WithConfig(Of(settings, deployment)), new LogFilterSetup([new LostPeerLogFilter()]), .. setups]);
-            return ActorSystem.Create(settings.ClusterName, settings.Tls.Peers is { } tls ? setup.And(tls) : setup);
+            var system = ActorSystem.Create(settings.ClusterName, settings.Tls.Peers is { } tls ? setup.And(tls) : setup);
+            if (TimeSetup.Find(system) is { } time)
+            {
+                ((SleepingScheduler)system.Scheduler).Clock = new ClusterClock(time);
+            }
+
+            return system;
         }
         catch (AggregateException cause) when (cause.GetBaseException() is SocketException or RemoteTransportException)
         {

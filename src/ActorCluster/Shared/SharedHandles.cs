@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using ActorCluster.Core.Shared;
 
 namespace ActorCluster.Shared;
 
 /// <summary>A number that every node increases and decreases.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SharedCounter
 {
     private readonly SharedData _data;
@@ -43,6 +45,7 @@ public sealed class SharedCounter
 }
 
 /// <summary>Something that is enabled once and stays so.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SharedFlag
 {
     private readonly SharedData _data;
@@ -63,6 +66,7 @@ public sealed class SharedFlag
 }
 
 /// <summary>Texts, each at most once. If one node removes a text while another one adds it, it stays.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SharedSet
 {
     private readonly SharedData _data;
@@ -126,6 +130,7 @@ public sealed class SharedSet
 }
 
 /// <summary>Texts by key. If two nodes set a key at a time, the later one wins, by the clocks of the nodes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SharedMap
 {
     private readonly SharedData _data;

@@ -34,6 +34,7 @@ public sealed class DirectionTests
         ["Page"],
         ["Access"],
         ["Hosting"],
+        ["Testing"],
         [SourceFolders.Top],
     ];
 
@@ -56,7 +57,7 @@ public sealed class DirectionTests
     public void Folders_of_the_client_use_only_lower_layers() =>
         Check(
             "src/ActorCluster.Client",
-            [["Polyfills"], ["Values", "Tls"], ["Wire"], ["Administration"], [SourceFolders.Top], ["Hosting"]]);
+            [["Polyfills"], ["Values", "Tls"], ["Wire"], ["Administration"], [SourceFolders.Top], ["Consumers"], ["Hosting", "Testing"]]);
 
     [Fact]
     public void Folders_of_the_plugins_use_only_lower_layers() =>

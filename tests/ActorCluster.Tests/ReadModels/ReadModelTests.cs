@@ -161,7 +161,7 @@ public sealed class ReadModelTests : IDisposable
     public async Task An_answer_has_a_limit_of_bytes()
     {
         Open(Orders);
-        var small = new ReadModelQueries(File("read-models.db"), TimeSpan.FromSeconds(30)) { MaxBytes = 2 << 20 };
+        var small = new ReadModelQueries(new(File("read-models.db"), TimeSpan.FromSeconds(30)) { MaxBytes = 2 << 20 });
         Assert.NotNull((await small.QueryAsync("select zeroblob(1500000)", null, 10, default)).Table);
         var refused = (await small.QueryAsync("select zeroblob(1500000) union all select zeroblob(1500000)", null, 10, default)).Rejection;
         Assert.Equal("the answer has more than 2 MiB: narrow the query, or page with limit and offset", refused!.Message);

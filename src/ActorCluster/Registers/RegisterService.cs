@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Settings;
@@ -11,7 +12,7 @@ namespace ActorCluster.Registers;
 /// Single keys without a leader: linearizable reads, writes, compare-and-set and deletes that go on without a pause whichever node dies, as
 /// long as a majority of the members runs. They are no part of the log's keys. Safe for use by many threads at once.
 /// </summary>
-public sealed class NodeRegisters
+internal sealed class RegisterService
 {
     private readonly ConcurrentDictionary<long, Waiting> _waiting = new();
     private readonly ConcurrentQueue<TaskCompletionSource<bool>> _moves = new();
@@ -21,39 +22,21 @@ public sealed class NodeRegisters
     private long _bytes;
     private volatile bool _isClosed;
 
-    internal NodeRegisters(RequestSettings limits) => _limits = limits;
+    public RegisterService(RequestSettings limits) => _limits = limits;
 
     /// <summary>Why the heap has no room for more; null if it has.</summary>
     internal Func<string?> HeapProblem { get; set; } = () => null;
 
-    /// <summary>Reads a register.</summary>
-    /// <param name="key">1 to 200 letters, digits and <c>. - _ :</c>.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
     public Task<RegisterAnswer> GetAsync(string key, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Get, default, null, cancellationToken);
 
-    /// <summary>Writes a register, whatever it holds.</summary>
-    /// <param name="key">As in <see cref="GetAsync"/>.</param>
-    /// <param name="value">The value, which is copied.</param>
-    /// <param name="cancellationToken">Gives up waiting; the value may still be written.</param>
     public Task<RegisterAnswer> SetAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Set, value, null, cancellationToken);
 
-    /// <summary>Writes a register if it still has a version.</summary>
-    /// <param name="key">As in <see cref="GetAsync"/>.</param>
-    /// <param name="expectedVersion">That version; 0: the register must not exist.</param>
-    /// <param name="value">The value, which is copied.</param>
-    /// <param name="cancellationToken">Gives up waiting; the value may still be written.</param>
-    /// <returns>Not <see cref="RegisterAnswer.Written"/>, and what is there, if the register has another version.</returns>
     public Task<RegisterAnswer> CompareAndSetAsync(
         string key, long expectedVersion, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Set, value, expectedVersion, cancellationToken);
 
-    /// <summary>Deletes a register.</summary>
-    /// <param name="key">As in <see cref="GetAsync"/>.</param>
-    /// <param name="expectedVersion">Only if it has this version; null: whatever it holds.</param>
-    /// <param name="cancellationToken">Gives up waiting; the register may still be deleted.</param>
-    /// <returns>Not <see cref="RegisterAnswer.Written"/> if there is nothing, or another version.</returns>
     public Task<RegisterAnswer> DeleteAsync(string key, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Delete, default, expectedVersion, cancellationToken);
 
@@ -222,6 +205,7 @@ public sealed class NodeRegisters
 /// <param name="Value">What the register holds after it; null for nothing.</param>
 /// <param name="Proof">What the answer rests on; null where there is a failure.</param>
 /// <param name="Failure">Why there is no answer. Only with <c>OutcomeUnknown</c> something may have been written.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterAnswer(bool Written, long Version, ReadOnlyMemory<byte>? Value, RegisterProof? Proof, Failure? Failure)
 {
     internal static RegisterAnswer Of(Failure failure) => new(false, 0, null, null, failure);
@@ -231,4 +215,5 @@ public sealed record RegisterAnswer(bool Written, long Version, ReadOnlyMemory<b
 /// <param name="Ballot">The proposal that made or confirmed what the register holds: its round, and the node that proposed it.</param>
 /// <param name="Accepted">So many members had it on their disks when the answer was given; more may have followed.</param>
 /// <param name="Voters">So many members count.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterProof(string Ballot, int Accepted, int Voters);

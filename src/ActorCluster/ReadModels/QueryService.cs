@@ -1,5 +1,5 @@
 using System.Collections.ObjectModel;
-using ActorCluster.Core;
+using System.ComponentModel;
 using Akka.Actor;
 
 namespace ActorCluster.ReadModels;
@@ -8,6 +8,7 @@ namespace ActorCluster.ReadModels;
 /// <param name="Columns">Their names.</param>
 /// <param name="Rows">Each value a string, a long, a double, a byte[] or null; with PostgreSQL also a decimal.</param>
 /// <param name="IsTruncated">There are more rows than were asked for.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IReadOnlyList<object?>> Rows, bool IsTruncated)
 {
     /// <summary>The read on which the rows rest: they show all events that it could see. Null for a database without its node.</summary>
@@ -31,12 +32,12 @@ public sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IRe
 /// </summary>
 /// <param name="databaseFile">This node's read-models.db.</param>
 /// <param name="timeout">A query that takes longer is stopped.</param>
-public sealed class ReadModelQueries(string databaseFile, TimeSpan timeout) : IReadModels
+internal sealed class QueryService(string databaseFile, TimeSpan timeout)
 {
     private readonly ReadModelParts? _parts;
 
     /// <summary>Queries that wait for the projections of a node.</summary>
-    internal ReadModelQueries(string databaseFile, TimeSpan timeout, ReadModelParts parts, ActorSystem system)
+    public QueryService(string databaseFile, TimeSpan timeout, ReadModelParts parts, ActorSystem system)
         : this(databaseFile, timeout) => (_parts, Controls) = (parts, new ReadModelControls(parts, system));
 
     /// <summary>Shows, rebuilds, pauses and resumes the read models of all members.</summary>
@@ -49,38 +50,6 @@ public sealed class ReadModelQueries(string databaseFile, TimeSpan timeout) : IR
     /// <summary>How this node's read models stand, by name; nothing for a database without its node.</summary>
     public IReadOnlyList<ReadModelStatus> Status() =>
         _parts is null ? [] : [.. _parts.Progress.Status().OrderBy(model => model.Name, StringComparer.Ordinal)];
-
-    /// <summary>Answers one SELECT with all that was acknowledged before: see the other overload.</summary>
-    /// <param name="sql">The statement.</param>
-    /// <param name="parameters">Values by parameter name ($name, @name or :name); may be null.</param>
-    /// <param name="maxRows">At most so many rows.</param>
-    /// <param name="cancellationToken">Stops the query.</param>
-    /// <returns>The table, or why there is none.</returns>
-    /// <exception cref="ReadUnavailableException">As there.</exception>
-    public Task<(QueryTable? Table, Rejection? Rejection)> QueryAsync(
-        string sql, IReadOnlyDictionary<string, object?>? parameters, int maxRows, CancellationToken cancellationToken) =>
-        QueryAsync(sql, parameters, maxRows, Consistency.Linearizable, cancellationToken);
-
-    /// <summary>Answers one SELECT, as fresh as <paramref name="level"/> asks for.</summary>
-    /// <param name="sql">The statement.</param>
-    /// <param name="parameters">Values by parameter name ($name, @name or :name); may be null.</param>
-    /// <param name="maxRows">At most so many rows.</param>
-    /// <param name="level">The query waits until this node's projections have passed every event that a read of this level would see.</param>
-    /// <param name="cancellationToken">Stops the query.</param>
-    /// <returns>The table, or why there is none.</returns>
-    /// <exception cref="ReadUnavailableException">No leader confirmed the read in time, or a projection is too far behind.</exception>
-    public async Task<(QueryTable? Table, Rejection? Rejection)> QueryAsync(
-        string sql, IReadOnlyDictionary<string, object?>? parameters, int maxRows, ReadDemand level, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await Task.Run(() => RunAsync(sql, parameters, maxRows, level, default, cancellationToken), cancellationToken), null);
-        }
-        catch (QueryRefusedException refusal)
-        {
-            return (null, new Rejection(RejectionReason.Invalid, refusal.Message));
-        }
-    }
 
     /// <exception cref="QueryRefusedException">The query is wrong, or exceeds a limit.</exception>
     /// <exception cref="QueryDeniedException">It reads more than the rights allow.</exception>

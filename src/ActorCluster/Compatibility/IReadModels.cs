@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using ActorCluster.Core;
 
 namespace ActorCluster.ReadModels;
 
 /// <summary>SQL on a node's read models, for programs that have them injected. <see cref="ReadModelQueries"/> says more.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReadModels
 {
     /// <inheritdoc cref="ReadModelQueries.QueryAsync(string, IReadOnlyDictionary{string, object?}?, int, ReadDemand, CancellationToken)"/>

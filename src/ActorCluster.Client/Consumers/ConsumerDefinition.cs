@@ -1,0 +1,11 @@
+namespace ActorCluster.Client;
+
+/// <summary>One call of <c>AddConsumer</c>.</summary>
+internal sealed record ConsumerDefinition(string Topic, string Group, TopicConsumerOptions Options, HandlerMethods Methods)
+{
+    /// <summary>Throws if the handler needs a service that is not registered.</summary>
+    public required Action<IServiceProvider> EnsureServices { get; init; }
+
+    /// <summary>Makes a call on a handler that has a scope of its own.</summary>
+    public required Func<IServiceProvider, Func<object, Task>, Task> UseHandlerAsync { get; init; }
+}

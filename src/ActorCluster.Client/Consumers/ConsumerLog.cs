@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Client;
+
+/// <summary>The log messages of one consumer.</summary>
+internal sealed class ConsumerLog(ILogger log, string topic, string group)
+{
+    public const string Category = "ActorCluster.Consumers";
+
+    public void AttemptFailed(ReceivedEvent received, Exception cause) => log.LogWarning(
+        cause, "Consumer {Group} of {Topic} failed at offset {Offset}, delivery {Delivery}",
+        group, topic, received.Offset, received.Delivery);
+
+    public void Canceled(ReceivedEvent received) =>
+        log.LogWarning("Consumer {Group} of {Topic} waits for its canceled handler at offset {Offset}", group, topic, received.Offset);
+
+    public void DeadLetter(ReceivedEvent received, Exception cause) =>
+        log.LogError(cause, "Consumer {Group} of {Topic} made offset {Offset} a dead letter", group, topic, received.Offset);
+
+    public void NotSettled(ReceivedEvent received, Exception cause) => log.LogWarning(
+        cause, "Consumer {Group} of {Topic} did not settle offset {Offset}, which may be delivered again", group, topic, received.Offset);
+
+    public void CannotReceive(string problem, Exception? cause) =>
+        log.LogError(cause, "Consumer {Group} of {Topic} receives no events and keeps trying: {Problem}", group, topic, problem);
+
+    public void Recovered() => log.LogInformation("Consumer {Group} of {Topic} receives events again", group, topic);
+
+    public void Abandoned(int count) =>
+        log.LogWarning("Consumer {Group} of {Topic} stops while {Count} canceled handlers are still running", group, topic, count);
+}

@@ -1,0 +1,91 @@
+using System.Diagnostics;
+
+namespace ActorCluster.Client;
+
+/// <summary>Takes one event of a consumer through its handler, and settles it. Failures end in the log.</summary>
+internal sealed class EventDispatcher(ConsumerDefinition definition, IServiceProvider services, ConsumerLog log, TimeProvider time)
+{
+    private static readonly ActivitySource Source = new("ActorCluster");
+
+    private int _canceled;
+
+    /// <summary>The consumer's name in its group.</summary>
+    public string Member { get; } = $"{Environment.MachineName}-{Guid.NewGuid():N}";
+
+    /// <summary>How many handlers were canceled and have not returned. Each keeps its slot, and blocks its key.</summary>
+    public int CanceledHandlers => Volatile.Read(ref _canceled);
+
+    public async Task DispatchAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken abort)
+    {
+        var loop = new HandlerLoop<ReceivedEvent>((_, token) => HandleAsync(received, earlierOfKey, token), log.AttemptFailed)
+        {
+            ExtendFor = definition.Options.HandlerTimeout,
+            Time = time,
+        };
+        try
+        {
+            await loop.RunOneAsync(received, abort).ConfigureAwait(false);
+        }
+        catch (Exception cause)
+        {
+            log.NotSettled(received, cause);
+        }
+    }
+
+    private async Task HandleAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken cancellation)
+    {
+        await earlierOfKey.WaitAsync(cancellation).ConfigureAwait(false);
+        using var call = (time as SkippingTime)?.BeginCall(Member);
+        using var span = BeginSpan(received);
+        try
+        {
+            if (definition.Methods.Bind(definition.Topic, received) is { } handle)
+            {
+                await CallAsync(received, handle, cancellation).ConfigureAwait(false);
+            }
+            else if (!definition.Options.SkipOtherTypes)
+            {
+                throw new UnprocessableEventException(
+                    $"the handler has no method for events of type '{received.Type}': add one, or set SkipOtherTypes");
+            }
+        }
+        catch (Exception cause)
+        {
+            span?.SetStatus(ActivityStatusCode.Error, cause.Message).SetTag("error.type", cause.GetType().FullName);
+            if (cause is not UnprocessableEventException)
+            {
+                throw;
+            }
+
+            await received.DeadLetterAsync(cause.Message, cancellation).ConfigureAwait(false);
+            log.DeadLetter(received, cause);
+        }
+    }
+
+    private async Task CallAsync(ReceivedEvent received, Func<object, CancellationToken, Task> handle, CancellationToken cancellation)
+    {
+        var registration = cancellation.Register(() =>
+        {
+            Interlocked.Increment(ref _canceled);
+            log.Canceled(received);
+        });
+        try
+        {
+            await definition.UseHandlerAsync(services, handler => handle(handler, cancellation)).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!registration.Unregister())
+            {
+                Interlocked.Decrement(ref _canceled);
+            }
+        }
+    }
+
+    private Activity? BeginSpan(ReceivedEvent received) => Source
+        .StartActivity($"process {definition.Topic}", ActivityKind.Consumer, received.TraceContext)
+        ?.SetTag("messaging.system", "actorcluster")
+        .SetTag("messaging.operation.type", "process")
+        .SetTag("messaging.destination.name", definition.Topic)
+        .SetTag("messaging.consumer.group.name", definition.Group);
+}

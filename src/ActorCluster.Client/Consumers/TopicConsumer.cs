@@ -1,0 +1,190 @@
+using System.Diagnostics;
+
+namespace ActorCluster.Client;
+
+/// <summary>
+/// One member of a group, which rejoins after any failure. It asks only for as many events as it can start at once, so no event waits here
+/// while another process is idle, and a stop has no prefetched events to drain.
+/// </summary>
+internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient topics, IServiceProvider services, ConsumerLog log)
+{
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RepeatErrorAfter = TimeSpan.FromMinutes(1);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _aborting = new();
+    private readonly EventDispatcher _dispatcher =
+        new(definition, services, log, (topics as TopicsClient)?.Calls.Time ?? TimeProvider.System);
+
+    private Task _running = Task.CompletedTask;
+    private TimeSpan _pause = BatchRules.RetryPause;
+    private volatile string? _problem;
+    private long _loggedAt;
+    private bool _hasJoined;
+
+    public ConsumerDefinition Definition => definition;
+
+    public string Member => _dispatcher.Member;
+
+    public int CanceledHandlers => _dispatcher.CanceledHandlers;
+
+    public HandlerSlots Slots { get; } = new(definition.Options.Concurrency);
+
+    /// <summary>Why the consumer receives no events; null if it does.</summary>
+    public string? Problem => _problem;
+
+    public bool IsRunning => !_running.IsCompleted;
+
+    public void Start() => _running = Task.Run(RunAsync);
+
+    /// <summary>Starts no further handler, gives the running ones their time, and leaves the group.</summary>
+    public async Task StopAsync(CancellationToken hostTimeout)
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _running.WaitAsync(definition.Options.StopTimeout, hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Abort();
+        await _running.WaitAsync(2 * BatchRules.LeaveWithin, hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Slots.Count is > 0 and var count)
+        {
+            log.Abandoned(count);
+        }
+    }
+
+    /// <summary>Cancels the handlers without waiting for their callbacks, which may block.</summary>
+    public void Abort() => _ = Task.WhenAll(_stopping.CancelAsync(), _aborting.CancelAsync());
+
+    private async Task RunAsync()
+    {
+        Activity.Current = null;
+        while (!_stopping.IsCancellationRequested)
+        {
+            try
+            {
+                await PrepareAsync().ConfigureAwait(false);
+                await ReceiveAsync().ConfigureAwait(false);
+            }
+            catch (Exception cause) when (_stopping.IsCancellationRequested && cause is OperationCanceledException)
+            {
+                break;
+            }
+            catch (Exception cause)
+            {
+                Report(cause.Message, cause);
+            }
+
+            // Joining again takes back the events of running handlers, so these get the chance to finish first.
+            await Slots.WhenEmptyAsync().WaitAsync(definition.Options.StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(_pause, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _pause = 2 * _pause < LongestPause ? 2 * _pause : LongestPause;
+        }
+
+        await Slots.WhenEmptyAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>A handler that can never work takes no event: it would turn the whole topic into dead letters.</summary>
+    private async Task PrepareAsync()
+    {
+        if (_hasJoined)
+        {
+            return;
+        }
+
+        definition.EnsureServices(services);
+        var (topic, group, options, methods) = definition;
+        foreach (var type in methods.DataTypes)
+        {
+            (topics as TopicsClient)?.Calls.Values.Check(type);
+        }
+
+        if (options.Group is not null || (options.From != TopicStart.First && !await GroupExistsAsync().ConfigureAwait(false)))
+        {
+            await topics.ConfigureGroupAsync(topic, group, options.Group ?? new(), options.From, _stopping.Token).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> GroupExistsAsync() =>
+        (await topics.ListGroupsAsync(definition.Topic, _stopping.Token).ConfigureAwait(false)).Any(each => each.Group == definition.Group);
+
+    private async Task ReceiveAsync()
+    {
+        // Leaving hands the held events to other members, so a stop ends the enumeration only after the handlers.
+        using var leave = new CancellationTokenSource();
+        var events = (await JoinAsync().ConfigureAwait(false)).GetAsyncEnumerator(leave.Token);
+        var next = Task.FromResult(true);
+        try
+        {
+            while (true)
+            {
+                await Slots.WhenFreeAsync().WaitAsync(_stopping.Token).ConfigureAwait(false);
+                _stopping.Token.ThrowIfCancellationRequested();
+                next = events.MoveNextAsync().AsTask();
+                if (!await next.WaitAsync(_stopping.Token).ConfigureAwait(false))
+                {
+                    return;
+                }
+
+                var received = events.Current;
+                Slots.Start(received.Key, earlier => _dispatcher.DispatchAsync(received, earlier, _aborting.Token));
+            }
+        }
+        finally
+        {
+            if (_stopping.IsCancellationRequested)
+            {
+                await Slots.WhenEmptyAsync().ConfigureAwait(false);
+            }
+
+            await leave.CancelAsync().ConfigureAwait(false);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await events.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A group that was deleted under this consumer stays deleted: a new one would handle the whole topic again.</summary>
+    private async Task<IAsyncEnumerable<ReceivedEvent>> JoinAsync()
+    {
+        if (topics is TopicsClient client)
+        {
+            var demand = new GroupReceiver.Demand(() => Slots.Free, Answered, MayCreate: !_hasJoined);
+            return client.ReceiveOnDemandAsync(definition.Topic, definition.Group, Member, demand);
+        }
+
+        // A decorator has only the public calls. With one event in each response, a key's events do not overlap either.
+        if (!await GroupExistsAsync().ConfigureAwait(false))
+        {
+            await (_hasJoined
+                ? throw new InvalidOperationException($"topic '{definition.Topic}' has no group '{definition.Group}'")
+                : topics.ConfigureGroupAsync(definition.Topic, definition.Group, new(), default, _stopping.Token)).ConfigureAwait(false);
+        }
+
+        Answered(hasLeader: true);
+        return topics.ReceiveAsync(definition.Topic, definition.Group, maxEvents: 1, Member);
+    }
+
+    private void Answered(bool hasLeader)
+    {
+        if (!hasLeader)
+        {
+            Report("the cluster has no leader", null);
+            return;
+        }
+
+        (_hasJoined, _pause) = (true, BatchRules.RetryPause);
+        if (_problem is not null)
+        {
+            _problem = null;
+            log.Recovered();
+        }
+    }
+
+    private void Report(string problem, Exception? cause)
+    {
+        if (_problem is null || Stopwatch.GetElapsedTime(_loggedAt) > RepeatErrorAfter)
+        {
+            _loggedAt = Stopwatch.GetTimestamp();
+            log.CannotReceive(problem, cause);
+        }
+
+        _problem = problem;
+    }
+}

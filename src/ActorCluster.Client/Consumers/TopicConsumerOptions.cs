@@ -1,0 +1,37 @@
+namespace ActorCluster.Client;
+
+/// <summary>The settings of a consumer that <c>AddConsumer</c> registers.</summary>
+public sealed class TopicConsumerOptions
+{
+    /// <summary>How many events this process handles at once; 1 by default. Events with the same key are handled in order.</summary>
+    public int Concurrency { get; set; } = 1;
+
+    /// <summary>How long running handlers may continue when the host stops, before they are canceled; 10 seconds by default.</summary>
+    public TimeSpan StopTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How long an event's hold is extended for its handler; 5 minutes by default. When the last extension runs out, the handler is
+    /// canceled and the attempt has failed.
+    /// </summary>
+    public TimeSpan HandlerTimeout { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>
+    /// Whether events of a type that the handler has no method for are acknowledged. By default they become dead letters, so that a
+    /// misspelt type loses nothing.
+    /// </summary>
+    public bool SkipOtherTypes { get; set; }
+
+    /// <summary>Replaces the group's settings, such as attempts and back-off, when the host starts. Null leaves them unchanged.</summary>
+    public GroupSettings? Group { get; set; }
+
+    /// <summary>Where the group begins if it does not exist yet; the first event by default.</summary>
+    public TopicStart From { get; set; }
+
+    internal void Validate()
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(Concurrency, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(StopTimeout, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(StopTimeout, TimeSpan.FromDays(1));
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(HandlerTimeout, TimeSpan.Zero);
+    }
+}

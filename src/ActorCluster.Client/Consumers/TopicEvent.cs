@@ -1,0 +1,33 @@
+using System.Collections.ObjectModel;
+
+namespace ActorCluster.Client;
+
+/// <summary>An event as an <see cref="ITopicHandler{T}"/> gets it. A unit test sets only the properties that its handler reads.</summary>
+/// <typeparam name="T">The type of the data.</typeparam>
+/// <param name="Data">The data; never null.</param>
+public sealed record TopicEvent<T>(T Data)
+{
+    /// <summary>The topic. With <see cref="Offset"/>, it identifies the event across deliveries.</summary>
+    public string Topic { get; init; } = "";
+
+    /// <inheritdoc cref="Event.Offset"/>
+    public long Offset { get; init; } = 1;
+
+    /// <inheritdoc cref="Event.At"/>
+    public DateTimeOffset At { get; init; }
+
+    /// <inheritdoc cref="Event.Type"/>
+    public string Type { get; init; } = "";
+
+    /// <inheritdoc cref="Event.Key"/>
+    public string Key { get; init; } = "";
+
+    /// <inheritdoc cref="Event.MessageId"/>
+    public string? MessageId { get; init; }
+
+    /// <inheritdoc cref="Event.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <inheritdoc cref="ReceivedEvent.Delivery"/>
+    public int Delivery { get; init; } = 1;
+}

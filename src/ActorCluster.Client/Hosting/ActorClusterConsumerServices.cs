@@ -1,0 +1,60 @@
+using ActorCluster.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace ActorCluster.Hosting;
+
+/// <summary>Runs consumers of topics in a host, with an embedded node or a remote cluster.</summary>
+public static class ActorClusterConsumerServices
+{
+    /// <summary>The name of the health check that is degraded while a consumer cannot receive events or a handler hangs.</summary>
+    public const string HealthCheck = "actorcluster-consumers";
+
+    /// <summary>
+    /// Adds a member of a consumer group that starts and stops with the host. Each event gets a new scope and a new handler. Failures are
+    /// logged and retried, and never stop the host. An event whose data cannot be read becomes a dead letter at once.
+    /// </summary>
+    /// <typeparam name="THandler">A class that implements <see cref="ITopicHandler{T}"/>. It needs no registration.</typeparam>
+    /// <param name="services">The host's services, which must also provide an <see cref="IActorCluster"/>.</param>
+    /// <param name="topic">The topic; it need not exist yet.</param>
+    /// <param name="group">The group. Processes that name the same group share its events.</param>
+    /// <param name="configure">Changes the consumer's settings.</param>
+    /// <exception cref="ArgumentException">A name is empty, an option is out of range, or the class is not a valid handler.</exception>
+    /// <exception cref="InvalidOperationException">The host already has a consumer for this topic and group.</exception>
+    public static IServiceCollection AddConsumer<THandler>(
+        this IServiceCollection services, string topic, string group, Action<TopicConsumerOptions>? configure = null)
+        where THandler : class
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        var (options, methods) = (new TopicConsumerOptions(), new HandlerMethods(typeof(THandler)));
+        configure?.Invoke(options);
+        options.Validate();
+        var others = services.Where(service => service.ServiceType == typeof(ConsumerDefinition))
+            .Select(service => (ConsumerDefinition)service.ImplementationInstance!).ToList();
+        if (others.Exists(other => other.Topic == topic && other.Group == group))
+        {
+            throw new InvalidOperationException(
+                $"group '{group}' of topic '{topic}' has two consumers, and each would miss the other's events: use two groups");
+        }
+
+        if (others.Count == 0)
+        {
+            services.AddSingleton<HostedConsumers>();
+            services.AddHostedService(provider => provider.GetRequiredService<HostedConsumers>());
+            services.AddHealthChecks().AddCheck<HostedConsumers>(HealthCheck, HealthStatus.Degraded);
+        }
+
+        return services.AddSingleton(new ConsumerDefinition(topic, group, options, methods)
+        {
+            EnsureServices = ScopedInstance.EnsureServicesOf<THandler>,
+            UseHandlerAsync = (provider, call) => ScopedInstance.UseAsync<THandler, bool>(
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                async handler =>
+                {
+                    await call(handler).ConfigureAwait(false);
+                    return true;
+                }),
+        });
+    }
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using ActorCluster.Hosting;
+using Akka.Event;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActorCluster.Testing;
+
+/// <summary>
+/// Advances the time of a test node and of its application's <see cref="TimeProvider"/>. Time also passes at its normal rate, so short
+/// retries need no help from the test.
+/// </summary>
+public sealed class ClusterTestClock
+{
+    private static readonly TimeSpan SurveyPause = TimeSpan.FromMilliseconds(1);
+
+    private readonly TestTime _time;
+    private readonly IServiceProvider _services;
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly HashSet<string> _blocked = [];
+    private Dictionary<string, long> _unfinishedSince = [];
+
+    internal ClusterTestClock(TestTime time, IServiceProvider services) => (_time, _services) = (time, services);
+
+    /// <summary>The current time of the node and the application.</summary>
+    public DateTimeOffset Now => _time.GetUtcNow();
+
+    /// <summary>
+    /// How long, in real time, the clock waits for a step or a handler that makes no progress; 5 seconds by default. After that it logs a
+    /// warning and moves on, so that a call that hangs reaches its timeout.
+    /// </summary>
+    public TimeSpan BlockedAfter { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Waits until sagas, consumers, webhooks and read models of topics have done all work that is due now.</summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public Task SettleAsync(CancellationToken cancellationToken = default) => AdvanceAsync(TimeSpan.Zero, cancellationToken);
+
+    /// <summary>
+    /// Moves time forward. It stops at each timer, deadline, retry and end of a lease on the way, and waits for the work that follows, so
+    /// timers that this work sets fire too, in order. Leases and locks that the application keeps alive stay.
+    /// </summary>
+    /// <param name="time">How far; not negative.</param>
+    /// <param name="cancellationToken">Stops at the time reached so far.</param>
+    /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
+    public async Task AdvanceAsync(TimeSpan time, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(time, DateTimeOffset.MaxValue.AddYears(-1) - Now);
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            _time.BeginAdvance();
+            var node = _services.GetRequiredService<ClusterNode>();
+            await node.WhenServing.WaitAsync(cancellationToken);
+            var due = await SettleAsync(node, cancellationToken);
+            for (var left = time; left > TimeSpan.Zero; due = await SettleAsync(node, cancellationToken))
+            {
+                var stopTicks = Math.Min(due.UtcTicks, _time.NextStop(time).UtcTicks);
+                var skip = TimeSpan.FromTicks(Math.Clamp(stopTicks - Now.UtcTicks, 0, left.Ticks));
+                node.Leases.Age(skip, _time.KeptLeases());
+                _time.Skip(skip);
+                left -= skip;
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Needs two quiet surveys in a row, because work can pass to a feature that a survey has already visited.</summary>
+    /// <returns>When the node next has work.</returns>
+    private async Task<DateTimeOffset> SettleAsync(ClusterNode node, CancellationToken cancellation)
+    {
+        var consumers = _services.GetService<HostedConsumers>()?.All ?? [];
+        for (var quiet = 0; ;)
+        {
+            var survey = new WorkSurvey(node, _time, consumers, cancellation);
+            await survey.RunAsync();
+            if (MustWaitFor(survey.Unfinished, node.System.Log))
+            {
+                quiet = 0;
+                await Task.Delay(SurveyPause, cancellation);
+            }
+            else if (++quiet == 2)
+            {
+                return survey.NextDue;
+            }
+        }
+    }
+
+    private bool MustWaitFor(HashSet<string> unfinished, ILoggingAdapter log)
+    {
+        var now = Stopwatch.GetTimestamp();
+        _unfinishedSince = unfinished.ToDictionary(work => work, work => _unfinishedSince.GetValueOrDefault(work, now));
+        _blocked.IntersectWith(unfinished);
+        foreach (var (work, since) in _unfinishedSince)
+        {
+            if (Stopwatch.GetElapsedTime(since, now) > BlockedAfter && _blocked.Add(work))
+            {
+                log.Warning("The test clock no longer waits for {0}: BlockedAfter is {1}", work, BlockedAfter);
+            }
+        }
+
+        return unfinished.Count > _blocked.Count;
+    }
+}

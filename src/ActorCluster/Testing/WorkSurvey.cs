@@ -1,0 +1,153 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Machine;
+using ActorCluster.Sagas;
+using Akka.Actor;
+using TopicConsumer = ActorCluster.Client.TopicConsumer;
+
+namespace ActorCluster.Testing;
+
+/// <summary>One pass over a node's features. It starts the work that is due, and records what is unfinished and what is due next.</summary>
+internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<TopicConsumer> consumers, CancellationToken cancellation)
+{
+    private const int SagasDeletedAtOnce = 100;
+
+    /// <summary>An actor that is stopping does not answer.</summary>
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+
+    private long _dueUnixMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    /// <summary>Describes each piece of unfinished work. A description changes when its work makes progress.</summary>
+    public HashSet<string> Unfinished { get; } = [];
+
+    public DateTimeOffset NextDue => DateTimeOffset.FromUnixTimeMilliseconds(_dueUnixMs);
+
+    private long NowUnixMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public async Task RunAsync()
+    {
+        var before = (node.View.Machine.Applied, time.Activity);
+        Note(time.IsBusy(), "code that a timer has woken");
+
+        // A read comes first: the state machine answers it after notifying the sagas of all that it has applied.
+        await SurveyTopicsAsync();
+        await SurveyReadModelsAsync();
+        await SurveySagasAsync();
+        await DeleteEndedSagasAsync();
+        foreach (var lease in node.Leases.Ids().Except(time.KeptLeases()))
+        {
+            DueAt(NowUnixMs + (long)node.Leases.Remaining(lease).TotalMilliseconds, $"the end of lease {lease}");
+        }
+
+        Note(node.RequestsInFlight > 0 || before != (node.View.Machine.Applied, time.Activity), "a steady stream of requests");
+    }
+
+    private async Task SurveyTopicsAsync()
+    {
+        var duties = await AskAsync<TopicDuties>(new TopicDutiesQuery());
+        DueAt(duties.RedeliveryAtUnixMs, "a redelivery");
+        foreach (var (topic, _) in duties.Maintenance.Where(each => each.AtUnixMs <= NowUnixMs))
+        {
+            Unfinished.Add($"the retention of topic {topic}");
+            await node.TopicService.Calls.ExecuteAsync([new MaintainTopic(topic)], cancellation);
+        }
+
+        foreach (var hook in duties.Webhooks)
+        {
+            await SurveyMemberAsync(hook.Topic, hook.Group, Webhook.Member, running: 0, hasRoom: true);
+        }
+
+        foreach (var each in consumers.Where(each => each is { IsRunning: true, Problem: null }))
+        {
+            await SurveyMemberAsync(each.Definition.Topic, each.Definition.Group, each.Member, each.Slots.Count, each.Slots.Free > 0);
+        }
+    }
+
+    private async Task SurveyMemberAsync(string topic, string group, string member, int running, bool hasRoom)
+    {
+        // With an invalid name both queries are rejected, and the consumer is about to report that.
+        var due = (await node.ReadAsync(new ReceiveDueQuery(topic, group, member), Consistency.Local, cancellation)).Result as ReceiveDue;
+        var found = (await node.ReadAsync(new GroupStatusQuery(topic, group), Consistency.Local, cancellation)).Result as GroupStatuses;
+        var status = found?.Groups.SingleOrDefault();
+        var held = status?.Members.Where(each => each.Member == member).Sum(each => each.Held) ?? 0;
+        var isBusy = Math.Max(held, running) > time.SleepingCalls(member) || (hasRoom && (due?.AtUnixMs ?? 0) <= NowUnixMs);
+        Note(isBusy, $"group {group} of topic {topic} (position {status?.Position}, lag {status?.Lag})");
+    }
+
+    /// <summary>A read model must have taken an event before a skip lets retention remove it.</summary>
+    private async Task SurveyReadModelsAsync()
+    {
+        foreach (var model in node.QueryService.Status().Where(model => model is { Problem: null, Topic.Length: > 0 }))
+        {
+            var end = await AskAsync<OffsetResult>(new OffsetQuery(model.Topic, StartAt.Now));
+            Note(model.Position.Next < end.Offset, $"read model {model.Name} (position {model.Position.Value})");
+        }
+    }
+
+    private async Task SurveySagasAsync()
+    {
+        var all = await ProbeAsync<SagaProbe.All>(node.System.ActorSelection($"/user/{SagasActor.Name}"));
+        DueAt(all is { IsBusy: false } ? all.DueUnixMs : 0, "the scheduling of sagas");
+        await Task.WhenAll((all?.Actors ?? []).Select(async actor =>
+        {
+            var asking = ProbeAsync<SagaProbe.One>(actor);
+            using var answered = new CancellationTokenSource();
+            var one = await Task.WhenAny(asking, actor.WatchAsync(answered.Token)) == asking ? await asking : null;
+            await answered.CancelAsync();
+            var work = $"saga {actor.Path.Name} (transition {one?.Transitions})";
+            lock (Unfinished)
+            {
+                DueAt(one is { IsBusy: false } ? one.DueUnixMs : 0, work);
+                Note(one?.Calls > time.SleepingCalls(actor.Path.Name), work);
+            }
+        }));
+    }
+
+    private async Task DeleteEndedSagasAsync()
+    {
+        if (node.Settings.Sagas.KeepEnded is { Ticks: > 0 } keep)
+        {
+            var before = NowUnixMs - (long)keep.TotalMilliseconds;
+            var query = new SagasQuery(null, SagasDeletedAtOnce) { IsNewestFirst = true, DeletableBeforeUnixMs = before };
+            if (await AskAsync<SagasQueryResult>(query) is { Sagas: [var first, ..] ended })
+            {
+                Unfinished.Add($"the deletion of saga {first.Id}");
+                var command = CommandBytes.Of(time.GetUtcNow(), [.. ended.Select(saga => SagaCommands.Delete(saga.Id, before))]);
+                (await node.ForSagas.ExecuteAsync(command, cancellation)).EnsureSuccess();
+            }
+        }
+    }
+
+    /// <returns>Null if the actor does not answer in time, which counts as busy.</returns>
+    private async Task<T?> ProbeAsync<T>(ICanTell actor)
+        where T : class
+    {
+        try
+        {
+            return await actor.Ask<T>(new SagaProbe(), ProbeTimeout, cancellation);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private Task<T> AskAsync<T>(Query query)
+        where T : QueryResult => node.TopicService.Calls.AskAsync<T>(query, Consistency.Local, cancellation);
+
+    private void DueAt(long unixMs, string work)
+    {
+        var isDue = unixMs <= NowUnixMs;
+        Note(isDue, work);
+        _dueUnixMs = isDue ? _dueUnixMs : Math.Min(_dueUnixMs, unixMs);
+    }
+
+    private void Note(bool isUnfinished, string work)
+    {
+        if (isUnfinished)
+        {
+            Unfinished.Add(work);
+        }
+    }
+}
