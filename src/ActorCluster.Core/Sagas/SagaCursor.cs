@@ -4,13 +4,14 @@ namespace ActorCluster.Core.Sagas;
 /// Writes sagas out as they were at this cursor's making: each is a record that never changes.
 /// <code>
 /// record := id definition definition-json input count step-name… status step attempt due
-///           count output… count (at step attempt compensating outcome error)… started changed flow?
+///           count output… count (at step attempt compensating outcome error)… started changed flow? baseline?
 /// </code>
-/// The highest bit of the status says that a <see cref="FlowCoding">flow</see> follows.
+/// The highest bit of the status says that a <see cref="FlowCoding">flow</see> follows, and the next bit that a baseline does.
 /// </summary>
 internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sagas) : IRecordSource
 {
     private const int HasFlow = 0x80;
+    private const int HasBaseline = 0x40;
 
     private readonly IEnumerator<SagaState> _rest = sagas.GetEnumerator();
     private bool _hasCurrent;
@@ -68,7 +69,7 @@ internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sag
         reader.Bytes(),
         reader.Bytes().ToArray(),
         ReadMany(ref reader, static (ref CompactReader each) => each.Text()),
-        ReadStatus(reader.Octet(), out var hasFlow),
+        ReadStatus(reader.Octet(), out var hasFlow, out var hasBaseline),
         (int)reader.Number(),
         (int)reader.Number(),
         reader.Number(),
@@ -78,6 +79,7 @@ internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sag
         reader.Number())
     {
         Flow = hasFlow ? FlowCoding.Read(ref reader) : null,
+        Baseline = hasBaseline ? reader.Bytes().ToArray() : default,
     };
 
     private static void Write(RecordWriter block, SagaState saga)
@@ -89,7 +91,7 @@ internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sag
         block.Number(saga.Steps.Count);
         foreach (var step in saga.Steps)
             block.Text(step);
-        block.Octet((byte)((int)saga.Status | (saga.Flow is null ? 0 : HasFlow)));
+        block.Octet((byte)((int)saga.Status | (saga.Flow is null ? 0 : HasFlow) | (saga.Baseline.IsEmpty ? 0 : HasBaseline)));
         block.Number(saga.Step);
         block.Number(saga.Attempt);
         block.Number(saga.DueUnixMs);
@@ -104,6 +106,11 @@ internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sag
         if (saga.Flow is { } flow)
         {
             FlowCoding.Write(block, flow);
+        }
+
+        if (!saga.Baseline.IsEmpty)
+        {
+            block.Bytes(saga.Baseline.Span);
         }
     }
 
@@ -120,10 +127,11 @@ internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sag
     private static SagaHistoryEntry ReadHistory(ref CompactReader reader) =>
         new(reader.Number(), (int)reader.Number(), (int)reader.Number(), reader.Flag(), reader.Text(), reader.Text());
 
-    private static SagaStatus ReadStatus(byte octet, out bool hasFlow)
+    private static SagaStatus ReadStatus(byte octet, out bool hasFlow, out bool hasBaseline)
     {
         hasFlow = (octet & HasFlow) != 0;
-        var status = (SagaStatus)(octet & ~HasFlow);
+        hasBaseline = (octet & HasBaseline) != 0;
+        var status = (SagaStatus)(octet & ~(HasFlow | HasBaseline));
         return Enum.IsDefined(status) ? status : throw new FormatException($"a saga has status {octet}");
     }
 

@@ -5,9 +5,14 @@ namespace ActorCluster.Core.Sagas;
 /// </summary>
 public static class SagaEnd
 {
-    /// <summary>The saga as a move will end it, apart from the move's time; null if the move does not end it.</summary>
+    /// <summary>
+    /// The saga as a move will end it, apart from the move's time; null if the move does not end it. A saga that stays stuck, because
+    /// another of its steps still needs a person, does not end again.
+    /// </summary>
     public static SagaState? After(SagaState saga, AdvanceSaga move) =>
-        MayEnd(saga, move) && SagaRules.Advance(saga, move, saga.ChangedUnixMs) is { IsEnded: true } ended ? ended : null;
+        MayEnd(saga, move) && SagaRules.Advance(saga, move, saga.ChangedUnixMs) is { IsEnded: true } ended && ended.Status != saga.Status
+            ? ended
+            : null;
 
     private static bool MayEnd(SagaState saga, AdvanceSaga move) => move.Outcome switch
     {

@@ -27,6 +27,9 @@ public sealed record StartSaga(
 
     /// <summary>Null for a plain row of calls. The same start with another plan is the same.</summary>
     public SagaPlan? Plan { get; init; }
+
+    /// <summary>Becomes <see cref="SagaState.Baseline"/>. A repeated start keeps the first one.</summary>
+    public ReadOnlyMemory<byte> Baseline { get; init; }
 }
 
 /// <summary>One attempt at a step ended. It must be the attempt that the saga is at: a late or repeated one is a conflict.</summary>

@@ -63,6 +63,7 @@ public static class SagaRules
             SagaStatus.Running, Step: 0, Attempt: 1, start.Plan?.StartAtUnixMs ?? 0, Outputs: [], History: [], nowUnixMs, nowUnixMs)
         {
             Trace = start.Trace,
+            Baseline = start.Baseline,
             Flow = start.Plan is { } plan ? new SagaFlow(plan) { Gate = SagaWait.Start } : null,
         };
         return start.Plan is { StartAtUnixMs: 0 } ? FlowRules.Arrive(saga) : saga;

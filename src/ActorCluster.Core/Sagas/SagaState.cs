@@ -57,6 +57,11 @@ public sealed record SagaState(
     /// <summary>Its further state if it has a plan; null for a plain row of calls.</summary>
     public SagaFlow? Flow { get; init; }
 
+    /// <summary>
+    /// What a node recorded of the definition at the start, such as the defaults of a typed state; may be empty. The rules only keep it.
+    /// </summary>
+    public ReadOnlyMemory<byte> Baseline { get; init; }
+
     /// <summary>The version of the definition that it began with.</summary>
     public int Version => Flow?.Plan.Version ?? 1;
 

@@ -13,7 +13,7 @@ internal sealed partial class SagaTable
 
     /// <summary>Those that are neither completed nor compensated: mostly few of all.</summary>
     private readonly SortedSet<Row> _open = new(NewestFirst);
-    private readonly Dictionary<string, (string Name, ReadOnlyMemory<byte> Json, IReadOnlyList<string> Steps)> _definitions = [];
+    private readonly Dictionary<string, SharedDefinition> _definitions = [];
     private readonly int[] _counts = new int[Enum.GetValues<SagaStatus>().Length];
     private ISagaArchive? _archive;
 
@@ -181,10 +181,17 @@ internal sealed partial class SagaTable
                 _definitions.Clear();
             }
 
-            _definitions[saga.Definition] = known = (saga.Definition, saga.DefinitionJson.ToArray(), saga.Steps);
+            _definitions[saga.Definition] = known = new(saga.Definition, saga.DefinitionJson.ToArray(), saga.Steps);
         }
 
-        return saga with { Definition = known.Name, DefinitionJson = known.Json, Steps = known.Steps };
+        known.Baseline = known.Baseline.Span.SequenceEqual(saga.Baseline.Span) ? known.Baseline : saga.Baseline;
+        return saga with { Definition = known.Name, DefinitionJson = known.Json, Steps = known.Steps, Baseline = known.Baseline };
+    }
+
+    private sealed record SharedDefinition(string Name, ReadOnlyMemory<byte> Json, IReadOnlyList<string> Steps)
+    {
+        /// <summary>That of the latest saga. Most definitions give all their sagas the same.</summary>
+        public ReadOnlyMemory<byte> Baseline { get; set; }
     }
 
     private sealed class Row(string id, long startedUnixMs)

@@ -131,6 +131,8 @@ internal static class RepeatRules
                     effects.Octet((byte)Effect.StartSaga);
                     effects.Text(start.Id);
                     break;
+                case Publish { Events: [{ Type: "saga.started", MessageId: "" }] }:
+                    break; // A node adds this event to the start of a new saga, and leaves it out of a repeat.
                 case Publish publish:
                     foreach (var each in publish.Events)
                     {

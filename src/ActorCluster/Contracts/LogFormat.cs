@@ -50,6 +50,9 @@ internal static class LogFormat
     /// <summary>The kind of operation of a <see cref="Core.Events.ReportProjections"/>.</summary>
     public const int ProjectionsKind = 1513;
 
+    /// <summary>The kind of operation of a start with a <see cref="Core.Sagas.StartSaga.Baseline"/>.</summary>
+    public const int StartWithBaselineKind = 1520;
+
     private const int LastKnownKind = 1529;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>

@@ -31,6 +31,10 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Core.Events.ProjectedOffset>? Projections { get; init; }
 
+    /// <summary>The IDs of the saga actions that run in its process. Null unless they were asked for, and from earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyCollection<ulong>? SagaActions { get; init; }
+
     public MemberReport WithoutReasons() => this with { Breakers = [.. Breakers.Select(breaker => breaker with { Reason = null })] };
 }
 

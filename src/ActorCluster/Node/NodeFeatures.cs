@@ -99,6 +99,7 @@ internal sealed class NodeFeatures
         var warnings = new SagaWarnings(time, log);
         var calls = new CodeCalls(log)
         {
+            AskMembers = () => ReportActor.AskForActionsAsync(replica),
             Fatal = CallsFile is null ? null : new FatalCalls(CallsFile, warnings, time, log),
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = system.Settings.Setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
+using ActorCluster.Sagas.Calls;
 using ActorCluster.Telemetry;
 using Akka.Actor;
 
@@ -34,8 +35,20 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
     public static Props Props(Func<ClusterNode?> started) => Akka.Actor.Props.Create(() => new ReportActor(started));
 
     /// <summary>A member's report; null if none comes in time. After a move it lists only the breaker that was moved.</summary>
-    public static async Task<MemberReport?> AskAsync(
-        ClusterNode node, NodeId member, BreakerMove move, string breaker, CancellationToken cancellation, bool withDefinitions = false)
+    public static Task<MemberReport?> AskAsync(
+        ClusterNode node, NodeId member, BreakerMove move, string breaker, CancellationToken cancellation, bool withDefinitions = false) =>
+        AskAsync(node, member, new Question(node.ClusterId, member.Name, move, breaker, withDefinitions), cancellation);
+
+    /// <summary>Asks all other members which saga actions run in their processes.</summary>
+    public static Task<MemberActions[]> AskForActionsAsync(ClusterNode node) =>
+        Task.WhenAll(node.Members.Members.Select(member => member.Name).Where(member => member != node.Name).Select(async member =>
+        {
+            var question = new Question(node.ClusterId, member.Name, BreakerMove.None, "", WithDefinitions: false, WithActions: true);
+            var report = await AskAsync(node, member, question, CancellationToken.None);
+            return new MemberActions(member, report?.Term ?? 0, report is null ? null : (report.SagaActions ?? []).ToHashSet());
+        }));
+
+    private static async Task<MemberReport?> AskAsync(ClusterNode node, NodeId member, Question question, CancellationToken cancellation)
     {
         var address = node.Peers.AddressOf(member);
         if (address is null && member != node.Name)
@@ -45,9 +58,9 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
 
         try
         {
-            var question = JsonSerializer.SerializeToUtf8Bytes(new Question(node.ClusterId, member.Name, move, breaker, withDefinitions));
+            var bytes = JsonSerializer.SerializeToUtf8Bytes(question);
             var answer = await node.System.ActorSelection(member == node.Name ? $"/user/{Name}" : $"{address}/user/{Name}")
-                .Ask<byte[]>(question, move == BreakerMove.None ? ReportWithin : MoveWithin, cancellation);
+                .Ask<byte[]>(bytes, question.Move == BreakerMove.None ? ReportWithin : MoveWithin, cancellation);
             return JsonSerializer.Deserialize<MemberReport>(answer);
         }
         catch (AskTimeoutException)
@@ -66,7 +79,8 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             var definitions = question.WithDefinitions && !node.IsAside ? SagaHandover.DefinitionsOf(node) : null;
             var projections = question.WithDefinitions ? node.Positions.Initial : null;
             var report = Report(node, breakers) with { SagaDefinitions = definitions, Projections = projections };
-            Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(report));
+            var actions = question.WithActions ? node.SagaService.Calls.Actions.Ids() : null;
+            Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(report with { SagaActions = actions }));
         }
         else
         {
@@ -124,5 +138,6 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         .SelectMany(outcome => new[] { node.Metrics.Grpc[outcome].Counts(), node.Metrics.Http[outcome].Counts() })
         .Aggregate((sums, counts) => [.. sums.Zip(counts, (sum, count) => sum + count)]);
 
-    private sealed record Question(ulong Cluster, string Member, BreakerMove Move, string Breaker, bool WithDefinitions);
+    private sealed record Question(
+        ulong Cluster, string Member, BreakerMove Move, string Breaker, bool WithDefinitions, bool WithActions = false);
 }

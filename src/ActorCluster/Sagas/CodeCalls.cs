@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Sagas.Calls;
 using Akka.Event;
 
 namespace ActorCluster.Sagas;
@@ -20,6 +21,11 @@ internal sealed class CodeCalls(ILoggingAdapter log)
     /// <summary>Null without a data folder.</summary>
     public FatalCalls? Fatal { get; init; }
 
+    public RunningActions Actions { get; } = new();
+
+    /// <summary>Asks the other members for their <see cref="Actions"/>.</summary>
+    public Func<Task<MemberActions[]>> AskMembers { get; init; } = () => Task.FromResult<MemberActions[]>([]);
+
     /// <summary>The calls that have not returned, also those that their sagas no longer wait for.</summary>
     public ICollection<Task> Running => _running.Keys;
 
@@ -31,7 +37,13 @@ internal sealed class CodeCalls(ILoggingAdapter log)
         _running[call] = true;
         try
         {
-            return await call ?? "";
+            var output = await call ?? "";
+            if (cancellation.IsCancellationRequested && log.IsWarningEnabled)
+            {
+                log.Warning("Saga {0}: step '{1}' has succeeded after its token was canceled", step.SagaId, step.Step);
+            }
+
+            return output;
         }
         catch (Exception cause) when (End?.Explains(cause) == true)
         {

@@ -12,7 +12,7 @@ internal static class EarlierCalls
     private const long ConfirmedWithinMs = 1000;
 
     /// <summary>Two members can be off the agreed time in opposite directions.</summary>
-    private const long ClocksDifferByMs = 2 * AgreedTime.ToleranceMs;
+    public const long ClocksDifferByMs = 2 * AgreedTime.ToleranceMs;
 
     /// <summary>A step may have hours, and its call may have died with its node.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(1);

@@ -1,6 +1,7 @@
 using ActorCluster.Breakers;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Children;
 using Akka.Actor;
 using Akka.Event;
 using Failure = ActorCluster.Machine.Wire.Failure;
@@ -101,6 +102,11 @@ internal sealed class SagaActor(
                 }
 
                 break;
+            case EarlyEvent early:
+                // A search can take long, and no call may begin on what was known before it.
+                _run.Found(early);
+                Read(Consistency.Linearizable);
+                break;
             case CallRoom.Granted granted:
                 _room.Take(granted);
                 break;
@@ -176,6 +182,10 @@ internal sealed class SagaActor(
                     _isBusy = true;
                     replica.ExecuteAsync(_run.Prepare(commit), _stopping.Token)
                         .PipeTo(Self, useConfigureAwait: true, success: answer => new Committed(commit, answer));
+                    break;
+                case SagaTask.LookBack look:
+                    _isBusy = true;
+                    leader.Early!.FindAsync(_run.Saga, look.Step, _stopping.Token).PipeTo(Self, useConfigureAwait: true);
                     break;
                 case SagaTask.Confirm:
                     Read(Consistency.Linearizable);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Calls;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 
@@ -32,6 +33,9 @@ internal sealed class SagaAttempt(
     private static readonly TimeSpan s_longestTimeout = TimeSpan.FromMilliseconds(int.MaxValue);
 
     private readonly SagaStep step = definition.Steps[saga.Step];
+
+    /// <inheritdoc cref="SagaLeader.Late"/>
+    public LateActions? Late { get; init; }
 
     /// <summary>False for the compensation of a step that has none.</summary>
     public bool MakesCall => (compensating ? step.Compensation : step.Action) is not null;
@@ -79,15 +83,21 @@ internal sealed class SagaAttempt(
 
     private async Task<StepOutcome> RunAsync(SagaStepAction action, Activity? span, CancellationToken cancellationToken)
     {
+        var hasWaited = compensating && definition.Json.IsEmpty && Late is { } late && await late.WaitAsync(saga, cancellationToken);
         var timeout = TimeoutOf(step, definition, settings);
         timeout = timeout < s_longestTimeout ? timeout : s_longestTimeout;
         using var over = new CancellationTokenSource(timeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
         var report = new SagaStepReport(over.Token, span);
+        if (hasWaited)
+        {
+            report.Add("waited for the action, which was still running");
+        }
+
         try
         {
             var call = calls is not null && definition.Json.IsEmpty
-                ? calls.RunAsync(action, Context(report), limit.Token)
+                ? CallAsync(calls, action, Context(report), limit.Token)
                 : action(Context(report), limit.Token);
             var output = await call.WaitAsync(limit.Token);
 
@@ -103,15 +113,27 @@ internal sealed class SagaAttempt(
         }
     }
 
+    private Task<string> CallAsync(CodeCalls code, SagaStepAction action, SagaStepContext context, CancellationToken limit)
+    {
+        if (compensating && !context.Outputs.ContainsKey(step.Name) && code.Actions.LateOutputOf(RunningActions.IdOf(saga)) is { } output)
+        {
+            context = context.WithOutput(step.Name, SagaJson.OutputOf(output));
+        }
+
+        var call = code.RunAsync(action, context, limit);
+        return compensating || step.Compensation is null ? call : code.Actions.TrackAsync(RunningActions.IdOf(saga), call, limit);
+    }
+
     /// <summary>What an attempt that threw comes to: another attempt later, or no other one.</summary>
     /// <param name="cause">What it threw.</param>
     /// <param name="now">The time.</param>
     public StepOutcome OutcomeOf(Exception cause, DateTimeOffset now)
     {
         var failed = cause as SagaStepFailedException;
+        var isHeldBack = cause is ActionStillRunningException;
 
         // A step in C# may have done anything before one of its calls was turned away.
-        var didNothing = failed is null ? !definition.Json.IsEmpty && IsRefused(cause) : !failed.MayHaveHappened;
+        var didNothing = failed is null ? isHeldBack || (!definition.Json.IsEmpty && IsRefused(cause)) : !failed.MayHaveHappened;
         var isRefused = didNothing && !isRepeated;
         var doubt = didNothing && isRepeated && !compensating ? " (an earlier call may have done it)" : "";
         var error = SagaText.Short(MessageOf(cause), MaxErrorText - doubt.Length) + doubt;
@@ -133,7 +155,7 @@ internal sealed class SagaAttempt(
             };
         }
 
-        var due = After(now, BackoffAfter(attempts + 1));
+        var due = isHeldBack ? now : After(now, BackoffAfter(attempts + 1));
         if (isByTime)
             due = Earliest(Latest(due, now + ((now - since) / 50)), After(since, settings.CompensateFor));
         if (cause is HttpRetryException asked)
@@ -211,7 +233,6 @@ internal sealed class SagaAttempt(
     public SagaStepContext Context(SagaStepReport? report = null) => ContextOf(saga, compensating) with
     {
         Definition = definition,
-        Saga = saga,
         Report = report,
         IsRepeated = IsInDoubt,
         IsTakenOver = isRepeated,
@@ -226,5 +247,9 @@ internal sealed class SagaAttempt(
         SagaRules.IdempotencyKey(saga.Id, saga.Step, compensating),
         Encoding.UTF8.GetString(SagaJson.Readable(saga.Input).Span),
         SagaJson.Outputs(saga, compensating ? int.MaxValue : FlowRules.StageOf(saga, saga.Step))
-            .ToDictionary(output => output.Step, output => Encoding.UTF8.GetString(SagaJson.Readable(output.Json).Span)));
+            .ToDictionary(output => output.Step, output => Encoding.UTF8.GetString(SagaJson.Readable(output.Json).Span)))
+    {
+        Saga = saga,
+        Baseline = saga.Baseline,
+    };
 }

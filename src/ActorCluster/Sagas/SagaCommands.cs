@@ -12,16 +12,23 @@ namespace ActorCluster.Sagas;
 /// </summary>
 internal static class SagaCommands
 {
+    public const string StartedType = "saga.started";
+
     /// <summary>Starts a saga; the same again changes nothing.</summary>
-    public static ReadOnlyMemory<byte> Start(DateTimeOffset at, StartSaga start) =>
-        CommandBytes.Of(at, new Operation { StartSaga = SagasTranslation.ToWire(start) });
+    public static ReadOnlyMemory<byte> Start(DateTimeOffset at, StartSaga start) => CommandBytes.Of(at, OperationOf(start));
+
+    public static Operation OperationOf(StartSaga start) => start.Baseline.IsEmpty
+        ? new Operation { StartSaga = SagasTranslation.ToWire(start) }
+        : LogFormat.OperationOf(
+            LogFormat.StartWithBaselineKind,
+            new Wire.StartWithBaseline { Start = SagasTranslation.ToWire(start), Baseline = ByteString.CopyFrom(start.Baseline.Span) });
 
     /// <summary>Starts a saga that must be new, and tells of it.</summary>
     public static ReadOnlyMemory<byte> StartAndTell(DateTimeOffset at, StartSaga start, string topic) =>
         CommandBytes.Of(at, StartNew(start, topic));
 
     /// <summary>The operations that start a saga that must be new, and tell of it if there is a topic.</summary>
-    public static Operation[] StartNew(StartSaga start, string? topic)
+    public static Operation[] StartNew(StartSaga start, string? topic, EventDetail detail = EventDetail.All)
     {
         var begun = new SagaState(
             start.Id, start.Definition, start.DefinitionJson, start.Input, start.Steps, SagaStatus.Running, 0, 1, 0, [], [], 0, 0)
@@ -29,8 +36,8 @@ internal static class SagaCommands
             Trace = start.Trace,
             Flow = start.Plan is null ? null : new SagaFlow(start.Plan),
         };
-        var operation = new Operation { StartSaga = SagasTranslation.ToWire(start with { MustBeNew = true }) };
-        return topic is null ? [operation] : [operation, Event(topic, "saga.started", begun)];
+        var operation = OperationOf(start with { MustBeNew = true });
+        return topic is null ? [operation] : [operation, Event(topic, StartedType, begun, detail)];
     }
 
     public static Operation Delete(string id, long endedBeforeUnixMs = 0) =>
@@ -51,7 +58,7 @@ internal static class SagaCommands
             : CommandBytes.Of(at, [.. operations, Event(end.Topic, $"saga.{SagaJson.StatusWord(end.Saga.Status)}", end.Saga, detail)]);
     }
 
-    private static Operation Event(string topic, string type, SagaState saga, EventDetail detail = EventDetail.All) => new()
+    private static Operation Event(string topic, string type, SagaState saga, EventDetail detail) => new()
     {
         Publish = new Events.Wire.Publish
         {

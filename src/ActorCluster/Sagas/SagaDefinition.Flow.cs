@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.Json.Nodes;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 
@@ -25,6 +25,15 @@ public sealed partial record SagaDefinition
 
     /// <summary>Reads the typed state, and names a stored property that its type lacks; null if it has no typed state.</summary>
     internal Func<SagaStepContext, string?>? LostProperty { get; init; }
+
+    /// <summary>Makes the typed state's part of a baseline from the input; null if it has no typed state.</summary>
+    internal Func<string, JsonObject>? Baseline { get; init; }
+
+    /// <inheritdoc cref="Typed.InitialState{TState}.NoteOnUnstored"/>
+    internal Func<SagaStepContext, string?>? UnstoredDefaults { get; init; }
+
+    /// <inheritdoc cref="Typed.StateFold{TState}.ConflictOf"/>
+    internal Func<SagaStepContext, string?>? Conflict { get; init; }
 
     /// <summary>The placeholders by which conditions in JSON read outputs.</summary>
     internal IReadOnlyList<string> OutputsInConditions { get; init; } = [];
@@ -111,7 +120,10 @@ public sealed partial record SagaDefinition
             ContinuesOnTimeout = continueOnTimeout,
         });
 
-    /// <summary>Adds a step that waits for the first fitting event since the saga's start. The event's data is its output.</summary>
+    /// <summary>
+    /// Adds a step that waits for the first fitting event since the saga's start, or in a child since the start of its outermost parent.
+    /// The event's data is its output.
+    /// </summary>
     /// <param name="name">The step's name.</param>
     /// <param name="topic">The event's topic.</param>
     /// <param name="type">The event's type.</param>
@@ -209,11 +221,9 @@ public sealed partial record SagaDefinition
             return null;
         }
 
-        var context = SagaAttempt.ContextOf(saga, compensating: true);
-        var outputs = new Dictionary<string, string>(context.Outputs) { [saga.Steps[step]] = Encoding.UTF8.GetString(output.Span) };
         try
         {
-            (context with { Outputs = outputs }).Evaluate(State);
+            SagaAttempt.ContextOf(saga, compensating: true).WithOutput(saga.Steps[step], output).Evaluate(State);
             return null;
         }
         catch (SagaStepFailedException cause)

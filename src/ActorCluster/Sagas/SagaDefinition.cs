@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
@@ -44,6 +45,17 @@ public sealed record SagaStepContext(
 
     /// <summary>Null before its start.</summary>
     internal SagaState? Saga { get; init; }
+
+    /// <inheritdoc cref="SagaState.Baseline"/>
+    internal ReadOnlyMemory<byte> Baseline { get; init; }
+
+    /// <summary>The step whose changes replace those of the steps beside it; null for none.</summary>
+    internal string? PrevailingStep { get; init; }
+
+    internal IReadOnlyList<SagaHistoryEntry> History => Saga?.History ?? [];
+
+    internal SagaStepContext WithOutput(string step, ReadOnlyMemory<byte> output) =>
+        this with { Outputs = new Dictionary<string, string>(Outputs) { [step] = Encoding.UTF8.GetString(output.Span) } };
 
     /// <summary>
     /// Runs a function of the definition that makes no call. It would throw the same again, so an exception fails the step.

@@ -2,6 +2,8 @@ using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Starting;
+using ActorCluster.Sagas.Typed;
 using Google.Protobuf;
 
 namespace ActorCluster.Sagas;
@@ -51,7 +53,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
                         + $"If you have undone the step too, say so with 'actorcluster saga retry {id} --undone {step}'"),
                 (var at, _) when FlowRules.IsBeingUndone(saga) => Undone(saga, at, step),
                 (var at, _) when FlowRules.OpenSteps(saga).FirstOrDefault(each => each.Step == at) is { } open =>
-                    Unfit(saga, at, json) is { } unfit
+                    (Unfit(saga, at, json) ?? LostChange(saga, at, json)) is { } unfit
                         ? Refusal(unfit)
                         : Move(saga, open, new StepOutcome.Succeeded(json) { Note = DoneByHand }),
                 (var at, _) when !saga.IsFinal && (FlowRules.StageOf(saga, at) > saga.Step || saga.Flow is { Gate: not SagaWait.None }) =>
@@ -188,6 +190,11 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
             ? Failures.Invalid(problem)
             : null;
 
+    private Answer? LostChange(SagaState saga, int step, ReadOnlyMemory<byte> output) =>
+        registry.For(saga).Definition is { } definition && ParallelChanges.ProblemWithSkip(saga, definition, step, output) is { } problem
+            ? Failures.Invalid(problem)
+            : null;
+
     private Decision Mend(SagaState saga, SagaMend mend)
     {
         try
@@ -262,7 +269,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     private async Task<Answer> ExecuteAsync(SagaState saga, AdvanceSaga move, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        var end = EndEvent.Of(saga, move, registry.For(saga).Definition?.Topic);
+        var end = EndEvent.Of(saga, move, SagaBaseline.TopicOf(saga, registry));
         for (var detail = EventDetail.All; ; detail++)
         {
             var answer = await replica.ExecuteAsync(SagaCommands.Advance(now, move, end, detail), cancellationToken);

@@ -1,60 +1,9 @@
 using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Settings;
+using ActorCluster.Sagas.Children;
 
 namespace ActorCluster.Sagas;
-
-/// <summary>What all sagas of one leader are run with.</summary>
-/// <param name="Registry">The definitions that this node knows.</param>
-/// <param name="Settings">Attempts and times.</param>
-/// <param name="Time">The leader's clock.</param>
-/// <param name="Term">The term in which it leads.</param>
-internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, TimeProvider Time, long Term)
-{
-    /// <summary>Null in simulations, where steps run on the actor's thread.</summary>
-    public CodeCalls? Calls { get; init; }
-
-    /// <summary>When it began to lead.</summary>
-    public long SinceUnixMs { get; init; }
-
-    public StrandedSagas? Stranded { get; init; }
-
-    public SagaWarnings? Warnings { get; init; }
-
-    /// <summary>For the calls of all sagas; null: no limit.</summary>
-    public MemoryBudget? Memory { get; init; }
-
-    /// <summary>Counts the HTTP calls of all sagas, each as 1; null: no limit.</summary>
-    public MemoryBudget? Connections { get; init; }
-
-    /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
-    public Func<string?> CapacityProblem { get; init; } = () => null;
-
-    public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
-}
-
-/// <summary>What the runner of a saga is to do next.</summary>
-internal abstract record SagaTask
-{
-    /// <summary>Make a call, report its end, and ask for the next task meanwhile.</summary>
-    public sealed record Call(OpenStep Step, SagaAttempt Attempt) : SagaTask;
-
-    /// <summary>Commit a move of the saga or of its child, and report the answer before asking for the next task.</summary>
-    public sealed record Commit(SagaState Saga, AdvanceSaga Move, string? Topic) : SagaTask
-    {
-        /// <summary>What happens in the same entry: a transaction, events, the start of a child.</summary>
-        public IReadOnlyList<Operation> Effects { get; init; } = [];
-
-        public EndEvent? End() => EndEvent.Of(Saga, Move, Topic);
-    }
-
-    /// <summary>Make sure by a linearizable read that this node still leads, and report it to <see cref="SagaRun.LedAt"/>.</summary>
-    public sealed record Confirm : SagaTask;
-
-    /// <summary>Nothing before this time, unless a call ends or the saga is moved.</summary>
-    public sealed record Wait(long UntilUnixMs = long.MaxValue) : SagaTask;
-}
 
 /// <summary>
 /// Runs one saga on one leader, without input or output of its own. Each move names the state that it was decided on, so a move that a
@@ -74,10 +23,14 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private readonly HashSet<int> _unanswered = [.. doubts.Select(doubt => doubt.Step)];
     private readonly List<(OpenStep Step, StepOutcome Outcome)> _results = [];
     private readonly List<(OpenStep Step, string Breaker, long UntilUnixMs)> _refusals = [];
+    private readonly List<EarlyEvent> _earlyEvents = [];
     private IReadOnlyList<SagaState> _children = [];
     private SagaDefinition _definition = null!;
     private EventDetail _detail;
     private long _ledAtUnixMs;
+
+    /// <summary>The input whose generated defaults are known to be stored.</summary>
+    private ReadOnlyMemory<byte> _fixedInput;
 
     /// <summary>When the last commit began, by this leader's clock. The log's time may be ahead of that clock.</summary>
     private DateTimeOffset _preparedAt;
@@ -147,6 +100,26 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
             return start > leader.NowUnixMs ? new SagaTask.Wait(start) : Decide(new OpenStep(0, 1)).Move(new StepOutcome.Begun());
         }
 
+        return StoreDefaults() ?? NextOf(open);
+    }
+
+    public void Found(EarlyEvent early) => _earlyEvents.Add(early);
+
+    private SagaTask.Commit? StoreDefaults()
+    {
+        if (_definition.UnstoredDefaults is null || _fixedInput.Equals(Saga.Input))
+        {
+            return null;
+        }
+
+        var isJustFixed = Saga is { Baseline.IsEmpty: false, History.Count: 0 } && _doubts.Count == 0;
+        var commit = isJustFixed ? null : Decide(new OpenStep(Saga.Step, Saga.Attempt)).StoreDefaults();
+        _fixedInput = commit is null ? Saga.Input : default;
+        return commit;
+    }
+
+    private SagaTask NextOf(IReadOnlyList<OpenStep> open)
+    {
         var until = long.MaxValue;
         foreach (var step in open.Where(step => !_calls.Contains(step)))
         {
@@ -242,8 +215,14 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
 
         Saga = after ?? Saga;
         LedAt(_preparedAt.ToUnixTimeMilliseconds());
-        _results.RemoveAll(result => result.Step.Step == move.Step);
-        _doubts.RemoveAll(doubt => (doubt.Step, doubt.Compensating) == (move.Step, move.Compensating));
+
+        // These two moves concern the whole saga, and leave the step where it was.
+        if (move.Outcome is not (StepOutcome.Canceled or StepOutcome.Mended))
+        {
+            _results.RemoveAll(result => result.Step.Step == move.Step);
+            _doubts.RemoveAll(doubt => (doubt.Step, doubt.Compensating) == (move.Step, move.Compensating));
+        }
+
         return after is { Flow: null or { Children.Count: 0 } };
     }
 
@@ -336,7 +315,14 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
         }
 
         var isRepeated = _doubts.Exists(doubt => (doubt.Step, doubt.Compensating) == (step.Step, step.Compensating));
-        var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time, leader.Calls);
-        return new StepDecision(leader, _definition, Saga, step, attempt) { WasInterrupted = _interrupted.Contains(step.Step) };
+        var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time, leader.Calls)
+        {
+            Late = leader.Late,
+        };
+        return new StepDecision(leader, _definition, Saga, step, attempt)
+        {
+            WasInterrupted = _interrupted.Contains(step.Step),
+            Early = _earlyEvents.Find(early => early.Step == step.Step),
+        };
     }
 }

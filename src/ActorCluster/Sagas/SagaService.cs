@@ -76,7 +76,7 @@ internal sealed class SagaService
     /// <summary>
     /// Executes operations as one command. Sagas that they start are checked as <see cref="StartAsync(string, string, string,
     /// CancellationToken)"/> checks them, and the same id with an input that means the same is the same saga here too. The definition's JSON
-    /// and steps need not be given where this node knows them. No <c>saga.started</c> is published.
+    /// and steps need not be given where this node knows them. A new saga with a topic publishes <c>saga.started</c>.
     /// </summary>
     /// <param name="operations">At least one.</param>
     /// <param name="cancellationToken">Gives up waiting; the command may be applied all the same.</param>

@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Starting;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Sagas;
@@ -38,49 +39,94 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
     }
 
     /// <summary>Executes operations, of which some start sagas, as one command.</summary>
-    /// <param name="only">The starts to check and complete; null for all.</param>
+    /// <param name="verbatim">The starts whose steps and plan stay as they are, with their definitions if this node has them.</param>
     public async Task<Answer> ExecuteAsync(
-        IReadOnlyList<Operation> operations, CancellationToken cancellationToken, IReadOnlySet<Wire.StartSaga>? only = null)
+        IReadOnlyList<Operation> operations,
+        CancellationToken cancellationToken,
+        IReadOnlyDictionary<Wire.StartSaga, SagaDefinition?>? verbatim = null)
     {
-        var all = operations.ToArray();
-        for (var i = 0; i < all.Length; i++)
+        var command = new StartCommand(operations);
+        for (var i = 0; i < operations.Count; i++)
         {
-            if (all[i].Publish is { Traceparent: "" } && Traces.Current is { } trace)
+            if (operations[i].StartSaga is not { } wire)
             {
-                all[i] = all[i].Clone();
-                (all[i].Publish.Traceparent, all[i].Publish.Tracestate) = (trace.Parent, trace.State);
-            }
-
-            if (all[i].StartSaga is not { } wire || only?.Contains(wire) == false)
                 continue;
-            var (start, refusal) = Complete(wire);
-            if (refusal is not null)
-            {
-                if (await AsStartedAsync(start, cancellationToken) is not { } started)
-                    return refusal;
-                start = started;
             }
 
-            all[i] = OperationOf(start);
+            var asked = SagasTranslation.ToCore(wire);
+            SagaDefinition? known = null;
+            var isVerbatim = verbatim?.TryGetValue(wire, out known) == true;
+            var (definition, refusal) = isVerbatim ? (known, null) : DefinitionOf(asked);
+            var (withBaseline, unavailable) = await GetsBaselineAsync(definition, cancellationToken);
+            if (unavailable is not null)
+            {
+                return unavailable;
+            }
+
+            var (start, invalid) = Complete(asked, definition, withBaseline);
+            refusal ??= invalid;
+            if (isVerbatim || refusal is null)
+            {
+                command.SetNew(i, isVerbatim ? asked with { Baseline = start.Baseline } : start, definition?.Topic);
+            }
+            else if (await AsStartedAsync(start, cancellationToken) is { } started)
+            {
+                command.SetRepeated(i, started);
+            }
+            else
+            {
+                return refusal;
+            }
         }
 
-        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), all), cancellationToken);
-        if (answer.Failure?.Code != Failure.Types.Code.Conflict)
-            return answer;
-        var isOther = false;
-        for (var i = 0; i < all.Length; i++)
+        return await SubmitAsync(command, cancellationToken);
+    }
+
+    private async Task<Answer> SubmitAsync(StartCommand command, CancellationToken cancellationToken)
+    {
+        while (true)
         {
-            if (all[i].StartSaga is { } wire && await AsStartedAsync(SagasTranslation.ToCore(wire), cancellationToken) is { } started)
-                (all[i], isOther) = (OperationOf(started), true);
-        }
+            var answer = await replica.ExecuteAsync(command.Encode(time.GetUtcNow()), cancellationToken);
+            var isChanged = answer.Failure?.Code == Failure.Types.Code.TooLarge && command.TryShorten();
+            foreach (var (at, start) in answer.Failure?.Code == Failure.Types.Code.Conflict ? command.NewStarts : [])
+            {
+                if (await AsStartedAsync(start, cancellationToken) is { } started)
+                {
+                    command.SetRepeated(at, started);
+                    isChanged = true;
+                }
+            }
 
-        return isOther ? await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), all), cancellationToken) : answer;
+            if (!isChanged)
+            {
+                return command.Trim(answer);
+            }
+        }
+    }
+
+    /// <summary>No saga gets a baseline while a member runs an earlier release.</summary>
+    private async ValueTask<(bool Gets, Answer? Refusal)> GetsBaselineAsync(SagaDefinition? definition, CancellationToken token)
+    {
+        try
+        {
+            return (definition is not null && SagaBaseline.IsNeededBy(definition) && await replica.CanUseLatestFormatAsync(token), null);
+        }
+        catch (ReadUnavailableException cause)
+        {
+            return (false, Failures.Of(Failure.Types.Code.Unavailable, cause.Message));
+        }
     }
 
     private async Task<Answer> StartOnceAsync(
         string id, SagaDefinition definition, string input, long? startAtUnixMs, CancellationToken cancellationToken)
     {
-        var (start, problem) = PrepareRoot(id, definition, Encoding.UTF8.GetBytes(input), startAtUnixMs);
+        var (withBaseline, unavailable) = await GetsBaselineAsync(definition, cancellationToken);
+        if (unavailable is not null)
+        {
+            return unavailable;
+        }
+
+        var (start, problem) = PrepareRoot(id, definition, Encoding.UTF8.GetBytes(input), startAtUnixMs, withBaseline);
         if (problem is not null)
             return await AgainAsync(start, cancellationToken) ?? Failures.Invalid(problem);
         if (definition.Topic is { } topic)
@@ -95,11 +141,11 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         return answer.Failure?.Code == Failure.Types.Code.Conflict ? await AgainAsync(start, cancellationToken) ?? answer : answer;
     }
 
-    private static Operation OperationOf(StartSaga start) => new() { StartSaga = SagasTranslation.ToWire(start) };
-
-    private (StartSaga Start, string? Problem) PrepareRoot(string id, SagaDefinition definition, ReadOnlyMemory<byte> input, long? startAt)
+    private (StartSaga Start, string? Problem) PrepareRoot(
+        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, long? startAt, bool withBaseline)
     {
-        var (start, problem) = Prepare(id, definition, input, startAt is > 0 and { } at ? new SagaPlan { StartAtUnixMs = at } : null);
+        var origin = startAt is > 0 and { } at ? new SagaPlan { StartAtUnixMs = at } : null;
+        var (start, problem) = Prepare(id, definition, input, origin, withBaseline);
         problem ??= ChildOutputCheck.Problem(definition) is { } mistyped ? $"saga '{id}' cannot be started: {mistyped}" : null;
         return problem is null && registry.MissingChildOf(definition) is { } missing
             ? (start, $"saga '{id}' cannot be started: this node has no definition '{missing}' for its child saga")
@@ -108,7 +154,7 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
 
     /// <summary>The start of a saga, and why it is refused, if it is. The origin has its parent or its time to start.</summary>
     public static (StartSaga Start, string? Problem) Prepare(
-        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin)
+        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin, bool withBaseline)
     {
         var steps = definition.Steps.Select(step => step.Name);
         if (!SagaJson.IsJson(input))
@@ -120,33 +166,33 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         input = SagaJson.Readable(input);
         var text = Encoding.UTF8.GetString(input.Span);
         var problem = id is "." or ".." ? "in a URL its id would be a folder" : definition.ProblemWith(text);
-        SagaPlan? plan = null;
+        var start = new StartSaga(id, definition.Name, definition.Json, input, [.. steps]) { Trace = Traces.Current };
         try
         {
             var context = new SagaStepContext(id, "", 1, "", text, new Dictionary<string, string>()) { Definition = definition };
-            plan = definition.PlanFor(context, origin);
+            var baseline = withBaseline ? SagaBaseline.Of(definition, context) : default;
+            start = start with { Baseline = baseline, Plan = definition.PlanFor(context with { Baseline = baseline }, origin) };
         }
         catch (SagaStepFailedException cause)
         {
             problem ??= cause.Message;
         }
 
-        return (new StartSaga(id, definition.Name, definition.Json, input, [.. steps]) { Trace = Traces.Current, Plan = plan },
-            problem is null ? null : $"saga '{id}' cannot be started by definition '{definition.Name}': {problem}");
+        return (start, problem is null ? null : $"saga '{id}' cannot be started by definition '{definition.Name}': {problem}");
     }
 
-    /// <summary>The start of a saga with what its definition says of it, and why it is refused, if it is.</summary>
-    private (StartSaga Start, Answer? Refusal) Complete(Wire.StartSaga wire)
+    private (SagaDefinition? Definition, Answer? Refusal) DefinitionOf(StartSaga asked) => asked.DefinitionJson.IsEmpty
+        ? registry.ForNew(asked.Definition, asked.Plan is { Version: not 0 } plan ? plan.Version : null)
+        : registry.ForNew(asked.Id, asked.DefinitionJson);
+
+    /// <summary>The start of a saga with what its definition says of it, and why that refuses it, if it does.</summary>
+    private (StartSaga Start, Answer? Refusal) Complete(StartSaga asked, SagaDefinition? definition, bool withBaseline)
     {
-        var asked = SagasTranslation.ToCore(wire);
         if (asked.Input.IsEmpty)
             asked = asked with { Input = "{}"u8.ToArray() };
-        var (definition, refusal) = asked.DefinitionJson.IsEmpty
-            ? registry.ForNew(asked.Definition, asked.Plan is { Version: not 0 } plan ? plan.Version : null)
-            : registry.ForNew(asked.Id, asked.DefinitionJson);
         if (definition is null)
-            return (asked, refusal);
-        var (start, problem) = PrepareRoot(asked.Id, definition, asked.Input, asked.Plan?.StartAtUnixMs);
+            return (asked, null);
+        var (start, problem) = PrepareRoot(asked.Id, definition, asked.Input, asked.Plan?.StartAtUnixMs, withBaseline);
         if (asked.Definition.Length > 0 && asked.Definition != definition.Name)
             problem = $"saga '{asked.Id}': its definition is '{definition.Name}', and not '{asked.Definition}'";
         else if (asked.Steps.Count > 0 && !asked.Steps.SequenceEqual(start.Steps))
@@ -170,6 +216,7 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
                     DefinitionJson = saga.DefinitionJson,
                     Input = saga.Input,
                     Steps = saga.Steps,
+                    Baseline = saga.Baseline,
                     Plan = saga.Flow is { } flow ? flow.Plan with { Parent = null } : null,
                 }
                 : null;

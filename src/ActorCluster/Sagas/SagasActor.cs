@@ -1,5 +1,7 @@
 using ActorCluster.Breakers;
 using ActorCluster.Machine;
+using ActorCluster.Sagas.Calls;
+using ActorCluster.Sagas.Children;
 using ActorCluster.Settings;
 using Akka.Actor;
 
@@ -104,7 +106,14 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
             Context.Stop(Context.Unwatch(child));
         }
 
-        var (replica, leader) = (_replica, _leader = _leader with { Term = term, SinceUnixMs = _leader.NowUnixMs });
+        _leader = _leader with
+        {
+            Term = term,
+            SinceUnixMs = _leader.NowUnixMs,
+            Late = _leader.Calls is { } calls ? new LateActions(calls.Actions, calls.AskMembers, term, _leader.Time) : null,
+            Early = new EarlyEvents(_replica, _leader.Warnings),
+        };
+        var (replica, leader) = (_replica, _leader);
         _running = term == 0 ? null : Context.Watch(Context.ActorOf(Akka.Actor.Props.Create(() => new SagaTermActor(replica, leader))));
         if (term > 0 && leader.Settings.KeepEnded > TimeSpan.Zero)
         {

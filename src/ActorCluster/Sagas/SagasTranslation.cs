@@ -124,6 +124,9 @@ public static class SagasTranslation
     public static Wire.SagaAdvanced ToWire(SagaAdvanced advanced) =>
         new() { Id = advanced.Id, Status = advanced.Status.ToString(), Saga = advanced.Saga };
 
+    internal static StartSaga ToCore(Wire.StartWithBaseline wire) =>
+        ToCore(wire.Start ?? throw new FormatException("a baseline without a saga")) with { Baseline = wire.Baseline.Memory };
+
     internal static SignalSaga ToCore(Wire.SignalSaga wire) => new(wire.Id, wire.Name, wire.Data.Memory);
 
     internal static DeleteSaga ToCore(Wire.DeleteSaga wire) => new(wire.Id, wire.EndedBeforeUnixMs);

@@ -6,7 +6,7 @@ namespace ActorCluster.Sagas;
 
 /// <summary>
 /// Completes the starts of sagas in commands that an application has encoded itself. As written, such a saga would run without the version,
-/// the pivot and the limits of its definition.
+/// the pivot and the limits of its definition, and without its <c>saga.started</c>.
 /// </summary>
 internal sealed class StartsInCommands(SagaRegistry registry, SagaStarter starter)
 {
@@ -27,21 +27,23 @@ internal sealed class StartsInCommands(SagaRegistry registry, SagaStarter starte
 
     private Task<Answer>? TryExecute(Command command, CancellationToken cancellationToken)
     {
-        HashSet<Wire.StartSaga> incomplete = new(ReferenceEqualityComparer.Instance);
-        foreach (var start in command.Operations.Select(each => each.StartSaga).OfType<Wire.StartSaga>())
+        Dictionary<Wire.StartSaga, SagaDefinition?> verbatim = new(ReferenceEqualityComparer.Instance);
+        var starts = command.Operations.Select(each => each.StartSaga).OfType<Wire.StartSaga>().ToList();
+        foreach (var start in starts.Where(start => start.Steps.Count > 0))
         {
-            if (start.Steps.Count == 0)
-            {
-                incomplete.Add(start);
-            }
-            else if (!HasOwnPlan(start) && DefinitionOf(start) is { } definition && (definition.NeedsPlan || definition.State is not null))
+            var definition = DefinitionOf(start);
+            if (!HasOwnPlan(start) && definition is { NeedsPlan: true } or { State: not null })
             {
                 (start.Plan ??= new()).Version = definition.Version;
-                incomplete.Add(start);
+            }
+            else
+            {
+                verbatim[start] = definition;
             }
         }
 
-        return incomplete.Count == 0 ? null : ExecuteAsync(command, incomplete, cancellationToken);
+        var unknown = verbatim.Values.Count(definition => definition is null);
+        return unknown == starts.Count ? null : ExecuteAsync(command, verbatim, cancellationToken);
     }
 
     private static bool HasOwnPlan(Wire.StartSaga start) =>
@@ -59,11 +61,12 @@ internal sealed class StartsInCommands(SagaRegistry registry, SagaStarter starte
             .MaxBy(each => each.Version);
     }
 
-    private async Task<Answer> ExecuteAsync(Command command, HashSet<Wire.StartSaga> incomplete, CancellationToken cancellationToken)
+    private async Task<Answer> ExecuteAsync(
+        Command command, Dictionary<Wire.StartSaga, SagaDefinition?> verbatim, CancellationToken cancellationToken)
     {
         try
         {
-            return await starter.ExecuteAsync(command.Operations, cancellationToken, incomplete);
+            return await starter.ExecuteAsync(command.Operations, cancellationToken, verbatim);
         }
         catch (ReadUnavailableException cause)
         {

@@ -2,6 +2,9 @@ using System.Text;
 using System.Text.Unicode;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Children;
+using ActorCluster.Sagas.Starting;
+using ActorCluster.Sagas.Typed;
 
 namespace ActorCluster.Sagas;
 
@@ -16,14 +19,33 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     /// <summary>The step may have done anything before a breaker refused one of its calls.</summary>
     public bool WasInterrupted { get; init; }
 
+    /// <summary>The result of the step's <see cref="SagaTask.LookBack"/>; null before that.</summary>
+    public EarlyEvent? Early { get; init; }
+
     /// <summary>The id of the child that a step starts: <c>order-1:ship</c>, or a hash if that is no name.</summary>
     public static string ChildId(SagaState saga, int step) =>
         $"{saga.Id}:{saga.Steps[step]}" is var id && Names.Check("saga", id) is null
             ? id
             : $"{saga.Id[..Math.Min(saga.Id.Length, Names.MaxLength - 17)]}:{StableId.Of(Encoding.UTF8.GetBytes(id)):x16}";
 
-    public SagaTask.Commit Move(StepOutcome outcome) =>
-        new(saga, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome), definition.Topic);
+    public SagaTask.Commit Move(StepOutcome outcome)
+    {
+        outcome = ParallelChanges.Checked(saga, definition, open.Step, outcome);
+        return new(saga, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome), definition.Topic);
+    }
+
+    /// <summary>Records the generated defaults of a typed state that are not stored yet; null if there are none.</summary>
+    public SagaTask.Commit? StoreDefaults()
+    {
+        try
+        {
+            return Evaluate(definition.UnstoredDefaults!) is { } note ? Move(new StepOutcome.Mended(note, default, default)) : null;
+        }
+        catch (SagaStepFailedException)
+        {
+            return null; // A state that cannot be read is reported by the step that needs it.
+        }
+    }
 
     /// <summary>An action that was interrupted earlier is undone, however cleanly its last attempt has failed.</summary>
     public StepOutcome WithInterruption(StepOutcome outcome) =>
@@ -44,7 +66,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     public SagaTask.Commit Cancel(SagaState child) => new(
         child,
         new AdvanceSaga(child.Id, child.Step, child.Attempt, false, new StepOutcome.Canceled($"saga '{saga.Id}' is undone")),
-        leader.Registry.For(child).Definition?.Topic);
+        SagaBaseline.TopicOf(child, leader.Registry));
 
     /// <param name="children">The saga's children.</param>
     /// <param name="refusedUntilUnixMs">A breaker allows no call before this time.</param>
@@ -61,6 +83,8 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
                 _ when saga.Status == SagaStatus.Compensating => Fail("the saga is undone", child),
                 _ when _step.Wait == SagaWait.None => Act(_step.Write, refusedUntilUnixMs),
                 _ when _step.Wait == SagaWait.Event && LacksEventKey() => FailWithoutEventKey(),
+                { Wait: SagaWait.None } when IsEventOfChild() && Early is null => new SagaTask.LookBack(open.Step),
+                _ when Early?.Data is { } data => Receive(TextOf(data), "the event came before this child began"),
                 _ when saga.Flow!.MessageOf(open.Step) is { } message => Receive(TextOf(message.Data.Span)),
                 { Wait: SagaWait.None } => BeginWait(child),
                 _ => EndWait(child),
@@ -78,6 +102,8 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         Utf8.IsValid(data) ? Encoding.UTF8.GetString(data) : $"\"{Convert.ToBase64String(data)}\"";
 
     private bool IsPassedOver() => _step.Condition is { } condition && !attempt.IsRetryInDoubt && !Evaluate(condition);
+
+    private bool IsEventOfChild() => _step.Wait == SagaWait.Event && saga.Flow!.Plan.Parent is not null;
 
     private bool LacksEventKey() =>
         saga.Flow!.Plan.Subscriptions.Any(each => each.Step == open.Step && each.Key == SagaDefinition.NoEventKey);
@@ -159,7 +185,8 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         }
 
         var origin = new SagaPlan { Parent = saga.Id, Depth = saga.Flow.Plan.Depth + 1 };
-        var (start, problem) = SagaStarter.Prepare(id, its, Evaluate(context => Encoding.UTF8.GetBytes(wanted.Input(context))), origin);
+        var input = Evaluate(context => Encoding.UTF8.GetBytes(wanted.Input(context)));
+        var (start, problem) = SagaStarter.Prepare(id, its, input, origin, !saga.Baseline.IsEmpty && SagaBaseline.IsNeededBy(its));
         return problem is null
             ? commit with { Effects = SagaCommands.StartNew(start with { Trace = saga.Trace }, its.Topic) }
             : Fail(problem, null);

@@ -1,6 +1,8 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Typed;
 
 namespace ActorCluster.Sagas;
 
@@ -23,7 +25,7 @@ internal interface ISagaServices
 
 /// <summary>
 /// A definition whose steps work on typed state. The saga's input is the first state. An action's output is the properties that it has
-/// changed, so the changes of parallel steps are merged; if two change the same property, the later one in the definition wins.
+/// changed, so the changes of parallel steps are merged. If two change the same property, the saga reports a conflict.
 /// </summary>
 /// <typeparam name="TState">A type that System.Text.Json writes as an object and reads back.</typeparam>
 public sealed class SagaDefinition<TState>
@@ -61,9 +63,7 @@ public sealed class SagaDefinition<TState>
         async Task<string> DoAsync(SagaStepContext context, CancellationToken cancellationToken)
         {
             var state = State(context);
-
-            // A default such as Guid.NewGuid() differs in a second reading. So it counts as a change, and is stored.
-            var before = _json.Write(IsFirstSingleAction(context) ? State(context) : state);
+            var before = _json.Write(state);
             var next = await action(state, context, cancellationToken);
             var after = _json.Write(next);
             var changes = StateJson<TState>.Changes(before, after);
@@ -78,7 +78,7 @@ public sealed class SagaDefinition<TState>
 
         async Task<string> UndoAsync(SagaStepContext context, CancellationToken cancellationToken)
         {
-            await compensation(State(context), context, cancellationToken);
+            await compensation(State(ParallelChanges.ForCompensation(context)), context, cancellationToken);
             return "";
         }
     }
@@ -163,19 +163,20 @@ public sealed class SagaDefinition<TState>
     internal SagaDefinition Build(ISagaServices? services)
     {
         _ensure?.Invoke(services!);
-        return _definition with { Services = services, State = Fold, LostProperty = LostProperty };
+        var fold = NewFold();
+        return _definition with
+        {
+            Services = services,
+            State = fold.StateOf,
+            Conflict = fold.ConflictOf,
+            Baseline = BaselineOf,
+            UnstoredDefaults = new InitialState<TState>(_json).NoteOnUnstored,
+            LostProperty = LostProperty,
+        };
     }
 
     // Only the finished definition knows the later steps, whose changes a compensation sees.
     private static TState State(SagaStepContext context) => (TState)context.Evaluate(context.Definition!.State!);
-
-    /// <summary>A parallel step does not count: its defaults would replace the changes of the steps beside it.</summary>
-    private static bool IsFirstSingleAction(SagaStepContext context)
-    {
-        var steps = context.Definition!.Steps;
-        return steps.Where((step, at) => step.IsCall && !step.IsParallel && steps.ElementAtOrDefault(at + 1) is not { IsParallel: true })
-            .FirstOrDefault(step => step.Name == context.Step || context.Outputs.ContainsKey(step.Name))?.Name == context.Step;
-    }
 
     private static Func<SagaStepContext, T> Of<T>(Func<TState, T> function) => context => function(State(context));
 
@@ -186,8 +187,11 @@ public sealed class SagaDefinition<TState>
         return next;
     }
 
-    private TState Fold(SagaStepContext context) => _changes.Aggregate(_json.Read<TState>(context.Input), (state, change) =>
-        context.Outputs.TryGetValue(change.Step, out var output) ? change.Apply(state, output) : state);
+    private StateFold<TState> NewFold() => new(_json, _definition.Steps, _changes);
+
+    private TState Fold(SagaStepContext context) => NewFold().StateOf(context);
+
+    private JsonObject BaselineOf(string input) => new InitialState<TState>(_json).BaselineOf(input);
 
     /// <summary>An output with a note is left out: a person has given it, or the history names its loss already.</summary>
     private string? LostProperty(SagaStepContext context)

@@ -26,6 +26,7 @@ internal sealed class SagaInvariants(SimulatedLog log, SimulatedBooks books, Sag
         {
             CheckEffect(saga, steps[at]);
             CheckWait(saga, steps[at], at);
+            CheckEvent(saga, at);
         }
 
         var stages = books.Undone.Where(each => each.Saga == saga.Id).Select(each => each.Step[0]).ToList();
@@ -34,9 +35,11 @@ internal sealed class SagaInvariants(SimulatedLog log, SimulatedBooks books, Sag
         Demand.That(!(begun < saga.Flow?.Plan.StartAtUnixMs), $"{saga.Id} began early");
 
         var events = ((EventsResult)log.Ask(new EventsQuery(SagaSimulation.Topic, Offset.First, int.MaxValue, int.MaxValue))).Events;
-        var told = events.Where(each => each.Key == saga.Id && each.Type != "saga.stuck").Select(each => each.Type).ToList();
+        var told = events.Where(each => each.Key == saga.Id).Select(each => each.Type).ToList();
+        var ends = log.Ends.Where(end => end.Saga == saga.Id).Select(end => $"saga.{SagaJson.StatusWord(end.Status)}");
+        var repeated = told.CountBy(type => type).Where(type => type is { Key: not "saga.stuck", Value: > 1 });
         Demand.That(
-            told[0] == "saga.started" && told[^1] == $"saga.{SagaJson.StatusWord(saga.Status)}" && told.Distinct().Count() == told.Count,
+            told.SequenceEqual(ends.Prepend("saga.started")) && !repeated.Any(),
             $"{saga.Id} is {saga.Status}, and its events are {string.Join(", ", told)}");
     }
 
@@ -55,6 +58,18 @@ internal sealed class SagaInvariants(SimulatedLog log, SimulatedBooks books, Sag
 
         Demand.That(!(step.IsPivot && isDone), $"{saga.Id} was undone after its pivot");
         Demand.That(isDone == isUndone && child?.Status != SagaStatus.Completed, $"{step.Name} of {saga.Id} stays without compensation");
+    }
+
+    /// <summary>A reply counts even if it came before the child that it is for.</summary>
+    private void CheckEvent(SagaState saga, int step)
+    {
+        if (saga.History.FirstOrDefault(entry => entry.Step == step && entry.Error == "no event came in time") is { } timeout)
+        {
+            var replies = ((EventsResult)log.Ask(new EventsQuery("replies", Offset.First, int.MaxValue, int.MaxValue))).Events;
+            Demand.That(
+                !replies.Any(reply => (reply.Key, reply.Type) == (saga.Id, saga.Steps[step]) && reply.AtUnixMs < timeout.AtUnixMs),
+                $"{saga.Steps[step]} of {saga.Id} timed out after its event");
+        }
     }
 
     private static void CheckWait(SagaState saga, SagaStep step, int at)

@@ -6,6 +6,7 @@ using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Seeded;
 using Akka.Actor;
+using static Google.Protobuf.ByteString;
 
 namespace ActorCluster.Tests.Sagas.Simulation;
 
@@ -142,7 +143,9 @@ public sealed class SagaSimulation
         var (id, input) = ($"s{_random.Next()}", $"{_random.Next(3)}");
         var options =
             new SagaStartOptions { StartAt = _random.Next(5) == 0 ? SeededScheduler.NowIn(_loop) + Ms(_random.Next(3000)) : null };
-        while ((await _client.StartWithAsync(id, definition, input, options)).Failure is not null)
+        Machine.Wire.Operation[] command = [new() { StartSaga = new() { Id = id, Definition = definition, Input = CopyFromUtf8(input) } }];
+        var isAtomic = options.StartAt is null && _random.Next(3) == 0;
+        while ((await (isAtomic ? _client.ExecuteAsync(command) : _client.StartWithAsync(id, definition, input, options))).Failure is { })
         {
             await _loop.Delay(Ms(50));
         }
@@ -160,6 +163,9 @@ public sealed class SagaSimulation
         var saga = sagas[_random.Next(sagas.Length)];
         var step = saga.Steps[_random.Next(2) == 0 ? saga.Step : _random.Next(saga.Steps.Count)];
         var reply = new Publish { Topic = "replies", Events = { new NewEvent { Type = step, Key = saga.Id } } };
+
+        // The child of that step may not exist yet.
+        reply.Events.Add(_registry.Find("child")!.Steps.Select(each => new NewEvent { Type = each.Name, Key = $"{saga.Id}:{step}" }));
         await (_random.Next(20) switch
         {
             0 => _client.CancelAsync(saga.Id),

@@ -33,6 +33,7 @@ public class SagaSimulationTests
     [InlineData(SagaBug.IgnoresLimits, "than the limits allow")]
     [InlineData(SagaBug.ParentIsNotWoken, "never ends")]
     [InlineData(SagaBug.RepeatsUnderAnotherKey, "was done twice")]
+    [InlineData(SagaBug.AnnouncesStuckTwice, "and its events are")]
     public void A_planted_bug_is_found(SagaBug bug, string said)
     {
         var failures = Enumerable.Range(1, 200).Select(seed => Record.Exception(() => SagaSimulation.Run(seed, bug))?.Message ?? "");

@@ -23,6 +23,7 @@ public enum SagaBug
     IgnoresLimits,
     ParentIsNotWoken,
     RepeatsUnderAnotherKey,
+    AnnouncesStuckTwice,
 }
 
 /// <summary>
@@ -37,6 +38,9 @@ internal sealed class SimulatedLog(SeededLoop loop, SagaBug bug)
     public Term Term { get; private set; }
 
     public Action<SagaTouched>? Touched { get; set; }
+
+    /// <summary>Each time that a saga has come to an end from another status, in order.</summary>
+    public List<(string Saga, SagaStatus Status)> Ends { get; } = [];
 
     public IReadOnlyList<SagaState> Sagas => ((SagasQueryResult)_state.Ask(new SagasQuery(null, int.MaxValue)).Result!).Sagas;
 
@@ -96,10 +100,15 @@ internal sealed class SimulatedLog(SeededLoop loop, SagaBug bug)
         return AnswerTranslation.ToWire(id, _state.Revision, result);
     }
 
-    private static void CheckEnd(SagaState before, AdvanceSaga move, SagaState after)
+    private void CheckEnd(SagaState before, AdvanceSaga move, SagaState after)
     {
         var foreseen = SagaEnd.After(before, move) is { } ended ? SagaJson.Summary(ended).ToJsonString() : null;
-        var applied = after.IsEnded && move.Outcome is not StepOutcome.Mended ? SagaJson.Summary(after).ToJsonString() : null;
+        var applied = after.IsEnded && after.Status != before.Status ? SagaJson.Summary(after).ToJsonString() : null;
+        if (applied is not null)
+        {
+            Ends.Add((after.Id, after.Status));
+        }
+
         Demand.That(foreseen == applied, $"the end event of {move} says {foreseen}, and the state says {applied}");
     }
 
@@ -114,6 +123,8 @@ internal sealed class SimulatedLog(SeededLoop loop, SagaBug bug)
             move with { Outcome = wait with { UntilUnixMs = bug == SagaBug.TimerIsLost ? 0 : wait.UntilUnixMs - 200 } },
         (SagaBug.IgnoresPivot, StartSaga { Plan: { } plan } start) => start with { Plan = plan with { Pivot = null } },
         (SagaBug.IgnoresLimits, StartSaga { Plan: { } plan } start) => start with { Plan = plan with { Limit = 0, KeyLimit = 0 } },
+        (SagaBug.AnnouncesStuckTwice, Core.Events.Publish { Events: [{ Type: "saga.stuck" } stuck] } publish) =>
+            publish with { Events = [stuck, stuck] },
         _ => operation,
     };
 
