@@ -265,6 +265,10 @@ public sealed class ReplicatedState
 
                 prepared[i] = new DecidedTxn(Succeeded: !isRepeat, []);
             }
+            else if (isRepeat && prepared[i] is StartSaga start)
+            {
+                prepared[i] = new RepeatedStart(start.Id);
+            }
         }
 
         return null;
@@ -330,6 +334,9 @@ public sealed class ReplicatedState
                 case ChangeActors actors:
                     results[i] = _actors.Apply(actors);
                     break;
+                case RepeatedStart(var id):
+                    results[i] = new SagaStarted(id);
+                    break;
                 case AgreeOnFormat agreed:
                     _events.Format = Math.Max(_events.Format, agreed.Format);
                     results[i] = new FormatAgreed();
@@ -345,4 +352,7 @@ public sealed class ReplicatedState
 
     private static List<TopicInfo> LastOfEach(List<TopicInfo> topics) =>
         topics.Count <= 1 ? topics : [.. Enumerable.Reverse(topics).DistinctBy(topic => topic.Topic).Reverse()];
+
+    /// <summary>A start in a command that was applied before. Its saga must not run again, even if it was deleted meanwhile.</summary>
+    private sealed record RepeatedStart(string Id) : Operation;
 }

@@ -73,6 +73,7 @@ internal static class EventRoutes
         web.Strict("PATCH", Topic, api.ConfigureAsync,
             new("updateTopic", "Creates a topic or changes some of its options", typeof(ConfiguredReply), typeof(Client.TopicSettings))
             {
+                IsBodyOptional = true,
                 Statuses = [200, 201],
             });
         web.Strict("DELETE", Topic, api.DeleteAsync,
@@ -126,6 +127,7 @@ internal static class EventRoutes
         web.Strict("PATCH", Group, api.ConfigureAsync,
             new("updateGroup", "Creates a group or changes some of its options", typeof(ConfiguredReply), typeof(Client.GroupSettings))
             {
+                IsBodyOptional = true,
                 Query = [From],
                 Statuses = [200, 201],
             });

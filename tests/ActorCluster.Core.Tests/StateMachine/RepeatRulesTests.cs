@@ -55,6 +55,20 @@ public sealed class RepeatRulesTests
     }
 
     [Fact]
+    public void A_repeat_does_not_start_a_deleted_saga_again()
+    {
+        Operation[] commit = [new StartSaga("s", "d", default, "{}"u8.ToArray(), ["a"]), Append(null, First)];
+        _bus.Agree();
+        _bus.Do(commit);
+        _bus.Do(new AdvanceSaga("s", 0, 1, false, new StepOutcome.Succeeded("1"u8.ToArray())));
+        _bus.Do(new DeleteSaga("s"));
+
+        _bus.Do(commit);
+
+        Assert.False(_bus.State.IsSagaUnderWay("s"));
+    }
+
+    [Fact]
     public void A_publish_without_a_condition_is_still_deduplicated_by_its_ID_alone()
     {
         _bus.Agree();

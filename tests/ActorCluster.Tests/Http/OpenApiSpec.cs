@@ -20,6 +20,10 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         410 GET /v1/topics/kept/events?stream=false&from=1
         200 GET /v1/topics/kept/offset?from=now
         201 PUT /v1/topics/kept/groups/g?from=first {"maxAttempts": 2, "redeliverAfterMs": 600000, "sessionTimeoutMs": 600000}
+        200 PATCH /v1/topics/kept {"duplicateWindowMs": 600000}
+        200 PATCH /v1/topics/kept/groups/g {"maxAttempts": 2}
+        200 POST /v1/commit {"put": [{"key": "committed", "value": {"a": 1}}], "publish": [{"topic": "c", "events": [{"data": 1}]}]}
+        409 POST /v1/commit {"conditions": [{"key": "committed", "exists": false}], "delete": [{"key": "committed"}]}
         200 POST /v1/topics/kept/groups/g/receive {"member": "m", "from": "first"}
         200 GET /v1/topics/kept/groups
         200 GET /v1/topics/kept/groups/none
