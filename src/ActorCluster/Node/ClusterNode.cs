@@ -86,7 +86,8 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         _agreement = new FormatAgreement(() => AgreedFormat >= LogFormat.Known, OtherMembersAsync, formatOf, RecordAgreementAsync);
         Func<Query?, CancellationToken, Task<ReadAnswer>> read =
             (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
-        var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, new FormatAdmission(_agreement, _upgrades.ExecuteAsync).ExecuteAsync);
+        var formats = new FormatAdmission(_agreement, _upgrades.ExecuteAsync);
+        var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, formats.ExecuteAsync);
         var operations = new TxnLimit(settings.Requests.MaxOperations, deletions.ExecuteAsync);
         _capacity = new NodeCapacity(settings, _view, read, operations.ExecuteAsync) { HeapProblem = () => Checkup.Heap?.Problem };
         system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
