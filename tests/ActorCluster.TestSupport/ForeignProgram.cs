@@ -30,6 +30,7 @@ public static class ForeignProgram
             ?? (WhyFailed("node", "-e", "require.resolve('etcd3')") is null ? null : "npm's etcd3 is in no folder of NODE_PATH"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
         "git" => WhyMissing(name, "git"),
+        "prlimit" => WhyMissing(name, "util-linux"),
         "postgres" => WhyMissing(name, "postgresql"),
         "ip" => WhyMissing(name, "iproute2") ?? WhyNetworksAreRefused(),
         "/dev/full" => File.Exists(name) ? null : $"this system has no {name}",

@@ -52,7 +52,7 @@ public sealed class EventSimulationTests
     [Fact]
     public void The_invariants_hold_under_every_seed()
     {
-        var seeds = int.Parse(Environment.GetEnvironmentVariable("ACTORCLUSTER_EVENT_SEEDS") ?? "60");
+        var seeds = int.Parse(Environment.GetEnvironmentVariable("ACTORCLUSTER_EVENT_SEEDS") ?? Tier.Pick("15", "60"));
         for (var seed = 1; seed <= seeds; seed++)
         {
             var failure = Record.Exception(new EventSimulation(seed).Run);

@@ -43,7 +43,7 @@ public sealed class CompactionTests
     {
         var (random, often, once) = (new Random(seed), Filled(), Filled());
         IDisposable? snapshot = null;
-        for (var round = 0; round < 400; round++)
+        for (var round = 0; round < Tier.Pick(100, 400); round++)
         {
             var first = random.Next(Keys);
             DoInBoth(Delete($"{first:D5}", $"{first + random.Next(300):D5}"));

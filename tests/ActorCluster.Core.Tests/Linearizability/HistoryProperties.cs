@@ -70,7 +70,7 @@ public sealed class HistoryProperties(ITestOutputHelper output)
         Assert.InRange(broken, 400, 3600);
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(1000, 64)]
     [InlineData(10, 32)]
     public void Two_hundred_thousand_operations_leave_no_key_undecided(int keys, int clients)

@@ -7,6 +7,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
 /// <summary>The same random requests go to a real etcd and to us. docs/reference/etcd.md lists the intended differences.</summary>
+[Long]
 public sealed partial class SameAsEtcdTests
 {
     [FactNeeding("etcd")]

@@ -31,7 +31,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
         var file = Path.Combine(_folder, "n1.conf");
         await File.WriteAllTextAsync(file, $"{_member}actorcluster.sagas {{ max-attempts = 1, step-timeout = 5m }}");
         var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
-        var start = OperatingSystem.IsLinux() ? new("prlimit", [$"--nofile={Limit}", node.FileName, .. node.ArgumentList]) : node;
+        var start = ForeignProgram.Command("prlimit", [$"--nofile={Limit}", node.FileName, .. node.ArgumentList]);
         start.RedirectStandardOutput = true;
         _process = Process.Start(start)!;
         Assert.True(await _process.PrintsAsync("serves clients"));
@@ -47,7 +47,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [FactNeeding("prlimit")]
     public async Task Too_many_clients_are_refused_and_the_status_says_so()
     {
         using var early = new ClusterClient([Endpoint]);
@@ -64,7 +64,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
             (await MemberCommands.ToolAsync(null, "kv", "put", "k", "v", "-e", Endpoint)).ExitCode == 0);
     }
 
-    [Fact]
+    [FactNeeding("prlimit")]
     public async Task Sagas_wait_for_a_connection_without_using_an_attempt()
     {
         var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -23,7 +23,7 @@ public class SagaSimulationTests
         static string[] Run() => [.. SagaSimulation.Run(7).Select(saga => SagaJson.Of(saga).ToJsonString())];
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(SagaBug.DeposedLeaderMoves, "a deposed leader has moved")]
     [InlineData(SagaBug.ForgetsUnknownOutcomes, "stays without compensation")]
     [InlineData(SagaBug.TimerIsEarly, "woke early")]
