@@ -1,6 +1,4 @@
-using System.Text;
-using System.Text.Json;
-using ActorCluster.Kv;
+using ActorCluster.Client;
 using ActorCluster.Sagas;
 
 namespace ActorCluster.Shop;
@@ -14,31 +12,30 @@ internal sealed class Bank
     public bool Takes(int total) => total <= 1000;
 }
 
-/// <summary>The steps of an order. Each of them may run again, so it must do no harm twice.</summary>
-internal sealed class OrderSaga(IKeyValueStore keys, Bank bank)
+/// <summary>The steps of an order. A step may run more than once, so each is idempotent.</summary>
+internal sealed class OrderSaga(IKeysClient keys, Bank bank)
 {
-    /// <summary>Each item is there once: it is reserved by writing who has it, if nobody has.</summary>
-    public async Task<string> ReserveAsync(SagaStepContext step, CancellationToken stop)
+    public static SagaDefinition<Order> Definition { get; } = SagaDefinition.Named<Order>("order")
+        .Step<OrderSaga>("reserve", saga => saga.ReserveAsync, saga => saga.ReleaseAsync)
+        .Step<OrderSaga>("pay", saga => saga.PayAsync)
+        .With(saga => saga.PublishingTo("orders"));
+
+    /// <summary>The shop has one of each item. The first order that writes the item's key gets it.</summary>
+    public async Task<Order> ReserveAsync(Order order, SagaStepContext step, CancellationToken stop)
     {
-        var item = $"stock/{OrderOf(step).Item}";
-        var isMine = await keys.PutIfAsync(item, Encoding.UTF8.GetBytes(step.SagaId), version: 0, stop)
-            || (await keys.GetAsync(item, cancellationToken: stop))?.Text == step.SagaId;
-        return isMine ? "" : throw new SagaStepFailedException($"{item} is sold");
+        var write = await keys.PutIfNewAsync($"stock/{order.Item}", step.SagaId, stop);
+        var isMine = write.IsDone || write.Found?.Value == step.SagaId;
+        return isMine ? order : throw new SagaStepFailedException($"{order.Item} is sold");
     }
 
-    public async Task<string> ReleaseAsync(SagaStepContext step, CancellationToken stop)
+    public async Task ReleaseAsync(Order order, SagaStepContext step, CancellationToken stop)
     {
-        var item = $"stock/{OrderOf(step).Item}";
-        if ((await keys.GetAsync(item, cancellationToken: stop))?.Text == step.SagaId)
+        if (await keys.GetAsync($"stock/{order.Item}", cancellationToken: stop) is { } reservation && reservation.Value == step.SagaId)
         {
-            await keys.DeleteAsync(item, stop);
+            await keys.DeleteAsync(reservation.Key, stop);
         }
-
-        return "";
     }
 
-    public Task<string> PayAsync(SagaStepContext step, CancellationToken stop) =>
-        bank.Takes(OrderOf(step).Total) ? Task.FromResult("") : throw new SagaStepFailedException("the bank refuses");
-
-    private static Order OrderOf(SagaStepContext step) => JsonSerializer.Deserialize<Order>(step.Input)!;
+    public Task<Order> PayAsync(Order order, SagaStepContext step, CancellationToken stop) =>
+        bank.Takes(order.Total) ? Task.FromResult(order) : throw new SagaStepFailedException("the bank refuses");
 }

@@ -1,36 +1,30 @@
-using System.Text.Json;
-using ActorCluster;
+using ActorCluster.Client;
 using ActorCluster.Hosting;
-using ActorCluster.ReadModels;
-using ActorCluster.Sagas;
 using ActorCluster.Shop;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<Bank>();
-builder.Services.AddActorCluster(options => options
-    .AddProjection<Sales>()
-    .AddSaga<OrderSaga>("order", saga => saga
-        .Step("reserve", order => order.ReserveAsync, order => order.ReleaseAsync)
-        .Step("pay", order => order.PayAsync)
-        .With(definition => definition.PublishingTo("orders"))));
+builder.Services.AddActorCluster(options => options.AddSaga(OrderSaga.Definition).AddProjection<Sales>());
+builder.Services.AddConsumer<Shipping>("orders", "shipping", consumer => consumer.SkipOtherTypes = true);
 
 var app = builder.Build();
 app.MapActorCluster("/cluster");
 app.MapHealthChecks("/health");
-app.MapPost("/orders/{id}", async (string id, Order order, ISagas sagas) =>
+app.MapPost("/orders/{id}", async (string id, Order order, IActorCluster cluster, CancellationToken stop) =>
 {
-    (await sagas.StartAsync(id, "order", JsonSerializer.Serialize(order))).EnsureSuccess();
-    var ended = await sagas.WhenEndedAsync(id);
-    return ended!.Status.ToString();
+    try
+    {
+        await cluster.Sagas.StartAsync("order", order, id, stop);
+        return Results.Text((await cluster.Sagas.WaitForEndAsync(id, stop)).Status.ToString());
+    }
+    catch (ActorClusterException failure)
+    {
+        // After an unknown outcome the customer can safely repeat the request: the ID starts one saga at most.
+        var status = failure.Code switch { ErrorCodes.Invalid => 400, ErrorCodes.Conflict => 409, _ => 503 };
+        return Results.Problem(failure.Message, statusCode: status);
+    }
 });
-app.MapGet("/orders", async (IReadModels models, CancellationToken stop) =>
-{
-    var (table, _) = await models.QueryAsync("SELECT id, status FROM orders ORDER BY id", null, 100, Consistency.Linearizable, stop);
-    return table!.Rows;
-});
-app.MapGet("/sales", async (IReadModels models, CancellationToken stop) =>
-{
-    var (table, _) = await models.QueryAsync("SELECT day, orders, total FROM sales ORDER BY day", null, 100, Consistency.Linearizable, stop);
-    return table!.Rows;
-});
+app.MapGet("/orders", async (IActorCluster cluster) => (await cluster.QueryAsync("SELECT id, status FROM orders ORDER BY id")).Rows);
+app.MapGet("/sales", async (IActorCluster cluster) => (await cluster.QueryAsync("SELECT day, orders, total FROM sales ORDER BY day")).Rows);
+app.MapGet("/shipments", (IActorCluster cluster) => cluster.Topics.ReadAsync("shipments").Select(each => each.DataAs<Shipment>()));
 app.Run();

@@ -4,7 +4,7 @@ using ActorCluster.ReadModels;
 namespace ActorCluster.Shop;
 
 /// <summary>An order as the cluster tells of it.</summary>
-internal sealed record PaidOrder(Order Input);
+internal sealed record PaidOrder(string Id, Order Input);
 
 /// <summary>What each day has brought in. An order counts once, whatever crashes.</summary>
 [Projection("sales", topic: "orders", EventType = "saga.completed")]

@@ -40,6 +40,9 @@ public sealed class ShopSpec : IAsyncLifetime
         const string Orders = """[["o-1","completed"],["o-2","compensated"],["o-3","compensated"]]""";
         Assert.Equal(Orders, await _http.GetStringAsync("/orders"));
         Assert.EndsWith(",1,42]]", await _http.GetStringAsync("/sales"), StringComparison.Ordinal);
+        Assert.StartsWith("Conflict", await OrderAsync("o-1", "desk", 7), StringComparison.Ordinal);
+        await Eventually.HoldsAsync("an order is shipped", async () => await _http.GetStringAsync("/shipments") != "[]");
+        Assert.Equal("""[{"order":"o-1","item":"lamp"}]""", await _http.GetStringAsync("/shipments"));
 
         // The node's own interface, under a path of the application's, and at its own address.
         foreach (var url in new[] { "/cluster", $"http://127.0.0.1:{_ports[2]}" })
