@@ -31,6 +31,7 @@ internal sealed class SagaActor(
     private bool _mayBeOver;
     private int _breakerClosings;
     private int? _refusedAt;
+    private long _dueUnixMs;
 
     /// <summary>When the read under way began, if it is linearizable; otherwise 0.</summary>
     private long _confirmsUnixMs;
@@ -77,6 +78,10 @@ internal sealed class SagaActor(
                 break;
             case Hint.Due:
                 break;
+            case SagaProbe:
+                Work();
+                Sender.Tell(new SagaProbe.One(_isBusy, _dueUnixMs, _run.CallsInFlight, _run.Saga.History.Count));
+                return;
             case Hint.ReadAgain:
                 Read(Consistency.Linearizable);
                 break;
@@ -191,6 +196,7 @@ internal sealed class SagaActor(
                     Read(Consistency.Linearizable);
                     break;
                 case SagaTask.Wait wait:
+                    _dueUnixMs = wait.UntilUnixMs;
                     Wait(wait.UntilUnixMs);
                     return;
             }

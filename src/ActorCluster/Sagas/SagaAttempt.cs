@@ -83,6 +83,7 @@ internal sealed class SagaAttempt(
 
     private async Task<StepOutcome> RunAsync(SagaStepAction action, Activity? span, CancellationToken cancellationToken)
     {
+        using var observed = (time as Client.SkippingTime)?.BeginCall(saga.Id);
         var hasWaited = compensating && definition.Json.IsEmpty && Late is { } late && await late.WaitAsync(saga, cancellationToken);
         var timeout = TimeoutOf(step, definition, settings);
         timeout = timeout < s_longestTimeout ? timeout : s_longestTimeout;

@@ -51,6 +51,8 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     /// <summary>It knows nothing but <see cref="Doubts"/> that the log does not.</summary>
     public bool CanRest => _calls.Count == 0 && (Saga.IsEnded || (_results.Count == 0 && _refusals.Count == 0 && _lateOutput is null));
 
+    public int CallsInFlight => _calls.Count;
+
     /// <summary>Only the end of the one call under way can lead to another task.</summary>
     public bool IsInOnlyCall => _calls.Count > 0 && Saga.Flow is not { Open.Count: > 1 };
 

@@ -36,6 +36,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     /// <summary>The moves heard of before the first read was answered; null after it.</summary>
     private Dictionary<string, SagaTouched>? _early = [];
     private int _reads;
+    private int _stopping;
     private long _warnAtUnixMs;
 
     public SagaTermActor(IReplica replica, SagaLeader leader)
@@ -55,6 +56,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         Receive<SagaActor.Resting>(Retire);
         Receive<Terminated>(terminated => Stopped(_sagas[terminated.ActorRef.Path.Name]));
         Receive<Alarm>(_ => Wake());
+        Receive<SagaProbe>(_ => Sender.Tell(Probe()));
         Receive<Find>(_ => Search());
         Receive<ReadAnswer>(TakeOver);
         Receive<Status.Failure>(failure =>
@@ -264,12 +266,14 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     {
         var saga = _sagas[resting.Id];
         saga.Actor.Tell(PoisonPill.Instance);
+        _stopping++;
         (saga.Actor, saga.AlarmUnixMs) = (null, resting.UntilUnixMs ?? 0);
         saga.Doubts = resting.UntilUnixMs is null ? null : resting.Doubts;
     }
 
     private void Stopped(Tracked saga)
     {
+        _stopping -= saga.Actor is null ? 1 : 0;
         LeavePlace(saga);
         if (saga.Actor is not null)
         {
@@ -315,6 +319,14 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
 
         SetAlarm();
+    }
+
+    private SagaProbe.All Probe()
+    {
+        Wake();
+        IActorRef[] actors = [.. _sagas.Values.Select(saga => saga.Actor).OfType<IActorRef>()];
+        var isBusy = _early is not null || _reads > 0 || _stopping > 0;
+        return new SagaProbe.All(isBusy, _alarms.Min?.AlarmUnixMs ?? long.MaxValue, actors);
     }
 
     private void SetAlarm()

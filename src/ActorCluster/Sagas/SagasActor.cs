@@ -19,7 +19,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     public SagasActor(
         IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaService? client, CircuitBreakers? breakers)
     {
-        (_replica, _leader) = (replica, new SagaLeader(registry, settings, new SchedulerTime(Context.System.Scheduler), Term: 0));
+        (_replica, _leader) = (replica, new SagaLeader(registry, settings, TimeSetup.TimeOf(Context.System), Term: 0));
         if (client is not null)
         {
             _leader = _leader with
@@ -61,6 +61,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 _running?.Tell(changed);
             }
         });
+        Receive<SagaProbe>(probe => _running?.Forward(probe));
         Receive<ReadAnswer>(answer => Sender.Tell(answer));
         Receive<Status.Failure>(failure => Sender.Tell(failure));
         Receive<Terminated>(_ => Timers.StartSingleTimer(nameof(Replace), new Replace(), SagaActor.Pause));
