@@ -27,6 +27,12 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
           AND (proname ~ $3 OR (bool_or(provolatile = 'i') AND bool_and(provolatile <> 'v')))))
         """;
 
+    private const string TextColumns = """
+        SELECT attname::text FROM pg_attribute JOIN pg_class owner ON owner.oid = attrelid
+        WHERE relnamespace = to_regnamespace(quote_ident($1)) AND atttypid IN ('text'::regtype, 'varchar'::regtype)
+          AND relkind IN ('r', 'v') AND left(relname, 1) <> '_'
+        """;
+
     private const string Harmless = "^(jsonb?_.*|to_jsonb?|row_to_json|array_to_json|array_to_string|concat|concat_ws|format|to_char|"
         + "to_date|to_number|make_timestamptz|now|clock_timestamp|random|gen_random_uuid|convert_from|convert_to|money|system|bernoulli|"
         + "pg_typeof|pg_sleep)$";
@@ -40,6 +46,15 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
         var text = _text = new SqlText(request);
         await ConnectAsync(async connection =>
         {
+            // Before the transaction, whose locks must be those of the query alone.
+            if (PostgresComparisons.MayApplyTo(request))
+            {
+                var columns = (await RowsAsync(TextColumns, schema)).Select(row => (string)row[0]!)
+                    .Concat(request.BuiltIn.SelectMany(table => table.Shape.Columns).Select(column => column.Name));
+                var sql = PostgresComparisons.Rewrite(request, columns.ToHashSet(StringComparer.OrdinalIgnoreCase));
+                text = _text = new SqlText(request with { Sql = sql });
+            }
+
             await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, request.Cancellation);
             var ms = (long)Math.Ceiling(request.Timeout.TotalMilliseconds);
             return await RowsAsync($"SET TRANSACTION READ ONLY; SET LOCAL statement_timeout = {ms}; SET LOCAL lock_timeout = {ms * 4 / 5}");

@@ -44,12 +44,13 @@ public sealed class ClassValuesTests(PostgresServer server)
     }
 
     [Fact]
-    public async Task A_key_with_an_unfit_member_is_read_without_it_so_that_stored_versions_can_be_retracted()
+    public async Task A_key_with_an_unfit_member_stops_the_read_model()
     {
         using var bench = server.Bench("sqlite");
         bench.Put("k", "{'$type':'card','day':5,'amounts':['many']}");
         var node = bench.Start(new ProjectionClass(new("m", ProjectionSource.Keys, "k"), work => work(new Payments())));
-        Assert.Equal("5", await node.SettledAsync("select day from m"));
+        await node.StepUntilAsync(() => node.State.Word is "failed");
+        Assert.Contains("$.amounts[0]", $"{node.Parts.Progress.Status().Single()}");
     }
 
     private static SteppedNode Start(ModelBench bench, string data)

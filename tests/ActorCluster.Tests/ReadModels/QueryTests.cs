@@ -65,6 +65,33 @@ public sealed class QueryTests(PostgresServer server)
     }
 
     [Fact]
+    public async Task A_path_ignores_case_unless_the_event_has_the_exact_name()
+    {
+        using var bench = server.Bench("sqlite");
+        bench.Publish("a", "{'Total':5}", "{'Total':9,'total':7}");
+        Assert.Equal("12", await bench.Start(Model.Replace("\"$\"", "\"$.total\"")).SettledAsync("select sum(id) from m"));
+    }
+
+    [Theory, BothDatabases]
+    public async Task Times_and_GUIDs_match_a_text_column_by_value_as_objects_and_as_JSON(string database)
+    {
+        var (id, at) = (Guid.Parse("0a1b2c3d-0000-0000-0000-00000000000f"), new DateTimeOffset(2030, 1, 3, 3, 0, 0, TimeSpan.FromHours(5)));
+        using var bench = server.Bench(database);
+        bench.Publish($"{id}".ToUpperInvariant(), "1");
+        bench.Publish("2030-01-02T22:00:00Z", "2");
+        bench.Publish("2030-01-02T23:00:00Z", "3");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        (string Condition, object Value, string Rows)[] cases =
+        [
+            ("name = $v", id, "1"), ("name in ($v)", $"{id}", "1"), ("name = $v", at, "2"), ("name > $v", $"{at:O}", "3"),
+            ("name between $v and $v", at.UtcDateTime, "2"), ("name in ($v)", at, "2"),
+        ];
+        await Assert.AllAsync(cases, async each => Assert.Equal(each.Rows, SteppedNode.Text(
+            (await node.QueryAsync($"select id from m where {each.Condition}", values: new() { ["v"] = each.Value })).Rows)));
+    }
+
+    [Fact]
     public async Task A_GUID_and_a_time_find_their_rows_in_a_declared_table()
     {
         var (id, at) = ("0a1b2c3d-0000-0000-0000-00000000000f", new DateTimeOffset(2030, 1, 2, 0, 0, 0, TimeSpan.Zero));

@@ -37,6 +37,11 @@ internal static class ParameterValues
         }
     }
 
+    public static bool IsGuid(string text) => text.Length == 36 && Guid.TryParseExact(text, "D", out _);
+
+    /// <summary>Whether a text is a date with a time, as JSON writes it.</summary>
+    public static bool IsTime(string text) => text.Length >= 19 && text[10] == 'T' && TextCollations.UtcTicksOf(text, default) is not null;
+
     /// <summary>The time of a text in <see cref="SqlValues.LocalTimeFormat"/>; null for other texts.</summary>
     public static DateTimeOffset? LocalTimeOf(string text) =>
         DateTimeOffset.TryParseExact(text, SqlValues.LocalTimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)

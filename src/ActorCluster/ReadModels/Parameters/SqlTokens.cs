@@ -6,10 +6,20 @@ namespace ActorCluster.ReadModels;
 /// <param name="First">The index of its first token.</param>
 /// <param name="Last">The index of its last token.</param>
 /// <param name="Column">The index of the column's token.</param>
-/// <param name="Operator">As if the column were on the left: <c>=</c>, <c>&lt;</c>, <c>in</c> and so on.</param>
-internal sealed record ColumnComparison(int First, int Last, int Column, string Operator);
+/// <param name="Operator">As if the column were on the left: <c>=</c>, <c>&lt;</c> and so on.</param>
+internal sealed record ColumnComparison(int First, int Last, int Column, string Operator)
+{
+    /// <summary>A wider condition for a parameter whose spellings all lie between two texts; null if there is none.</summary>
+    public string? RangeOf(string column, string lowest, string highest) => Operator switch
+    {
+        "!=" or "<>" => null,
+        ['>', ..] => $"{column} >= {lowest}",
+        ['<', ..] => $"{column} <= {highest}",
+        _ => $"{column} BETWEEN {lowest} AND {highest}",
+    };
+}
 
-/// <summary>The tokens of a statement that SQLite has accepted, and text to put around them.</summary>
+/// <summary>The tokens of a statement, and text to put around them.</summary>
 internal sealed partial class SqlTokens
 {
     private const string Name = """(?>[\w\u0080-\uffff][\w$\u0080-\uffff]*|(?:"[^"]*")+|(?:`[^`]*`)+|\[[^\]]*\])""";
@@ -21,12 +31,12 @@ internal sealed partial class SqlTokens
 
     private readonly string _sql;
     private readonly Match[] _tokens;
-    private readonly (string? Before, string? After)[] _additions;
+    private readonly (string? Before, string? Instead, string? After)[] _additions;
 
     public SqlTokens(string sql)
     {
         (_sql, _tokens) = (sql, [.. Token().Matches(sql).Where(token => !token.Groups["comment"].Success)]);
-        _additions = new (string?, string?)[_tokens.Length];
+        _additions = new (string?, string?, string?)[_tokens.Length];
     }
 
     public int Count => _tokens.Length;
@@ -38,6 +48,8 @@ internal sealed partial class SqlTokens
 
     /// <summary>The name of a column, without its table and quotes.</summary>
     public string NameAt(int index) => _tokens[index].Groups["name"].Value.Trim('"', '`', '[', ']');
+
+    public void Replace(int index, string text) => _additions[index].Instead = text;
 
     /// <summary>Later additions go outside earlier ones.</summary>
     public void Surround(int first, int last, string before, string after)
@@ -89,7 +101,7 @@ internal sealed partial class SqlTokens
     public override string ToString() => string.Concat(_tokens.Select((token, at) =>
     {
         var gap = _sql[(at == 0 ? 0 : _tokens[at - 1].Index + _tokens[at - 1].Length)..token.Index];
-        return gap + _additions[at].Before + token.Value + _additions[at].After;
+        return gap + _additions[at].Before + (_additions[at].Instead ?? token.Value) + _additions[at].After;
     }));
 
     private int? OwnerOf(int open) => this[open] == "(" && Word(open - 1) == "in" ? open - (Word(open - 2) == "not" ? 3 : 2) : null;

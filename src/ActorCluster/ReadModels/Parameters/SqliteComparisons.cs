@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
+using static ActorCluster.ReadModels.ParameterValues;
 
 namespace ActorCluster.ReadModels;
 
@@ -44,10 +45,6 @@ internal sealed class SqliteComparisons(string sql, TextCollations collations, F
         return _tokens.ToString();
     }
 
-    private static bool IsGuid(string text) => text.Length == 36 && Guid.TryParseExact(text, "D", out _);
-
-    private static bool IsTime(string text) => text.Length >= 19 && text[10] == 'T' && TextCollations.UtcTicksOf(text, default) is not null;
-
     /// <summary>The first item of a JSON list of strings; empty for any other text.</summary>
     private static string FirstItemOf(string json) => json.Split('"', 3) is [var start, var item, _] && start.Trim() == "["
         ? item.Replace(JsonEncodedText.Encode("+").Value, "+", StringComparison.Ordinal)
@@ -65,7 +62,7 @@ internal sealed class SqliteComparisons(string sql, TextCollations collations, F
         {
             RewriteGuid(at, $"upper({name})", $"lower({name})");
         }
-        else if ((ParameterValues.LocalTimeOf(text)?.Offset ?? (IsTime(text) ? TimeSpan.Zero : null)) is { } assumed)
+        else if ((LocalTimeOf(text)?.Offset ?? (IsTime(text) ? TimeSpan.Zero : null)) is { } assumed)
         {
             // No offset moves a date by more than a day.
             var ticks = TextCollations.UtcTicksOf(text, assumed)!.Value;
@@ -142,10 +139,9 @@ internal sealed class SqliteComparisons(string sql, TextCollations collations, F
     /// <summary>All spellings of the parameter lie between <paramref name="lowest"/> and <paramref name="highest"/>.</summary>
     private void AddRange(int at, string lowest, string highest)
     {
-        if (_tokens.ComparisonAt(at) is { Operator: not ("!=" or "<>") } found)
+        if (_tokens.ComparisonAt(at) is { } found && found.RangeOf(_tokens[found.Column], lowest, highest) is { } range)
         {
-            var range = found.Operator[0] switch { '>' => $">= {lowest}", '<' => $"<= {highest}", _ => $"BETWEEN {lowest} AND {highest}" };
-            _ranges.Add((found, $"{_tokens[found.Column]} {range}"));
+            _ranges.Add((found, range));
         }
     }
 }

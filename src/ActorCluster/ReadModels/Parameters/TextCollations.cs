@@ -16,7 +16,8 @@ internal sealed class TextCollations(SqliteConnection connection)
             ? Clamp(time.Ticks - (time.Kind == DateTimeKind.Unspecified ? assumed.Ticks : 0))
             : null;
 
-    public static string TextOf(long utcTicks, string format) => new DateTime(Clamp(utcTicks)).ToString(format, CultureInfo.InvariantCulture);
+    public static string TextOf(long utcTicks, string format) =>
+        new DateTime(Clamp(utcTicks)).ToString(format, CultureInfo.InvariantCulture);
 
     /// <returns>The name of the collation.</returns>
     public string Times(TimeSpan assumed)
