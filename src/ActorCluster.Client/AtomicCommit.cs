@@ -5,7 +5,7 @@ namespace ActorCluster.Client;
 
 /// <summary>
 /// Conditions, key writes, events and saga starts that <see cref="IActorCluster.CommitAsync"/> applies together or not at all. Each method
-/// adds to this object and returns it. Objects are serialized when the commit is sent. Not thread-safe.
+/// adds to this object and returns it. Objects are stored as they are when they are added. Not thread-safe.
 /// </summary>
 /// <example>
 /// <code>
@@ -55,7 +55,7 @@ public sealed class AtomicCommit
 
     /// <summary>Writes an object to a key, as <see cref="IKeysClient.PutValueAsync"/> does.</summary>
     public AtomicCommit PutValue(Bytes key, object value, IKeyLease? lease = null) =>
-        AddPut(key, values => values.WriteKeyValue(value), lease);
+        AddPut(key, value is string ? values => values.WriteKeyValue(value) : new CapturedValue(value).WriteWith, lease);
 
     /// <summary>Deletes a key if it exists.</summary>
     public AtomicCommit Delete(Bytes key) => Add("delete", (json, _) => WriteBytes(json, "key", key));
@@ -84,13 +84,14 @@ public sealed class AtomicCommit
     {
         ArgumentNullException.ThrowIfNull(definition);
         id ??= $"{Guid.NewGuid():N}";
+        var captured = input is null or string ? null : new CapturedValue(input);
         return Add("start", (json, values) =>
         {
             json.WriteText("definition", definition);
             json.WriteText("id", id);
             if (input is not null)
             {
-                json.WriteJson("input", values.WriteInput(input));
+                json.WriteJson("input", captured?.WriteWith(values) ?? values.WriteInput(input));
             }
         });
     }

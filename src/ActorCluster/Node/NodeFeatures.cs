@@ -53,7 +53,10 @@ internal sealed class NodeFeatures
 
         Registers = new RegisterService(settings.Requests);
         _http = ServiceClient.Create();
-        _registry = new SagaRegistry(new HttpSteps(_http, Breakers) { Secrets = new SagaSecrets(settings.Sagas.Secrets) });
+        _registry = new SagaRegistry(new HttpSteps(_http, Breakers) { Secrets = new SagaSecrets(settings.Sagas.Secrets) })
+        {
+            Values = Values,
+        };
         foreach (var definition in definitions)
         {
             _registry.Register(definition);

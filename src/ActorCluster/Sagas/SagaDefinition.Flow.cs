@@ -23,8 +23,14 @@ public sealed partial record SagaDefinition
     /// <summary>Makes the typed state of the input and the outputs; null if it has none.</summary>
     internal Func<SagaStepContext, object>? State { get; init; }
 
-    /// <summary>Reads the typed state, and names a stored property that its type lacks; null if it has no typed state.</summary>
-    internal Func<SagaStepContext, string?>? LostProperty { get; init; }
+    /// <summary>Compares its types with what a saga has stored; null if it has no typed state.</summary>
+    internal Func<SagaStepContext, StoredState>? CheckStored { get; init; }
+
+    /// <summary>Whether the output of a step changes the typed state; null if it has none.</summary>
+    internal Func<string, bool>? TakesOutputOf { get; init; }
+
+    /// <summary>Gives the typed state the application's serializer, and checks its type; null if it has none.</summary>
+    internal Action<Client.ValueSerializer>? UseValues { get; init; }
 
     /// <summary>Makes the typed state's part of a baseline from the input; null if it has no typed state.</summary>
     internal Func<string, JsonObject>? Baseline { get; init; }

@@ -185,7 +185,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         new(null, new AdvanceSaga(saga.Id, open.Step, open.Attempt, open.Compensating, outcome) { Seen = saga.History.Count });
 
     private Answer? Unfit(SagaState saga, int step, ReadOnlyMemory<byte> output) =>
-        registry.For(saga).Definition is { } definition
+        registry.For(saga).Definition is { TakesOutputOf: { } takes } definition && takes(saga.Steps[step])
         && (StoredState.Of(saga, definition).Problem ?? definition.ProblemWithOutput(saga, step, output)) is { } problem
             ? Failures.Invalid(problem)
             : null;

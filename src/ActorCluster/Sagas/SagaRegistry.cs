@@ -24,6 +24,9 @@ public sealed class SagaRegistry
         this.http = http;
     }
 
+    /// <summary>For typed definitions without JSON options of their own.</summary>
+    internal Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+
     /// <summary>The steps that keep failing at this node.</summary>
     internal Telemetry.FailingSteps Failing { get; } = new();
 
@@ -33,11 +36,12 @@ public sealed class SagaRegistry
     /// <summary>Every version of every definition.</summary>
     internal IEnumerable<SagaDefinition> Versions => definitions.Select(each => each.Value);
 
-    /// <exception cref="ArgumentException">There is one of this name and version already, or it has no steps.</exception>
+    /// <exception cref="ArgumentException">Its name and version are taken, it has no steps, or its state cannot be read.</exception>
     public void Register(SagaDefinition definition)
     {
         if (definition.Steps.Count == 0)
             throw new ArgumentException($"saga definition '{definition.Name}' has no steps", nameof(definition));
+        definition.UseValues?.Invoke(Values);
         if (!definitions.TryAdd((definition.Name, definition.Version), definition))
             throw new ArgumentException($"there are two saga definitions named '{definition.Name}'", nameof(definition));
         newest.AddOrUpdate(definition.Name, definition, (_, other) => other.Version > definition.Version ? other : definition);

@@ -4,18 +4,18 @@ using ActorCluster.Core.Sagas;
 namespace ActorCluster.Sagas;
 
 /// <summary>Whether the type of a definition's state still fits what a saga has stored, perhaps under an earlier deployment.</summary>
-/// <param name="Problem">Why the state cannot be read; null if it can.</param>
+/// <param name="Problem">Why the saga must pause: its state cannot be read, or would be wrong. Null if it can go on.</param>
 /// <param name="LostProperty">The path of a stored property that the type no longer has. It may have been removed on purpose.</param>
 internal readonly record struct StoredState(string? Problem, string? LostProperty)
 {
-    /// <summary>Begins the note on a step whose own type cannot read its changes. Stored histories hold this text.</summary>
-    public const string Unreadable = "the state cannot be read back from JSON";
+    /// <summary>Earlier releases began with this the note on a step whose own type could not read its changes.</summary>
+    private const string Unreadable = "the state cannot be read back from JSON";
 
     private static readonly TimeSpan WarnFor = TimeSpan.FromMinutes(10);
 
     public static StoredState Of(SagaState saga, SagaDefinition definition)
     {
-        if (definition.LostProperty is not { } find
+        if (definition.CheckStored is not { } check
             || saga.History.Any(entry => entry.Error.StartsWith(Unreadable, StringComparison.Ordinal)))
         {
             return default;
@@ -24,7 +24,12 @@ internal readonly record struct StoredState(string? Problem, string? LostPropert
         try
         {
             var context = SagaAttempt.ContextOf(saga, compensating: true) with { Saga = saga };
-            return new(null, context.Evaluate(find));
+            var found = context.Evaluate(check);
+            return found.Problem is not { } change ? found : found with
+            {
+                Problem = $"a type of {Named(definition)} has changed since the saga started: {change}. The saga is paused until you "
+                    + "restore the old names and numbers, or keep a member that you drop on purpose with [JsonIgnore]",
+            };
         }
         catch (SagaStepFailedException failure)
         {
@@ -42,7 +47,7 @@ internal readonly record struct StoredState(string? Problem, string? LostPropert
         {
             warnings?.Show(
                 $"the state of {Named(definition)} lacks a property that running sagas have stored. "
-                    + "If it was renamed, their steps get wrong values: give the new type a new version",
+                    + "They go on without its value",
                 WarnFor,
                 $". The type no longer has '{PlainText.OneLine(SagaText.Short(LostProperty, SagaAttempt.MaxErrorText))}'");
         }

@@ -38,6 +38,9 @@ public sealed class SagaDefinition<TState>
 
     /// <summary>The steps whose outputs are properties of the state.</summary>
     private IReadOnlyList<string> _actions = [];
+
+    /// <summary>The steps whose outputs come from outside, with the types that read them.</summary>
+    private IReadOnlyList<(string Step, Type Data)> _received = [];
     private Action<ISagaServices>? _ensure;
     private SagaDefinition _definition;
 
@@ -65,15 +68,7 @@ public sealed class SagaDefinition<TState>
             var state = State(context);
             var before = _json.Write(state);
             var next = await action(state, context, cancellationToken);
-            var after = _json.Write(next);
-            var changes = StateJson<TState>.Changes(before, after);
-            if ((changes.Count > 0 || next.GetType() != state.GetType())
-                && (_json.LossOf(changes, after) ?? _json.SubclassIn(next)) is { } loss)
-            {
-                context.Report?.Add(SagaText.Short(loss, SagaAttempt.MaxErrorText));
-            }
-
-            return JsonText.Of(changes);
+            return _json.OutputOf(before, next, mayListRemoved: !context.Baseline.IsEmpty);
         }
 
         async Task<string> UndoAsync(SagaStepContext context, CancellationToken cancellationToken)
@@ -156,22 +151,33 @@ public sealed class SagaDefinition<TState>
     /// Takes the output of the last step into the state: the data of its signal or event, or the outputs of its child by step. The function
     /// runs whenever the state is needed, and must depend on its arguments alone. If it throws, the step fails.
     /// </summary>
-    public SagaDefinition<TState> Receiving<TData>(Func<TState, TData, TState> apply) => _definition.Steps is [.., var last]
-        ? Changing(last.Name, (state, output) => apply(state, _json.Read<TData>(output)))
-        : throw new ArgumentException($"saga definition '{_definition.Name}': add the step first");
+    public SagaDefinition<TState> Receiving<TData>(Func<TState, TData, TState> apply)
+    {
+        if (_definition.Steps is not [.., var last])
+        {
+            throw new ArgumentException($"saga definition '{_definition.Name}': add the step first");
+        }
+
+        var next = Changing(last.Name, (state, output) => apply(state, _json.Read<TData>(output)));
+        next._received = [.. _received, (last.Name, typeof(TData))];
+        return next;
+    }
 
     internal SagaDefinition Build(ISagaServices? services)
     {
         _ensure?.Invoke(services!);
         var fold = NewFold();
+        var types = new Lazy<TypeChanges>(NewTypeChanges);
         return _definition with
         {
             Services = services,
             State = fold.StateOf,
             Conflict = fold.ConflictOf,
-            Baseline = BaselineOf,
+            Baseline = input => BaselineOf(input, types.Value),
             UnstoredDefaults = new InitialState<TState>(_json).NoteOnUnstored,
-            LostProperty = LostProperty,
+            CheckStored = context => CheckStored(context, types.Value),
+            TakesOutputOf = step => _changes.Any(change => change.Step == step),
+            UseValues = UseValues,
         };
     }
 
@@ -191,24 +197,55 @@ public sealed class SagaDefinition<TState>
 
     private TState Fold(SagaStepContext context) => NewFold().StateOf(context);
 
-    private JsonObject BaselineOf(string input) => new InitialState<TState>(_json).BaselineOf(input);
-
-    /// <summary>An output with a note is left out: a person has given it, or the history names its loss already.</summary>
-    private string? LostProperty(SagaStepContext context)
+    private void UseValues(Client.ValueSerializer application)
     {
+        _json.Use(application);
+        try
+        {
+            _json.Values.Check(typeof(TState));
+        }
+        catch (JsonException cause)
+        {
+            throw new ArgumentException($"saga definition '{_definition.Name}': {cause.Message}", cause);
+        }
+    }
+
+    private TypeChanges NewTypeChanges()
+    {
+        var received = _received.DistinctBy(each => each.Step).Where(each => each.Data != typeof(Client.Bytes));
+        return new(ShapeOf(typeof(TState)), received.ToDictionary(each => each.Step, each => ShapeOf(each.Data)), _actions);
+
+        TypeShape ShapeOf(Type type) => new(_json.Values.ContractOf(type));
+    }
+
+    private JsonObject BaselineOf(string input, TypeChanges types)
+    {
+        // A state that cannot be stored is refused now, and not after its first action.
+        _json.Values.WriteReadable(_json.Read<TState>(input));
+        var baseline = new InitialState<TState>(_json).BaselineOf(input);
+        types.RecordIn(baseline);
+        return baseline;
+    }
+
+    private StoredState CheckStored(SagaStepContext context, TypeChanges types)
+    {
+        var found = types.In(context);
+        if (found.Problem is not null)
+        {
+            return found;
+        }
+
         // The output of an untyped action was never checked, so it says nothing of an earlier type.
         var untyped = _definition.Steps.Where(step => step.IsCall).Select(step => step.Name).Except(_actions);
         Fold(context with { Outputs = context.Outputs.ExceptBy(untyped, output => output.Key).ToDictionary() });
-        return context.Saga!.History.Where(entry => entry is { Outcome: "succeeded", Compensating: false, Error: "" })
-            .Select(entry => context.Saga.Steps[entry.Step]).Intersect(_actions)
-            .Select(step => _json.UnknownIn(context.Outputs.GetValueOrDefault(step, ""))).FirstOrDefault(path => path is not null);
+        return found;
     }
 
     private string? ProblemWith(string? input)
     {
         try
         {
-            _ = input is null ? null : _json.Read<TState>(input, isNew: true);
+            _ = input is null ? null : _json.Read<TState>(input);
             return null;
         }
         catch (Exception cause) when (cause is JsonException or ArgumentException or NotSupportedException or TargetInvocationException)

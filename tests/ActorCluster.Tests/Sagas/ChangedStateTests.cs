@@ -29,8 +29,6 @@ public sealed class ChangedStateTests : IAsyncLifetime
     public async Task A_saga_whose_state_cannot_be_read_waits_for_the_old_type()
     {
         _changed.Sagas.Registry.Register(Paying(new Order<int>([])));
-        Assert.Contains("cannot read what the saga has stored", (await _changed.Sagas.SignalAsync("s", "go")).Failure?.Message);
-
         (await _old.Sagas.SignalAsync("s", "go")).EnsureSuccess();
         await WarnsAsync("$.charges[0]");
         await LeadAsync(_old);
@@ -38,12 +36,13 @@ public sealed class ChangedStateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_leader_names_a_stored_property_that_the_type_no_longer_has()
+    public async Task A_saga_pauses_for_a_renamed_property_and_goes_on_with_the_old_type()
     {
         _changed.Sagas.Registry.Register(Paying(new Order<RenamedCharge>([])));
         (await _changed.Sagas.SignalAsync("s", "go")).EnsureSuccess();
         await WarnsAsync("no longer has 'charges.id'");
-        Assert.DoesNotContain("charges", Assert.Single(_changed.SagaService.Warnings!.Current(withCauses: false)));
+        Assert.Equal(SagaStatus.Running, (await _changed.Sagas.FindAsync("s", Consistency.Linearizable))!.Status);
+        await LeadAsync(_old);
         Assert.Equal(SagaStatus.Completed, await EndAsync());
     }
 

@@ -38,10 +38,10 @@ public sealed class CodeStepTests(SagaHost host)
     }
 
     [Fact]
-    public async Task The_history_names_a_subclass_that_is_kept_as_its_base()
+    public async Task A_step_fails_for_a_subclass_that_would_be_kept_as_its_base()
     {
         var saga = await RunAsync(Changing(cart => cart.Means = new Card("Ada", "4111")).Build());
-        Assert.Contains("a Card is kept only as a Means", Assert.Single(saga.History).Error);
+        Assert.Contains("$.Means: a Card would be kept only as a Means, without Number", saga.History[0].Error);
     }
 
     [Fact]
@@ -113,18 +113,18 @@ public sealed class CodeStepTests(SagaHost host)
     }
 
     [Fact]
-    public async Task The_history_names_a_change_that_cannot_be_read_back()
+    public async Task A_list_in_a_private_field_is_kept()
     {
-        var saga = await RunAsync(Changing(cart => cart.Remark("fragile")).Build());
-        Assert.Contains("the change of 'remarks' is lost", Assert.Single(saga.History).Error);
+        var definition = Changing(cart => cart.Remark("fragile"));
+        Assert.Equal(["fragile"], definition.StateOf(await RunAsync(definition.Build())).Remarks);
     }
 
     [Fact]
-    public async Task A_get_only_list_of_an_interface_does_not_stop_the_saga()
+    public async Task A_step_whose_change_cannot_be_read_back_fails_and_is_undone()
     {
         var saga = await RunAsync(Changing(cart => cart.Offers.Add(1)).Step("b", (cart, _, _) => Task.FromResult(cart)).Build());
-        Assert.Equal(SagaStatus.Completed, saga.Status);
-        Assert.Contains("the change of 'offers' is lost", saga.History[0].Error);
+        Assert.Equal([("failed", false), ("succeeded", true)], saga.History.Select(entry => (entry.Outcome, entry.Compensating)));
+        Assert.Contains("$.Offers", saga.History[0].Error);
     }
 
     [Fact]

@@ -12,10 +12,10 @@ public sealed class StateJsonTests
     private readonly StateJson<Order> _json = new("order", null);
 
     [Fact]
-    public void Only_steps_reach_a_private_setter()
+    public void Input_and_steps_reach_a_private_setter()
     {
         const string Approved = """{"isApproved": true}""";
-        Assert.False(_json.Read<Order>(Approved).IsApproved);
+        Assert.True(_json.Read<Order>(Approved).IsApproved);
         Assert.True(_json.Merge(new Order(), Approved).IsApproved);
     }
 
@@ -41,17 +41,21 @@ public sealed class StateJsonTests
         Assert.Empty(AfterStep<Dictionary<string, int>>(new("stock", null), new() { ["tea"] = 1 }, []));
 
     [Fact]
+    public void A_removed_key_differs_from_a_null() => Assert.Equal(
+        ["b"], AfterStep<Dictionary<string, string?>>(new("notes", null), new() { ["a"] = "", ["b"] = "" }, new() { ["b"] = null }).Keys);
+
+    [Fact]
     public void A_property_that_is_written_differently_each_time_is_not_called_lost()
     {
         var json = new StateJson<Salted>("salted", null);
-        Assert.Null(json.LossOf(json.Write(new("a")), json.Write(new("a"))));
+        Assert.Equal("a", (string?)json.WriteResult(new("a"))["text"]);
     }
 
     [Fact]
     public void A_stored_value_that_a_private_setter_cannot_take_is_found()
     {
-        Assert.Null(_json.UnknownIn("""{"isApproved": true, "rates": {"EUR": 2}}"""));
-        Assert.Contains("'isApproved'", Assert.Throws<JsonException>(() => _json.UnknownIn("""{"isApproved": "by Ada"}""")).Message);
+        var failure = Assert.Throws<JsonException>(() => _json.Merge(new(), """{"isApproved": "by Ada"}"""));
+        Assert.Contains("$.isApproved", failure.Message);
     }
 
     [Fact]
@@ -86,7 +90,7 @@ public sealed class StateJsonTests
         string[] outputs = ["""{"coupon": null}""", "{}", """{"items": 2}"""];
         Assert.Equal(new Cart(null, 2), outputs.Aggregate(new Cart(), json.Merge));
         Assert.Equal(new Cart("gift"), json.Merge(new Cart(null), """{"Coupon": "gift"}"""));
-        Assert.Null(json.LossOf(new() { ["coupon"] = null }, json.Write(new Cart(null))));
+        Assert.True(json.WriteResult(new Cart(null)).ContainsKey("coupon"));
     }
 
     [Fact]
@@ -104,15 +108,15 @@ public sealed class StateJsonTests
     }
 
     [Fact]
-    public void A_queue_of_an_interface_costs_no_other_member() =>
-        Assert.True(_json.Merge(new Order(), """{"isApproved": true, "events": [{}]}""").IsApproved);
+    public void A_queue_of_an_interface_is_not_dropped_silently() =>
+        Assert.Contains("$.events[0]", Assert.Throws<NotSupportedException>(() => _json.Read<Order>("""{"events": [{}]}""")).Message);
 
     [Fact]
     public void Members_that_earlier_releases_ignored_stop_no_saga() =>
         Assert.Equal(3, new StateJson<Auction>("auction", null).Merge(new Auction(), """{"bids": 3}""").Bids);
 
     private static T AfterStep<T>(StateJson<T> json, T before, T after)
-        where T : class => json.Merge(before, $"{StateJson<T>.Changes(json.Write(before), json.Write(after))}");
+        where T : class => json.Merge(before, json.OutputOf(json.Write(before), after, mayListRemoved: true));
 
     [JsonDerivedType(typeof(Fresh), "fresh")]
     [JsonDerivedType(typeof(Paid), 2)]

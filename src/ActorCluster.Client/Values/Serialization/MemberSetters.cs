@@ -10,9 +10,9 @@ namespace ActorCluster.Client;
 /// <summary>Lets the reader fill members that have no public setter, and makes it fail for a value that it cannot put anywhere.</summary>
 internal static class MemberSetters
 {
-    public static void Complete(JsonPropertyInfo property, bool isSetByConstructor)
+    public static void Complete(JsonPropertyInfo property, JsonTypeInfo contract)
     {
-        if (isSetByConstructor || property is not { Get: not null, AttributeProvider: MemberInfo member }
+        if (property is not { Get: not null, AttributeProvider: MemberInfo member }
             || TypeFields.IsIgnored(member) || TypeFields.IsPopulated(property))
         {
             return;
@@ -20,6 +20,13 @@ internal static class MemberSetters
 
         var storage = TypeFields.StorageOf(member);
         var set = property.Set ?? (member is PropertyInfo { CanWrite: true } writable ? PrivateSetter(writable, storage) : null);
+        if (set is null && storage is not null && !TypeFields.IsAutomatic(member)
+            && contract.Properties.Any(other => IsSetterOf(storage, other)))
+        {
+            // This getter is only a view of another member's field.
+            return;
+        }
+
         if (storage is not null && TypeFields.IsCollection(storage.FieldType) && TypeFields.IsCollection(property.PropertyType))
         {
             var isDirect = TypeFields.IsAutomatic(member) && !property.IsExtensionData;
@@ -65,6 +72,11 @@ internal static class MemberSetters
             };
         }
     }
+
+    private static bool IsSetterOf(FieldInfo storage, JsonPropertyInfo property) =>
+        property is { Get: not null, AttributeProvider: FieldInfo { IsInitOnly: false } or PropertyInfo { CanWrite: true } }
+            or { Get: not null, Set: not null }
+        && TypeFields.Exposes(property.AttributeProvider, storage);
 
     private static void Require(JsonPropertyInfo property, object owner, object? value)
     {

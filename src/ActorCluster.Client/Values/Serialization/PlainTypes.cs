@@ -31,7 +31,7 @@ internal static class PlainTypes
             JsonTypeInfoKind.None => type.IsEnum || (TypeFields.IsOfFramework(type) && type != typeof(object) && !type.IsGenericType),
             JsonTypeInfoKind.Object => contract is { PolymorphismOptions: null, OnDeserialized: null }
                 && ValueContracts.ConstructionProblem(contract) is null && TypeFields.Hidden(contract).Length == 0
-                && contract.Properties.Where(TypeFields.IsRead).All(IsPlain),
+                && contract.Properties.Where(property => TypeFields.RoleOf(property).HoldsData).All(IsPlain),
             _ => (type.IsArray || (type.IsGenericType && s_collections.Contains(type.GetGenericTypeDefinition())))
                 && (contract.KeyType is not { } key || (options.DictionaryKeyPolicy is null && Includes(key, options, seen)))
                 && Includes(contract.ElementType!, options, seen),

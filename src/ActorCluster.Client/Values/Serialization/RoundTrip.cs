@@ -115,8 +115,10 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
             return null;
         }
 
+        // A proxy or a private class of the framework stands for its base class.
+        var isStandIn = type.Assembly.IsDynamic || (TypeFields.IsOfFramework(type) && !type.IsVisible);
         var loss = value is IEnumerable && copy is IEnumerable ? CompareItems(value, copy, options)
-            : type != copy.GetType() && !type.Assembly.IsDynamic ? new("", $"a {type.Name} would come back as a {copy.GetType().Name}")
+            : type != copy.GetType() && !isStandIn ? new("", $"a {type.Name} would come back as a {copy.GetType().Name}")
             : CompareMembers(value, copy, options?.GetTypeInfo(copy.GetType()));
         if (loss is not null)
         {
@@ -136,27 +138,30 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
             return isOnPurpose || value.Equals(copy) ? null : CompareFields(value, copy, TypeFields.Data(copy.GetType()));
         }
 
-        foreach (var property in contract.Properties)
-        {
-            if (property.Get is not { } get || !TypeFields.IsRead(property)
-                || (property.CustomConverter is not null && TypeFields.IsOfFramework(property.PropertyType)))
-            {
-                continue;
-            }
-
-            var part = get(value);
-            var isEmptyExtension = property.IsExtensionData && part is null or ICollection { Count: 0 };
-            if (!isEmptyExtension && Compare(part, get(copy), property.CustomConverter is null ? contract.Options : null) is { } loss
-                && !(property.AttributeProvider is MemberInfo member && TypeFields.IsIgnored(member)))
-            {
-                return loss.Under($".{TypeFields.NameOf(property)}");
-            }
-        }
-
-        return CompareFields(value, copy, TypeFields.Hidden(contract).Where(field => !IsCachedHash(field)));
+        return First(contract.Properties.Select(each => CompareMember(value, copy, each)?.Under($".{TypeFields.NameOf(each)}")))
+            ?? CompareFields(value, copy, TypeFields.Hidden(contract).Where(field => !IsCachedHash(field)));
 
         bool IsCachedHash(FieldInfo field) => field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase)
             && (Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType) == typeof(int) && value.Equals(copy);
+    }
+
+    private ValueLoss? CompareMember(object value, object copy, JsonPropertyInfo property)
+    {
+        if (property.Get is not { } get || (property.CustomConverter is not null && TypeFields.IsOfFramework(property.PropertyType))
+            || TypeFields.RoleOf(property) is not { HoldsData: true } role)
+        {
+            return null;
+        }
+
+        var part = get(value);
+        if (property.IsExtensionData && part is null or ICollection { Count: 0 })
+        {
+            return null;
+        }
+
+        // A getter may show only some of the items in its field.
+        return Compare(part, get(copy), property.CustomConverter is null && TypeFields.IsRead(property) ? property.Options : null)
+            ?? (role.Behind is { } field ? Compare(field.GetValue(value), field.GetValue(copy), null) : null);
     }
 
     private ValueLoss? CompareFields(object value, object copy, IEnumerable<FieldInfo> fields) =>

@@ -8,6 +8,10 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActorCluster.Client;
 
+/// <param name="HoldsData">False for a member that is computed or ignored.</param>
+/// <param name="Behind">The field behind a hand-written getter that has no setter.</param>
+internal sealed record MemberRole(bool HoldsData, FieldInfo? Behind = null);
+
 /// <summary>Relates the fields in which a type keeps its data to the members that JSON shows.</summary>
 internal static class TypeFields
 {
@@ -15,6 +19,7 @@ internal static class TypeFields
 
     private static readonly ConcurrentDictionary<Type, FieldInfo[]> s_data = new();
     private static readonly ConditionalWeakTable<JsonTypeInfo, FieldInfo[]> s_hidden = [];
+    private static readonly ConditionalWeakTable<JsonPropertyInfo, MemberRole> s_roles = [];
 
     /// <summary>All fields, including those of base classes.</summary>
     public static IEnumerable<FieldInfo> All(Type? type) => type is null ? [] : type.GetFields(Declared).Concat(All(type.BaseType));
@@ -28,6 +33,15 @@ internal static class TypeFields
         .. Data(contract.Type).Where(field => !IsLeftOut(field, contract) && !contract.Properties.Any(property =>
             IsRead(property) && property.AttributeProvider is MemberInfo member && Backs(field, member))),
     ]);
+
+    /// <summary>The contract must have all its setters.</summary>
+    public static MemberRole RoleOf(JsonPropertyInfo property) => s_roles.GetValue(property, static each => each.AttributeProvider switch
+    {
+        MemberInfo member when IsIgnored(member) => new(HoldsData: false),
+        MemberInfo member when IsAutomatic(member) => new(HoldsData: true),
+        PropertyInfo { CanWrite: false } member => new(IsRead(each), StorageOf(member)),
+        _ => new(IsRead(each)),
+    });
 
     public static bool IsRead(JsonPropertyInfo property) =>
         property.Set is not null || property.AssociatedParameter is not null || IsPopulated(property);

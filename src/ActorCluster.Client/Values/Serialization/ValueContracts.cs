@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -24,11 +25,16 @@ internal static class ValueContracts
         }
 
         CompleteFields(contract);
+        var hasOwnConstructor = ConstructionProblem(contract) is null;
         ReplaceConstructor(contract);
         var blank = new Lazy<object?>(() => BlankOf(contract), LazyThreadSafetyMode.PublicationOnly);
         foreach (var property in contract.Properties)
         {
-            MemberSetters.Complete(property, isSetByConstructor: contract.CreateObject is null && property.AssociatedParameter is not null);
+            if (!hasOwnConstructor || (property.AssociatedParameter is null && !IsService(property)))
+            {
+                MemberSetters.Complete(property, contract);
+            }
+
             WriteClearedValue(property, blank);
         }
 
@@ -55,6 +61,12 @@ internal static class ValueContracts
         return unbound is null ? null : $"{contract.Type.Name} cannot be read: no member matches the constructor's '{unbound.Name}'";
     }
 
+    /// <summary>A get-only member that only the constructor can fill, such as <c>IPolicy Policy { get; } = new Strict()</c>.</summary>
+    private static bool IsService(JsonPropertyInfo property) =>
+        property is { AttributeProvider: PropertyInfo { CanWrite: false } or FieldInfo { IsInitOnly: true }, CustomConverter: null }
+        && property.PropertyType is { IsAbstract: true } type && !TypeFields.IsCollection(type) && type != typeof(JsonNode)
+        && !type.IsDefined(typeof(JsonAttribute)) && !property.Options.Converters.Any(converter => converter.CanConvert(type));
+
     /// <summary>Adds the public fields that the resolver has left out, and removes those that hold code instead of data.</summary>
     private static void CompleteFields(JsonTypeInfo contract)
     {
@@ -79,7 +91,7 @@ internal static class ValueContracts
         }
     }
 
-    /// <summary>Without a usable public constructor, a private one serves. None is needed if the JSON has a member for each field.</summary>
+    /// <summary>Without a usable public constructor, a private one serves. None is needed if members cover all fields.</summary>
     private static void ReplaceConstructor(JsonTypeInfo contract)
     {
         var type = contract.Type;

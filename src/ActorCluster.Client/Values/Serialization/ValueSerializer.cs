@@ -33,7 +33,8 @@ internal sealed class ValueSerializer
             Encoder = given.Encoder ?? JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
             MaxDepth = given.MaxDepth == 0 ? MaxDepth : given.MaxDepth,
             NumberHandling = given.NumberHandling | JsonNumberHandling.AllowNamedFloatingPointLiterals,
-            TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(ValueContracts.Complete),
+            TypeInfoResolver = JsonTypeInfoResolver.Combine(given.TypeInfoResolver, new DefaultJsonTypeInfoResolver())
+                .WithAddedModifier(ValueContracts.Complete),
             Converters = { new ValueConverters() },
         };
         _options = new(_forSimilarNames) { IncludeFields = true, PropertyNameCaseInsensitive = true };
@@ -66,8 +67,12 @@ internal sealed class ValueSerializer
             return value is Bytes given ? given : (Bytes)"null";
         }
 
-        var json = WriteUnverified(value, typeof(object));
-        Verify(value, value.GetType(), json, mustBeReadable: false);
+        // Converters are for public types, while IPAddress.Loopback, for one, is of a private subclass.
+        var type = value.GetType();
+        var declared = type is { IsNestedPrivate: true, IsGenericType: false, BaseType: { IsPublic: true, IsAbstract: false } parent }
+            && TypeFields.IsOfFramework(type) ? parent : typeof(object);
+        var json = WriteUnverified(value, declared);
+        Verify(value, declared == typeof(object) ? type : declared, json, mustBeReadable: false);
         return json;
     }
 

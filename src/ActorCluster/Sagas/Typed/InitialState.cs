@@ -65,7 +65,7 @@ internal sealed class InitialState<TState>(StateJson<TState> json)
     /// <summary>A definition without actions may have a list as its state.</summary>
     private static bool IsObject(string input) => input.AsSpan().TrimStart().StartsWith('{');
 
-    private static List<KeyValuePair<string, JsonNode?>> StoredIn(SagaStepContext context) =>
+    public static List<KeyValuePair<string, JsonNode?>> StoredIn(SagaStepContext context) =>
     [
         .. SagaBaseline.Find(context.Baseline, Defaults)?.AsObject() ?? [],
         .. context.History.Where(entry => entry.Outcome == "mended" && entry.Error.StartsWith(Recorded, StringComparison.Ordinal))
