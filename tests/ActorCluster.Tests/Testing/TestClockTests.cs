@@ -67,6 +67,37 @@ public sealed class TestClockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Children_that_wait_for_their_turn_run_one_after_another()
+    {
+        var child = SagaDefinition.Named("child").WithLimit(1).Sleep("wait", 10 * Day);
+        var parent = SagaDefinition.Named("parent").Child("c", "child").Step("end", (_, _) => SeeAsync("end"));
+        await StartAsync(node => node.AddSaga(child).AddSaga(parent));
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Cluster.Sagas.StartAsync("parent")));
+
+        await AdvanceAsync(30 * Day);
+
+        Assert.Equal(["end 10", "end 20", "end 30"], _seen);
+    }
+
+    [Fact]
+    public async Task A_compensation_follows_an_action_that_sleeps_past_its_timeout()
+    {
+        var late = SagaDefinition.Named("late").WithStepTimeout(Day).WithMaxAttempts(1).Step("pay", PayAsync, (_, _) => SeeAsync("refund"));
+        await StartAsync(node => node.AddSaga(late));
+        await Cluster.Sagas.StartAsync("late");
+
+        await AdvanceAsync(30 * Day);
+
+        Assert.Equal(["pay 1", "refund 1"], _seen);
+
+        async Task<string> PayAsync(SagaStepContext step, CancellationToken ignored)
+        {
+            await Task.Delay(Day + TimeSpan.FromSeconds(3), Time);
+            return await SeeAsync("pay");
+        }
+    }
+
+    [Fact]
     public async Task A_step_that_hangs_is_reported_and_reaches_its_timeout()
     {
         var hang = SagaDefinition.Named("hang").WithStepTimeout(Day).WithMaxAttempts(1).Step("call", HangAsync);
