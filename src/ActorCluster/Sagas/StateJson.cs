@@ -63,8 +63,10 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
 
     public string TextOf(object value) => Values.WriteInput(value).ToString();
 
-    public T Read<T>(string text) =>
-        Values.Read<T>(text.Length == 0 ? "null" : text) ?? throw new JsonException($"a {typeof(T).Name} is needed");
+    /// <summary>A string that holds JSON was sent as that JSON, and comes back as its text.</summary>
+    public T Read<T>(string text) => typeof(T) == typeof(string) && text.AsSpan().TrimStart() is ['{' or '[', ..]
+        ? (T)(object)text
+        : Values.Read<T>(text.Length == 0 ? "null" : text) ?? throw new JsonException($"a {typeof(T).Name} is needed");
 
     public TState Merge(TState state, string output)
     {

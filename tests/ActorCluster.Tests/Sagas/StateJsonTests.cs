@@ -41,6 +41,9 @@ public sealed class StateJsonTests
         Assert.Empty(AfterStep<Dictionary<string, int>>(new("stock", null), new() { ["tea"] = 1 }, []));
 
     [Fact]
+    public void A_string_that_holds_JSON_comes_back_as_that_string() => Assert.Equal("[1]", _json.Read<string>(_json.TextOf("[1]")));
+
+    [Fact]
     public void A_removed_key_differs_from_a_null() => Assert.Equal(
         ["b"], AfterStep<Dictionary<string, string?>>(new("notes", null), new() { ["a"] = "", ["b"] = "" }, new() { ["b"] = null }).Keys);
 
