@@ -18,10 +18,10 @@ internal static partial class CommandRun
         Description = "Client addresses, host:port, comma-separated. Default: $ACTORCLUSTER_ENDPOINTS, else ./data/nodes.json, else 127.0.0.1:2379",
     };
 
-    /// <summary>How the answer is printed.</summary>
+    /// <summary>The output format.</summary>
     public static Option<string> OutputOption()
     {
-        var option = new Option<string>("--output", "-o") { Description = "How the answer is printed", DefaultValueFactory = _ => "table" };
+        var option = new Option<string>("--output", "-o") { Description = "The output format", DefaultValueFactory = _ => "table" };
         option.AcceptOnlyFromAmong("table", "json");
         return option;
     }
@@ -32,7 +32,7 @@ internal static partial class CommandRun
     {
         var timeout = new Option<TimeSpan>("--timeout")
         {
-            Description = "Give up a request that has no answer after this time. Default: wait as long as the node shows that it lives",
+            Description = "The timeout of a request. Default: wait as long as the node is alive",
             HelpName = "TIME",
             CustomParser = NumberOptions.Seconds("--timeout", "100ms", "1d"),
         };

@@ -18,7 +18,7 @@ internal static class DemoCommand
         command.SetAction((parsed, _) => RunAsync(stop => OrdersDemo.RunAsync(parsed.GetValue(orders), parsed.GetValue(verbose), stop)));
         var cap = new Command("cap", "Writes of three kinds while a node is cut off and another is killed: what each side of a partition can do") { verbose };
         cap.SetAction((parsed, _) => RunAsync(stop => CapDemo.RunAsync(parsed.GetValue(verbose), stop)));
-        return new Command("demo", "Shows the whole at work, on free ports and in a temporary folder") { command, cap };
+        return new Command("demo", "Runs a demonstration, on free ports and in a temporary folder") { command, cap };
     }
 
     private static Task<int> RunAsync(Func<CancellationToken, Task<int>> demo) =>

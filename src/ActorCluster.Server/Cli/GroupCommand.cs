@@ -37,7 +37,7 @@ internal static class GroupCommand
     private static Command Configure(string name, string description, HttpMethod method, Action<JsonElement> print)
     {
         var from = Text("--from", $"Where a new group begins: {Starts}; default: first");
-        var hold = Text("--redeliver-after", "How long a member may hold an event; default: the node's setting, or 30s for a web hook");
+        var hold = Text("--redeliver-after", "How long a member may hold an event; default: the node's setting, or 30s for a webhook");
         var session = Text("--session-timeout", "A silent member loses its keys after this time; default: 10s");
         var attempts = new Option<long?>("--max-attempts") { Description = "Failures that make a dead letter; 0: never; default: 10" };
         var backoff = Text("--backoff", "The pause after an event's first failure, which then doubles; default: 1s");
@@ -45,7 +45,7 @@ internal static class GroupCommand
         var dead = Text("--dead-letter-topic", "Default: TOPIC.GROUP.dead");
         var block = new Option<bool?>("--block-key") { Description = "Later events of a dead letter's key wait for it" };
         var url = Text("--webhook", "Push the events to this URL");
-        var secret = Text("--secret", $"Signs the requests: a text, or {{secrets.NAME}} of the nodes; default: ${SecretVariable}");
+        var secret = Text("--secret", $"Signs the requests: a string, or {{secrets.NAME}} of the nodes; default: ${SecretVariable}");
         var cloud = new Option<bool>("--cloud-events") { Description = "Push structured CloudEvents" };
         var command = new Command(name, description)
         {

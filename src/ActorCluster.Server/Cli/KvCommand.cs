@@ -41,7 +41,7 @@ internal static class KvCommand
 
     private static Command Get()
     {
-        var local = new Option<bool>("--local") { Description = "Answer from what the node has, without asking the leader" };
+        var local = new Option<bool>("--local") { Description = "Read the node's own state, without asking the leader" };
         var raw = new Option<bool>("--raw") { Description = "Print the value of one key without a line end" };
         var read = new ReadOptions();
         var command = new Command("get", "Reads a key; exit code 1 where there is none") { Key, Prefix, local, raw, Output };
@@ -78,7 +78,7 @@ internal static class KvCommand
 
     private static Command Delete()
     {
-        var command = new Command("del", "Deletes a key and prints how many keys went") { Key, Prefix, Output };
+        var command = new Command("del", "Deletes a key and prints how many keys were deleted") { Key, Prefix, Output };
         command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
         {
             var (key, end) = Range(parsed);

@@ -13,10 +13,10 @@ internal static class QueryCommand
     public static Command Create()
     {
         var sql = new Argument<string>("sql") { Description = "A select on the read models, or on _sagas, _topics, _groups and _keys" };
-        var output = new Option<string>("--output", "-o") { Description = "How the answer is printed", DefaultValueFactory = _ => "table" };
+        var output = new Option<string>("--output", "-o") { Description = "The output format", DefaultValueFactory = _ => "table" };
         output.AcceptOnlyFromAmong("table", "json", "csv");
         var values = new Option<string[]>("--param", "-p") { Description = "For $NAME: NAME=TEXT, or NAME:=JSON for a number or null" };
-        var rows = new Option<int>("--max-rows") { Description = "At most so many rows. Default: the node's limit" }.Between(1, 1_000_000);
+        var rows = new Option<int>("--max-rows") { Description = "The row limit. Default: the node's limit" }.Between(1, 1_000_000);
         var levels = new ReadOptions();
         var command = new Command("query", "Queries the read models with SQL") { sql, output, values, rows };
         levels.AddTo(command);

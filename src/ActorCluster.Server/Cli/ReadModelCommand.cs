@@ -23,9 +23,9 @@ internal static class ReadModelCommand
         With(new("rebuild", "Builds new tables beside the old ones, then swaps them") { Name, Force, NoWait }, RebuildAsync),
         With(new("pause", "Stops a read model until it is resumed") { Name },
             (models, parsed, stop) => models.PauseAsync(parsed.GetValue(Name)!, stop)),
-        With(new("resume", "Lets a paused read model go on") { Name },
+        With(new("resume", "Resumes a paused read model") { Name },
             (models, parsed, stop) => models.ResumeAsync(parsed.GetValue(Name)!, stop)),
-        With(new("skip", "Passes over the event at which a read model stands still") { Name },
+        With(new("skip", "Skips the event at which a read model has failed") { Name },
             (models, parsed, stop) => models.SkipAsync(parsed.GetValue(Name)!, stop)),
     };
 

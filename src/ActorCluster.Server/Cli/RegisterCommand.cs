@@ -14,7 +14,7 @@ internal static class RegisterCommand
     private static readonly Argument<string> Key = new("key") { Description = "The register" };
     private static readonly Argument<string> Value = new("value") { Description = "The value; '-' reads it from standard input" };
 
-    public static Command Create() => new("register", "Reads and writes registers: single keys that no leader is needed for") { Get(), Set(), CompareAndSet(), Delete() };
+    public static Command Create() => new("register", "Reads and writes registers: single keys that need no leader") { Get(), Set(), CompareAndSet(), Delete() };
 
     private static Command Get()
     {

@@ -17,7 +17,7 @@ internal static class RepairCommand
         var config = new Option<string>("--config") { Description = "The HOCON file that its node is started with", Required = true };
         var data = new Option<string?>("--data") { Description = "The data directory that its node is started with" };
         var endpoints = new Option<string?>("--endpoints", "-e") { Description = "Client addresses of other members, comma-separated. Default: those in the file" };
-        var command = new Command("repair", "Has a member whose data is damaged, lost or an older copy get everything from the others; run it where its data is") { name, config, data, endpoints };
+        var command = new Command("repair", "Replaces a member's damaged, lost or outdated data from the others; run it on that member's machine") { name, config, data, endpoints };
         var login = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => CommandRun.GuardAsync(() =>
         {

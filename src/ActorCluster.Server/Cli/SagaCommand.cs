@@ -130,7 +130,7 @@ internal static class SagaCommand
     private static Command List()
     {
         var status = new Option<string?>("--status") { Description = "Only these: running, compensating, completed, compensated, stuck" };
-        var limit = new Option<int>("--limit") { Description = "At most so many", DefaultValueFactory = _ => 100 }.Between(1, LargestPage);
+        var limit = new Option<int>("--limit") { Description = "The page size", DefaultValueFactory = _ => 100 }.Between(1, LargestPage);
         var after = new Option<string?>("--after") { Description = "Those after this saga, or after the place that the last page named" };
         var definition = new Option<string?>("--definition") { Description = "Only those of the definition with this name" };
         var command = new Command("list", "Lists sagas, the newest first") { status, definition, limit, after, Output };

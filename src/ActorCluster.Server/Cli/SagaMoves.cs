@@ -15,7 +15,7 @@ internal static class SagaMoves
         {
             Description = "Go on without this step's compensation, because you have undone the step by hand",
         };
-        return Of("retry", "Has a stuck saga go on, and one that waits for its next attempt make it now", [s_id, undone], parsed =>
+        return Of("retry", "Resumes a stuck saga, or makes the next attempt now", [s_id, undone], parsed =>
             new Move("retry", parsed.GetValue(undone) is { } step ? $"?undone={Uri.EscapeDataString(step)}" : ""));
     }
 
@@ -23,11 +23,11 @@ internal static class SagaMoves
     {
         var step = new Argument<string>("step")
         {
-            Description = "The step at which it is, which you have done by hand, or undone where it is being undone",
+            Description = "The current step, which you have done or compensated manually",
         };
-        var result = new Option<string?>("--result") { Description = "What the step would have answered, JSON, for the steps after it" };
+        var result = new Option<string?>("--result") { Description = "The step's output as JSON, for the steps after it" };
         var action = new Option<bool>("--action") { Description = "You have done the step: refuse if the saga is being undone by now" };
-        return Of("skip", "Has a saga go on behind a step that somebody has done by hand", [s_id, step, result, action], parsed =>
+        return Of("skip", "Skips a step that was done manually", [s_id, step, result, action], parsed =>
             new Move(
                 "skip",
                 $"?step={Uri.EscapeDataString(parsed.GetValue(step)!)}{(parsed.GetValue(action) ? "&action=true" : "")}",
@@ -37,7 +37,7 @@ internal static class SagaMoves
     public static Command Cancel()
     {
         var reason = new Option<string?>("--reason") { Description = "Why, for its history" };
-        return Of("cancel", "Has a running saga undone", [s_id, reason], parsed =>
+        return Of("cancel", "Compensates a running saga", [s_id, reason], parsed =>
             new Move("cancel", parsed.GetValue(reason) is { } why ? $"?reason={Uri.EscapeDataString(why)}" : ""));
     }
 

@@ -24,18 +24,18 @@ internal static class SharedCommand
             Change("decrement", "Takes from a counter and prints it", "counter", By(), parsed => Amount(parsed, -1)),
             Get("Prints a counter", "counter"),
         },
-        new Command("flag", "Enabled once, and then for good")
+        new Command("flag", "Flags that stay enabled")
         {
             Change("enable", "Enables a flag", "flag", null, _ => null),
             Get("Prints true or false", "flag"),
         },
-        new Command("set", "Texts, each at most once")
+        new Command("set", "Sets of strings")
         {
             Change("add", "Adds members and prints all", "set", Texts("member"), parsed => new { add = parsed.GetValue<string[]>("member") }),
             Change("remove", "Removes members and prints the others", "set", Texts("member"), parsed => new { remove = parsed.GetValue<string[]>("member") }),
             Get("Prints all members", "set"),
         },
-        new Command("map", "Texts by key; the last writer wins")
+        new Command("map", "Strings by key; the last writer wins")
         {
             SetKey(),
             Change("remove", "Removes keys and prints the others", "map", Texts("key"), parsed => new { remove = parsed.GetValue<string[]>("key") }),

@@ -13,7 +13,7 @@ internal static class StatusCommand
     public static Command Create()
     {
         var output = CommandRun.OutputOption();
-        var watch = new Option<bool>("--watch", "-w") { Description = "Show the overview of the page every second, until Ctrl-C" };
+        var watch = new Option<bool>("--watch", "-w") { Description = "Show the dashboard's overview every second, until Ctrl-C" };
         var command = new Command("status", "Shows every member: role, term, leader, how far its log, its state and its snapshot go") { output, watch };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {

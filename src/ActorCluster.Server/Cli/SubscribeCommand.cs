@@ -24,7 +24,7 @@ internal static class SubscribeCommand
             Description = "Read in this consumer group: what was read from the output is acknowledged",
         };
         var member = new Option<string?>("--member") { Description = "This member's name in the group; default: machine and process" };
-        var count = new Option<long>("--count") { Description = "End after so many events; 0: never", DefaultValueFactory = _ => 0 }.AtLeast(0);
+        var count = new Option<long>("--count") { Description = "Events to print; 0: no limit", DefaultValueFactory = _ => 0 }.AtLeast(0);
         var command = new Command("subscribe", "Prints a topic's events as they come, until Ctrl-C")
         {
             topic, from, group, member, shared, exclusive, count,

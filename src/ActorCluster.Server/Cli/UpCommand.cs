@@ -15,7 +15,7 @@ internal static class UpCommand
             if (result.GetValueOrDefault<string?>() is "") result.AddError("--data: give a folder");
         });
         var config = new Option<string?>("--config") { Description = "A HOCON file with settings; where it names members, they are the nodes" };
-        var noRestart = new Option<bool>("--no-restart") { Description = "Leave a node that dies dead" };
+        var noRestart = new Option<bool>("--no-restart") { Description = "Do not restart a node that exits" };
         var fresh = new Option<bool>("--fresh") { Description = "Delete the data of all nodes in the data directory first" };
         var command = new Command("up", "Starts a cluster of node processes on 127.0.0.1 and keeps it running until Ctrl-C")
         {

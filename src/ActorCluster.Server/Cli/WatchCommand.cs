@@ -13,7 +13,7 @@ internal static class WatchCommand
         var prefix = new Option<bool>("--prefix") { Description = "Every key that begins with this one" };
         var from = new Option<long?>("--from") { Description = "The first revision. Default: the next one" }.AtLeast(1);
         var existing = new Option<bool>("--existing") { Description = "Begin with the keys that are there" };
-        var count = new Option<long?>("--count") { Description = "End after so many changes" }.AtLeast(1);
+        var count = new Option<long?>("--count") { Description = "Stop after this many changes" }.AtLeast(1);
         var output = CommandRun.OutputOption();
         var command = new Command("watch", "Prints the changes of a key as they happen") { key, prefix, from, existing, count, output };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>

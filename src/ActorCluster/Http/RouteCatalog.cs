@@ -14,8 +14,8 @@ internal static class RouteCatalog
 
     public static IReadOnlyDictionary<string, RouteDescription> All { get; } = new Dictionary<string, RouteDescription>
     {
-        ["GET /livez"] = new("isLive", "Answers as long as the process does", typeof(string)),
-        ["GET /readyz"] = new("isReady", "Answers 200 if a linearizable read works through this node", typeof(string)),
+        ["GET /livez"] = new("isLive", "Responds while the process runs", typeof(string)),
+        ["GET /readyz"] = new("isReady", "Returns 200 if a linearizable read works through this node", typeof(string)),
         ["GET /status"] = new("getStatus", "Shows this node's own view", typeof(StatusReply)),
         ["GET /metrics"] = new("getMetrics", "Metrics for Prometheus", typeof(string)),
         ["GET /health"] = new("getHealth", "Health, as etcd reports it", typeof(HealthReply))
@@ -29,7 +29,7 @@ internal static class RouteCatalog
             new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)),
 
         ["POST /v1/sagas"] =
-            new("startSaga", "Starts a saga; with wait, answers all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
+            new("startSaga", "Starts a saga; with wait, returns all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
             {
                 Query = [Wait],
                 Headers = [new("Idempotency-Key", typeof(string)) { Description = "Without an id, the same key is the same saga" }],
