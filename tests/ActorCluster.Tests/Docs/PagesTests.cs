@@ -1,70 +1,71 @@
-using System.Text.RegularExpressions;
-using ActorCluster.Core.Tests.Architecture;
+using ActorCluster.Core;
+using ActorCluster.Hocon;
+using ActorCluster.Settings;
 using Xunit;
 
 namespace ActorCluster.Tests.Docs;
 
-/// <summary>What the pages of the documentation show is true: their C# programs run, and their links lead somewhere.</summary>
-public sealed partial class PagesTests
+/// <summary>The manual's links, structure, length and settings.</summary>
+public sealed class PagesTests
 {
-    public static TheoryData<string> Pages => [.. Files().Select(file => Path.GetRelativePath(Repository.Root, file))];
+    [Fact]
+    public void Every_link_leads_to_a_file_and_a_heading() => AssertNone(
+        from page in ManualPage.All
+        from link in page.Links
+        where !Path.Exists(link.Target.FullPath) || (link.Anchor != "" && !link.Target.Anchors.Contains(link.Anchor))
+        select $"{page} links to {link.Target}#{link.Anchor}");
 
-    public static TheoryData<string> PagesWithPrograms =>
-        [.. Files().Where(file => ShownProgram.In(File.ReadAllText(file)).Count > 0).Select(file => Path.GetRelativePath(Repository.Root, file))];
-
-    [Theory]
-    [MemberData(nameof(PagesWithPrograms))]
-    public async Task A_program_on_a_page_prints_what_the_page_says(string page)
+    [Fact]
+    public void The_index_lists_every_page()
     {
-        foreach (var program in ShownProgram.In(await File.ReadAllTextAsync(Path.Combine(Repository.Root, page))))
-        {
-            Assert.Contains(program.Output, await program.RunAsync(), StringComparison.Ordinal);
-        }
+        var index = new ManualPage("src/docs/README.md");
+        AssertNone(Below("src/docs/").Except([index, .. index.Links.Select(link => link.Target)]).Select(page => $"{page} is missing"));
     }
 
     [Fact]
-    public void The_first_page_shows_the_shop_as_it_is()
+    public void A_package_has_only_a_short_readme_that_works_outside_the_repository() => Assert.All(Below("src/ActorCluster"), page =>
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "README.md"));
-        var shown = page.Split("```csharp\n")[1].Split("```")[0];
-        Assert.Contains(shown, File.ReadAllText(Path.Combine(Repository.Root, "src", "examples", "ActorCluster.Shop", "Program.cs")), StringComparison.Ordinal);
+        Assert.Matches("^src/[^/]+/README.md$", page.Name);
+        Assert.Empty(page.Links);
+        Assert.InRange(WordsOf(page), 1, 300);
+    });
+
+    [Fact]
+    public void The_tutorial_and_the_guides_stay_short()
+    {
+        ManualPage[] pages = [new("src/docs/getting-started.md"), new("src/docs/tutorial.md"), .. Below("src/docs/guides/")];
+        Assert.All(pages, page => Assert.InRange(WordsOf(page), 1, 1_500));
+        Assert.InRange(pages.Sum(WordsOf), 1, 15_000);
     }
 
-    [Theory]
-    [MemberData(nameof(Pages))]
-    public void A_link_on_a_page_leads_to_a_file(string page)
+    [Fact]
+    public void A_node_accepts_every_example_of_settings()
     {
-        var file = Path.Combine(Repository.Root, page);
-        var links = Link().Matches(File.ReadAllText(file)).Select(link => link.Groups[1].Value);
-        Assert.All(links, link => Assert.True(Path.Exists(Path.Combine(Path.GetDirectoryName(file)!, link)), $"{page} links to {link}, which is not there"));
-    }
-
-    [Theory]
-    [MemberData(nameof(Pages))]
-    public void A_link_to_a_heading_finds_it(string page)
-    {
-        var file = Path.Combine(Repository.Root, page);
-        Assert.All(HeadingLink().Matches(File.ReadAllText(file)), link =>
+        const string Member = """actorcluster.members.n1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:3" }""";
+        var examples = ManualPage.All.SelectMany(page => page.Blocks).Where(block => block.Language == "hocon").ToList();
+        Assert.NotEmpty(examples);
+        Assert.All(examples, example =>
         {
-            var target = link.Groups[1].Length == 0 ? file : Path.Combine(Path.GetDirectoryName(file)!, link.Groups[1].Value);
-            Assert.Contains(link.Groups[2].Value, File.ReadLines(target).Where(line => line.StartsWith('#')).Select(AnchorOf));
+            try
+            {
+                NodeSettings.Read(HoconFile.Parse($"{Member}\n{example.Code}"), new NodeId("n1"));
+            }
+            catch (SettingsException refusal) when (example.Tag == "tls.conf")
+            {
+                // The reader creates the certificates, so only they may be missing.
+                Assert.All(refusal.Errors, error => Assert.Contains(".pem cannot be read", error.Rule, StringComparison.Ordinal));
+            }
         });
     }
 
-    private static string AnchorOf(string heading) => string.Concat(
-        heading.TrimStart('#', ' ').ToLowerInvariant().Replace(' ', '-').Where(each => char.IsLetterOrDigit(each) || each is '-' or '_'));
+    private static IEnumerable<ManualPage> Below(string prefix) =>
+        ManualPage.All.Where(page => page.Name.StartsWith(prefix, StringComparison.Ordinal));
 
-    private static IEnumerable<string> Files() =>
-        new[] { "src", "tests", "hocon" }
-            .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.md", SearchOption.AllDirectories))
-            .Where(file => !file.Contains($"{Path.DirectorySeparatorChar}bin{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
-            .Prepend(Path.Combine(Repository.Root, "README.md"))
-            .Order(StringComparer.Ordinal);
+    private static int WordsOf(ManualPage page) => page.Text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Length;
 
-    /// <summary>A link to a file of the repository, without the heading in it.</summary>
-    [GeneratedRegex(@"\]\((?![a-z]+://|#)([^)#]+)")]
-    private static partial Regex Link();
-
-    [GeneratedRegex(@"\]\((?![a-z]+://)([^)#]*)#([^)]+)\)")]
-    private static partial Regex HeadingLink();
+    private static void AssertNone(IEnumerable<string> problems)
+    {
+        var report = string.Join('\n', problems);
+        Assert.True(report == "", report);
+    }
 }

@@ -1,122 +1,92 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Text.RegularExpressions;
-using ActorCluster.Hosting;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Xunit;
 
 namespace ActorCluster.Tests.Docs;
 
-/// <summary>A C# program that a page of the documentation shows with its output. Code without output beneath is a fragment, and none of these.</summary>
-internal sealed partial record ShownProgram(string Code, string Output)
+/// <summary>Compiles C# as a project from <c>dotnet new web</c> does, and runs it in a temporary folder.</summary>
+internal sealed class ShownProgram : IAsyncDisposable
 {
-    private const string ImplicitUsings = """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Net.Http;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        """;
-
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
-    /// <summary>That a library was built for an earlier .NET: the SDK has projects ignore it.</summary>
-    private static readonly Dictionary<string, ReportDiagnostic> SilentInProjects = new() { ["CS1701"] = ReportDiagnostic.Suppress, ["CS1702"] = ReportDiagnostic.Suppress };
-
-    /// <summary>The programs of a page: each block of C# with the block of text that follows it.</summary>
-    public static IReadOnlyList<ShownProgram> In(string page) =>
-        [.. Block().Matches(page).Select(block => new ShownProgram(block.Groups[1].Value, block.Groups[2].Value))];
+    private static readonly string[] ImplicitUsings =
+    [
+        "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Net.Http.Json", "System.Threading",
+        "System.Threading.Tasks", "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Http",
+        "Microsoft.AspNetCore.Routing", "Microsoft.Extensions.Configuration", "Microsoft.Extensions.DependencyInjection",
+        "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
+    ];
 
     /// <summary>
-    /// Compiles the program as a console project does, runs it in a folder of its own, and gives what it printed. A program that is a
-    /// client gets a cluster.
+    /// The shop has its own class Program. A project sees System.Linq.Async through a reference assembly that hides its copy of LINQ.
     /// </summary>
-    public async Task<string> RunAsync()
-    {
-        if (!Code.Contains("new ActorClusterClient(", StringComparison.Ordinal))
-        {
-            return await RunAsync(LocalCluster.FreePorts(Address().Count(Code)));
-        }
+    private static readonly MetadataReference[] Libraries =
+    [
+        .. from library in ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+           where Path.GetFileName(library) is not ("ActorCluster.Shop.dll" or "System.Linq.Async.dll")
+           select MetadataReference.CreateFromFile(library),
+    ];
 
-        await using var cluster = await LocalCluster.StartAsync("");
-        var listeners = await Task.WhenAll(cluster.Nodes.Select(ClientListener.StartAsync));
-        try
-        {
-            return await RunAsync([.. cluster.Nodes.Select(node => node.Settings.Self.Client.Port)]);
-        }
-        finally
-        {
-            await Task.WhenAll(listeners.Select(listener => listener.StopAsync()));
-        }
+    private readonly string _assembly = Path.Combine(AppContext.BaseDirectory, $"shown-{Guid.NewGuid():N}.dll");
+    private readonly ConcurrentQueue<string?> _lines = [];
+    private readonly List<Process> _processes = [];
+
+    public ShownProgram(IEnumerable<string> sources)
+    {
+        var usings = string.Concat(ImplicitUsings.Select(name => $"global using {name};"));
+        using var image = new MemoryStream();
+        var result = CSharpCompilation.Create(
+            Path.GetFileNameWithoutExtension(_assembly),
+            sources.Append(usings).Select(source => CSharpSyntaxTree.ParseText(source)),
+            Libraries,
+            new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable)).Emit(image);
+
+        // The SDK suppresses these two, which say that a library was built for an earlier .NET.
+        var faults = result.Diagnostics.Where(each => each is { Severity: >= DiagnosticSeverity.Warning, Id: not ("CS1701" or "CS1702") });
+        Assert.True(!faults.Any(), string.Join('\n', faults));
+        File.WriteAllBytes(_assembly, image.ToArray());
+        Folder = Directory.CreateTempSubdirectory("actorcluster-page-").FullName;
     }
 
-    private async Task<string> RunAsync(int[] ports)
-    {
-        var assembly = Path.Combine(AppContext.BaseDirectory, $"shown-{Guid.NewGuid():N}.dll");
-        var folder = Directory.CreateTempSubdirectory("actorcluster-page-").FullName;
-        try
-        {
-            Compile(assembly, ports);
-            return await RunAsync(assembly, folder);
-        }
-        finally
-        {
-            File.Delete(assembly);
-            Directory.Delete(folder, recursive: true);
-        }
-    }
+    /// <summary>Arguments that keep a node without settings away from the default ports.</summary>
+    public static IEnumerable<string> OneNodeOnFreePorts =>
+        new[] { "Client", "Http", "Remoting" }.Select(address => $"--ActorCluster:Members:n1:{address}=127.0.0.1:0");
 
-    private void Compile(string assembly, int[] ports)
-    {
-        var libraries = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator);
-        var compilation = CSharpCompilation.Create(
-            Path.GetFileNameWithoutExtension(assembly),
-            [CSharpSyntaxTree.ParseText(ImplicitUsings), CSharpSyntaxTree.ParseText(WithPorts(Code, ports))],
-            libraries.Select(library => MetadataReference.CreateFromFile(library)),
-            new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable, specificDiagnosticOptions: SilentInProjects));
-        var result = compilation.Emit(assembly);
-        var faults = result.Diagnostics.Where(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning);
-        Assert.True(result.Success && !faults.Any(), $"{string.Join('\n', faults)}\nin\n{Code}");
-    }
+    public string Folder { get; }
 
-    /// <summary>The tests' own settings of the runtime and list of libraries hold for the program too.</summary>
-    private static async Task<string> RunAsync(string assembly, string folder)
+    /// <summary>What all processes have printed so far.</summary>
+    public string Output => string.Join('\n', _lines.OfType<string>()) + '\n';
+
+    /// <summary>Starts a process with the tests' own runtime settings and libraries.</summary>
+    public Process Start(IEnumerable<string> arguments)
     {
         var tests = Path.Combine(AppContext.BaseDirectory, typeof(ShownProgram).Assembly.GetName().Name!);
-        var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet")
+        string[] exec = ["exec", "--runtimeconfig", $"{tests}.runtimeconfig.json", "--depsfile", $"{tests}.deps.json", _assembly];
+        var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", exec.Concat(arguments))
         {
-            ArgumentList = { "exec", "--runtimeconfig", $"{tests}.runtimeconfig.json", "--depsfile", $"{tests}.deps.json", assembly },
-            WorkingDirectory = folder,
+            WorkingDirectory = Folder,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        using var process = Process.Start(start)!;
-        try
-        {
-            using var patience = new CancellationTokenSource(Patience);
-            var errors = process.StandardError.ReadToEndAsync(patience.Token);
-            var output = await process.StandardOutput.ReadToEndAsync(patience.Token);
-            await process.WaitForExitAsync(patience.Token);
-            Assert.True(process.ExitCode == 0, $"exit code {process.ExitCode}\n{output}\n{await errors}");
-            return output;
-        }
-        finally
-        {
-            process.Kill(entireProcessTree: true);
-        }
+        var process = Process.Start(start)!;
+        _processes.Add(process);
+        process.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data);
+        process.ErrorDataReceived += (_, line) => _lines.Enqueue(line.Data);
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        return process;
     }
 
-    private static string WithPorts(string code, int[] ports)
+    public async ValueTask DisposeAsync()
     {
-        var shown = Address().Matches(code).Select(address => address.Value).Distinct().ToList();
-        return Address().Replace(code, address => $"127.0.0.1:{ports[shown.IndexOf(address.Value)]}");
+        foreach (var process in _processes)
+        {
+            process.Kill();
+            await process.WaitForExitAsync();
+            process.Dispose();
+        }
+
+        File.Delete(_assembly);
+        Directory.Delete(Folder, recursive: true);
     }
-
-    [GeneratedRegex(@"```csharp\n((?:(?!```).)*)```\n\n```text\n(.*?)```", RegexOptions.Singleline)]
-    private static partial Regex Block();
-
-    [GeneratedRegex(@"127\.0\.0\.1:\d+")]
-    private static partial Regex Address();
 }

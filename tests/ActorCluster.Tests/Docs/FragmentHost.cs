@@ -1,0 +1,41 @@
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace ActorCluster.Tests.Docs;
+
+/// <summary>Joins a page's C# fragments into one program. They share usings and types, but not variables.</summary>
+internal static class FragmentHost
+{
+    public static bool IsCompileOnly(CodeBlock block) => block.Tag == "compile-only";
+
+    public static string Around(IReadOnlyList<CodeBlock> fragments)
+    {
+        var units = fragments.Select(block => SyntaxFactory.ParseCompilationUnit(block.Code)).ToList();
+        var usings = units.SelectMany(unit => unit.Usings).Select(each => $"{each}")
+            .Union(["using ActorCluster.Client;", "using ActorCluster.Hosting;"]);
+        var types = units.SelectMany(unit => unit.Members).Where(member => member is not GlobalStatementSyntax);
+        var byIsSetup = fragments.Zip(units, StatementsOf).ToLookup(code => code.Contains("builder.", StringComparison.Ordinal));
+        return $$"""
+            {{string.Join('\n', usings)}}
+            var builder = Host.CreateApplicationBuilder(args);
+            builder.Logging.ClearProviders();
+            {{string.Concat(byIsSetup[true])}}
+            if (builder.Services.All(service => service.ServiceType != typeof(IActorCluster)))
+            {
+                builder.Services.AddActorCluster();
+            }
+
+            using var app = builder.Build();
+            await app.StartAsync();
+            var cluster = app.Services.GetRequiredService<IActorCluster>();
+            var stop = CancellationToken.None;
+            {{string.Concat(byIsSetup[false])}}
+            await app.StopAsync();
+            {{string.Join('\n', types)}}
+            """;
+    }
+
+    /// <summary>The condition is never true, but a constant would cause a warning about unreachable code.</summary>
+    private static string StatementsOf(CodeBlock block, CompilationUnitSyntax unit) =>
+        $"{(IsCompileOnly(block) ? "if (args.Length < 0)" : "")} {{ {string.Join('\n', unit.Members.OfType<GlobalStatementSyntax>())} }}\n";
+}

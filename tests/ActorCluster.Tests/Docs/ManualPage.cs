@@ -1,0 +1,55 @@
+using System.Text.RegularExpressions;
+using ActorCluster.Core.Tests.Architecture;
+
+namespace ActorCluster.Tests.Docs;
+
+/// <summary>A fenced block. Its tag is the word after the language: a file name, "compile-only", or empty.</summary>
+internal sealed record CodeBlock(string Language, string Tag, string Code)
+{
+    public bool IsFile => Path.HasExtension(Tag);
+}
+
+/// <summary>A Markdown file, named by its path in the repository.</summary>
+internal sealed partial record ManualPage(string Name)
+{
+    public static IReadOnlyList<ManualPage> All { get; } =
+    [
+        new("README.md"),
+        .. from folder in new[] { "src", "tests", "hocon" }
+           from file in Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.md", SearchOption.AllDirectories)
+           let name = NameOf(file)
+           where !name.Split('/').Intersect(["bin", "obj", "node_modules"]).Any()
+           select new ManualPage(name),
+    ];
+
+    public string FullPath => Path.Combine(Repository.Root, Name);
+
+    public string Text => File.ReadAllText(FullPath).ReplaceLineEndings("\n");
+
+    public string Prose => Fence().Replace(Text, "");
+
+    public IReadOnlyList<CodeBlock> Blocks =>
+        [.. Fence().Matches(Text).Select(block => new CodeBlock(block.Groups[1].Value, block.Groups[2].Value, block.Groups[3].Value))];
+
+    /// <summary>The links into the repository. An anchor is empty if the link has none.</summary>
+    public IEnumerable<(ManualPage Target, string Anchor)> Links =>
+        from link in Link().Matches(Prose)
+        let path = link.Groups[1].Value
+        select (path == "" ? this : new ManualPage(NameOf(Path.Combine(FullPath, "..", path))), link.Groups[2].Value);
+
+    public IEnumerable<string> Anchors =>
+        from line in Prose.Split('\n')
+        where line.StartsWith('#')
+        let heading = line.TrimStart('#', ' ').ToLowerInvariant().Replace(' ', '-')
+        select string.Concat(heading.Where(each => char.IsLetterOrDigit(each) || each is '-' or '_'));
+
+    public override string ToString() => Name;
+
+    private static string NameOf(string file) => Path.GetRelativePath(Repository.Root, file).Replace('\\', '/');
+
+    [GeneratedRegex(@"^```(\w*) ?([^\n]*)\n(.*?)^```$", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Fence();
+
+    [GeneratedRegex(@"\]\((?![a-z]+://)([^)#]*)#?([^)]*)\)")]
+    private static partial Regex Link();
+}

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using System.Text;
+using System.Text.RegularExpressions;
+using Xunit;
+using Xunit.Sdk;
+
+namespace ActorCluster.Tests.Docs;
+
+/// <summary>Builds a page's application, and replays the shell commands that follow its Program.cs on free ports.</summary>
+internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
+{
+    private readonly Dictionary<string, string> _addresses = [];
+    private readonly Dictionary<string, Process> _processes = [];
+
+    public static async Task RunAsync(ManualPage page)
+    {
+        var files = page.Blocks.Where(block => block.IsFile).ToLookup(block => block.Language);
+        var shell = page.Blocks.SkipWhile(block => block.Tag != "Program.cs").Where(block => block.Language == "sh");
+        var script = string.Concat(shell.Select(block => block.Code));
+        Assert.Contains("\n# ", script, StringComparison.Ordinal);
+
+        await using var program = new ShownProgram(files["csharp"].Select(file => file.Code));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = LocalCluster.Patience };
+        var replay = new ShellReplay(program, http);
+        foreach (var file in files["hocon"])
+        {
+            await File.WriteAllTextAsync(Path.Combine(program.Folder, file.Tag), replay.OnFreePorts(file.Code));
+        }
+
+        foreach (Match command in Command().Matches(replay.OnFreePorts(script)))
+        {
+            try
+            {
+                await replay.RunAsync(command.Groups["line"].Value.Split(' '), command.Groups["output"].Value);
+            }
+            catch (Exception cause) when (cause is XunitException or HttpRequestException or TaskCanceledException)
+            {
+                throw new XunitException($"{command.Value}\n{cause.Message}\n{program.Output}", cause);
+            }
+        }
+    }
+
+    private async Task RunAsync(string[] words, string expected)
+    {
+        switch (words)
+        {
+            case ["alias", ..] or ["dotnet", "build", ..]:
+                break;
+            case ["dotnet", "run", "--urls", var url]:
+                program.Start(["--urls", url, .. ShownProgram.OneNodeOnFreePorts]);
+                await Eventually.HoldsAsync("the application starts", () => program.Output.Contains("Application started"));
+                break;
+            case ["dotnet", _, .. var arguments, ">", _, "&", var assignment]:
+                _processes[$"${assignment.Split('=')[0]}"] = program.Start(arguments);
+                break;
+            case ["kill", "-9", var variable]:
+                _processes[variable].Kill();
+                await _processes[variable].WaitForExitAsync();
+                break;
+            case ["curl", var url]:
+                Assert.Equal(expected, await http.GetStringAsync(url));
+                break;
+            case ["curl", var url, .., "--retry-all-errors" or "repeat"]:
+                await Eventually.HoldsAsync("the response is as shown", async () => await GetOrErrorAsync(url) == expected);
+                break;
+            case ["curl", var url, "-X", "POST"]:
+                Assert.Equal(expected, await PostAsync(url, ""));
+                break;
+            case ["curl", var url, "--json", var body]:
+                Assert.Equal(expected, await PostAsync(url, body.Trim('\'')));
+                break;
+            default:
+                throw new XunitException("This kind of command cannot be replayed.");
+        }
+    }
+
+    private async Task<string> GetOrErrorAsync(string url)
+    {
+        try
+        {
+            return await http.GetStringAsync(url);
+        }
+        catch (HttpRequestException error)
+        {
+            return error.Message;
+        }
+    }
+
+    /// <summary>Returns the body, or the status of a failure that has none.</summary>
+    private async Task<string> PostAsync(string url, string json)
+    {
+        using var response = await http.PostAsync(url, new StringContent(json, Encoding.UTF8, "application/json"));
+        var body = await response.Content.ReadAsStringAsync();
+        return body == "" && !response.IsSuccessStatusCode ? $"{response.StatusCode}" : body;
+    }
+
+    private string OnFreePorts(string text) => Address().Replace(text, shown =>
+        _addresses.GetValueOrDefault(shown.Value) ?? (_addresses[shown.Value] = $"127.0.0.1:{LocalCluster.FreePorts(1)[0]}"));
+
+    [GeneratedRegex(@"^(?<line>.+)(\n# (?<output>.*))?", RegexOptions.Multiline)]
+    private static partial Regex Command();
+
+    [GeneratedRegex(@"127\.0\.0\.1:\d+")]
+    private static partial Regex Address();
+}
