@@ -62,6 +62,6 @@ public sealed class LargeTrafficTests
         var gone = cluster.Nodes.First(node => node != leader).Name;
         Assert.Equal(ChangeOutcome.Done, (await leader.ChangeMembersAsync(new ConfigurationChange.Remove(gone), default)).Outcome);
         await leader.Keys.PutAsync("after", "1");
-        Assert.True(await leader.Registers.MoveAsync());
+        Assert.True(await leader.RegisterService.MoveAsync());
     }
 }
