@@ -37,14 +37,13 @@ internal sealed class PostgresStore : IModelStore
         (_settings, _declared) = (settings, [.. models.Select(model => model.Name)]);
         var silence = (long)settings.TakeoverAfter.TotalMilliseconds;
         _controls = Source(ControlConnections, $"-c idle_in_transaction_session_timeout={silence}");
-        _queries = Source(
-            QueryConnections, "-c default_transaction_read_only=on -c extra_float_digits=1 -c idle_in_transaction_session_timeout=30s");
+        _queries = Source(QueryConnections, "-c extra_float_digits=1 -c idle_in_transaction_session_timeout=30s", isReadOnly: true);
 
         // A commit that a crash loses takes its position with it, so it need not wait for the disk. Plans that were made while a table
         // was empty must not scan it later.
-        _lanes = Source(0, "-c default_transaction_read_only=on -c synchronous_commit=off -c enable_seqscan=off -c lock_timeout=5s");
+        _lanes = Source(0, "-c synchronous_commit=off -c enable_seqscan=off -c lock_timeout=5s", isReadOnly: true);
 
-        Lazy<NpgsqlDataSource> Source(int pooled, string options) => new(() =>
+        Lazy<NpgsqlDataSource> Source(int pooled, string options, bool isReadOnly = false) => new(() =>
         {
             var text = new NpgsqlConnectionStringBuilder(settings.ConnectionString)
             {
@@ -61,6 +60,18 @@ internal sealed class PostgresStore : IModelStore
             text.GssEncryptionMode = text.ShouldSerialize("GSS Encryption Mode") ? text.GssEncryptionMode : GssEncryptionMode.Disable;
             text.ApplicationName ??= $"actorcluster {node}";
             text.Options = $"{text.Options} -c standard_conforming_strings=on -c jit=off {options}";
+
+            // Npgsql takes a read-only session for a read-only server. Where it looks for a writable one, only the transactions of
+            // queries are read-only, and a lane becomes so after it has connected, which Npgsql must not remember.
+            var target = text.TargetSessionAttributes ?? Environment.GetEnvironmentVariable("PGTARGETSESSIONATTRS");
+            var seeksWritable = "read-write".Equals(target, StringComparison.OrdinalIgnoreCase);
+            text.Options += isReadOnly && !seeksWritable ? " -c default_transaction_read_only=on" : "";
+            text.HostRecheckSeconds = seeksWritable && !text.Pooling ? 0 : text.HostRecheckSeconds;
+            if (target is null && text.Host?.Contains(',') == true)
+            {
+                text.TargetSessionAttributes = "primary";
+            }
+
             return NpgsqlDataSource.Create(text);
         });
     }
@@ -121,6 +132,7 @@ internal sealed class PostgresStore : IModelStore
                 return null;
             }
 
+            database.Execute("SET default_transaction_read_only = on");
             if (lane == Lane.Next)
             {
                 database.Schema = NextSchema(model);
