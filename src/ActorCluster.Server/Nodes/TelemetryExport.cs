@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core;
 using OpenTelemetry;
-using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Serilog;
@@ -14,11 +13,10 @@ namespace ActorCluster.Server.Nodes;
 /// </summary>
 internal sealed class TelemetryExport : IDisposable
 {
-    private const int LongestFlushMs = 1000;
+    private readonly MetricExport? _metrics;
+    private readonly OpenTelemetrySdk? _traces;
 
-    private readonly OpenTelemetrySdk _sdk;
-
-    private TelemetryExport(OpenTelemetrySdk sdk) => _sdk = sdk;
+    private TelemetryExport(MetricExport? metrics, OpenTelemetrySdk? traces) => (_metrics, _traces) = (metrics, traces);
 
     /// <summary>Begins to send.</summary>
     /// <returns>Ends it; null where no collector is named, or its address is wrong.</returns>
@@ -53,25 +51,21 @@ internal sealed class TelemetryExport : IDisposable
     /// <summary>Sends what is left, and ends.</summary>
     public void Dispose()
     {
-        Parallel.Invoke(() => _sdk.MeterProvider.Shutdown(LongestFlushMs), () => _sdk.TracerProvider.Shutdown(LongestFlushMs));
-        _sdk.Dispose();
+        Parallel.Invoke(() => _metrics?.Dispose(), () => _traces?.TracerProvider.Shutdown(MetricExport.FlushTimeoutMs));
+        _traces?.Dispose();
     }
 
     /// <summary>Apart, so that nobody loads OpenTelemetry who does not come here.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static TelemetryExport Begin(NodeId node, bool metrics, bool traces) => new(OpenTelemetrySdk.Create(builder =>
+    private static TelemetryExport Begin(NodeId node, bool metrics, bool traces)
     {
-        builder.ConfigureResource(resource => resource.AddService("actorcluster", serviceInstanceId: node.Name).AddEnvironmentVariableDetector());
-        if (metrics)
-        {
-            builder.WithMetrics(meters => meters.AddMeter("ActorCluster"));
-        }
+        const string Source = "ActorCluster";
+        return new(
+            metrics ? new MetricExport(Source, Configure) : null,
+            traces ? OpenTelemetrySdk.Create(builder => Configure(builder.WithTracing(sources => sources.AddSource(Source)))) : null);
 
-        if (traces)
-        {
-            builder.WithTracing(sources => sources.AddSource("ActorCluster"));
-        }
-
-        builder.UseOtlpExporter();
-    }));
+        void Configure(IOpenTelemetryBuilder builder) => builder
+            .ConfigureResource(each => each.AddService("actorcluster", serviceInstanceId: node.Name).AddEnvironmentVariableDetector())
+            .UseOtlpExporter();
+    }
 }
