@@ -30,6 +30,11 @@ internal static class ActorRules
     /// <summary>The first append may begin anywhere: the actor may have recovered from a snapshot in another store.</summary>
     public static ActorRefusal? CheckOrder(StoredActor? actor, ActorChange change) => (change, actor?.Marks ?? default) switch
     {
+        (AppendEvents append, { Highest: > 0 and var highest }) when append.First - 1 > highest => new(
+            Conflict,
+            $"'{change.Id}' is at sequence number {highest} and cannot go on with {append.First}: this writer is ahead of the journal, "
+            + $"as after a restore. If it has recovered from a newer snapshot (at {append.First - 1}) in another store, "
+            + $"delete its snapshots after {highest} there. Then restart the actor"),
         (AppendEvents append, { Highest: > 0 and var highest }) when append.First - 1 != highest => new(
             Conflict,
             $"'{change.Id}' is at sequence number {highest} and cannot go on with {append.First}: this writer is stale and must recover"),

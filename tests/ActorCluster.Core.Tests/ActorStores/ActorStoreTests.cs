@@ -11,6 +11,14 @@ public sealed class ActorStoreTests
     private long _writes;
 
     [Fact]
+    public void A_writer_ahead_of_the_journal_is_told_which_snapshots_to_delete()
+    {
+        _replica.Apply(Append("a", 1));
+
+        Assert.Matches(@"newer snapshot \(at 7\).*snapshots after 1 ", _replica.Apply(Append("a", 8))?.Message);
+    }
+
+    [Fact]
     public void A_retry_succeeds_without_a_second_event_even_at_the_limit()
     {
         _replica.Limits = new ActorLimits(0, 150);
