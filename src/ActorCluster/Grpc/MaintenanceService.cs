@@ -19,6 +19,9 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
 {
     private const int MaxBlobBytes = 1 << 20;
 
+    /// <summary>One page. etcd's database is never empty, and etcdctl divides by its size.</summary>
+    private const long MinDbBytes = 4096;
+
     /// <summary>Compactions free no memory while a backup is under way, so a client that stops reading is given up.</summary>
     private static readonly TimeSpan LongestStall = TimeSpan.FromMinutes(1);
 
@@ -51,7 +54,9 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
         var status = await node.StatusAsync(context.CancellationToken);
-        var size = node.JournalBytes;
+
+        // The journal holds only recent writes, and may be in a database server.
+        var size = Math.Max(MinDbBytes, Math.Max(node.JournalBytes, node.View.KeySpace.Bytes));
         string[] leaderless = status.Leader is null ? [GrpcException.NoLeaderText] : [];
         return new StatusResponse
         {
