@@ -10,6 +10,10 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
 
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>Earlier releases report their warnings as errors.</summary>
+    public static IEnumerable<string> WarningsOf(MemberStatusResponse status) =>
+        status.Warnings.Count > 0 ? status.Warnings : status.Errors.Where(error => error != GrpcException.NoLeaderText);
+
     public static MemberStanding RoleOf(MemberStatusResponse status) =>
         status.Leader == status.Header.MemberId ? MemberStanding.Leader
         : status.IsLearner ? MemberStanding.Learner
@@ -138,7 +142,7 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
                     Revision = status.Header.Revision,
                     Base = status.LogBase,
                     Snapshot = status.Snapshot,
-                    Warnings = [.. status.Errors.Where(error => error != GrpcException.NoLeaderText)],
+                    Warnings = [.. WarningsOf(status)],
                     Release = status.Release,
                 };
         }

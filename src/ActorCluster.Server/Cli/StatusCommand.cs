@@ -36,7 +36,7 @@ internal static class StatusCommand
 
             if (rows.Length == 0)
             {
-                var reasons = (await members.NodeStatusAsync(cancellation)).Errors.Where(error => error != GrpcException.NoLeaderText);
+                var reasons = MembersClient.WarningsOf(await members.NodeStatusAsync(cancellation));
                 const string Starting = "the node knows no members yet: it reads its log, or waits to meet them";
                 Stdio.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty(Starting)));
             }

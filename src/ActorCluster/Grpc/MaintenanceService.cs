@@ -30,7 +30,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         if (request.Action == AlarmAction.Get)
         {
             var read = await node.CatchUpAsync(Consistency.Local, context.CancellationToken);
-            var wanted = Alarms().Where(alarm => request.Alarm == AlarmType.None || alarm.Alarm == request.Alarm);
+            var wanted = Alarms(node).Where(alarm => request.Alarm == AlarmType.None || alarm.Alarm == request.Alarm);
             return new AlarmResponse { Header = node.Header(read), Alarms = { wanted } };
         }
 
@@ -70,7 +70,8 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             RaftTerm = (ulong)status.Term.Value,
             RaftAppliedIndex = (ulong)status.Applied.Value,
             IsLearner = status.Learners.Contains(status.Name),
-            Errors = { leaderless, status.Warnings },
+            Errors = { leaderless, Alarms(node).Select(alarm => $"memberID:{alarm.MemberID} alarm:{NameOf(alarm)} ") },
+            Warnings = { status.Warnings },
             LogBase = (ulong)status.Base.Value,
             Snapshot = (ulong)status.Snapshot.Value,
             Release = Releases.Own,
@@ -183,7 +184,9 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
 
     private static string Leads(NodeId? known) => known is { } leader ? $"{leader} leads" : "no leader is known here";
 
-    private IEnumerable<AlarmMember> Alarms()
+    internal static string NameOf(AlarmMember alarm) => alarm.Alarm.ToString().ToUpperInvariant();
+
+    internal static IEnumerable<AlarmMember> Alarms(ClusterNode node)
     {
         var space = node.View.KeySpace;
         KeyAlarm[] ofQuota = space.Exceeds(node.KeyRoom) ? [new(node.MemberId(node.Name), (int)AlarmType.Nospace)] : [];

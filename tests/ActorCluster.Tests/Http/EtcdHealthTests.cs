@@ -7,6 +7,17 @@ namespace ActorCluster.Tests.Http;
 public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
 {
     [Fact]
+    public async Task The_errors_of_the_status_have_alarms_and_no_warnings()
+    {
+        await AlarmAsync("ACTIVATE", "NOSPACE");
+        var status = await StatusAsync();
+        await AlarmAsync("DEACTIVATE", "NOSPACE");
+
+        Assert.Equal("memberID:7 alarm:NOSPACE ", Assert.Single(status.GetProperty("errors").EnumerateArray()).GetString());
+        Assert.Contains("puts are refused", status.GetProperty("warnings").GetRawText());
+    }
+
+    [Fact]
     public async Task The_database_size_covers_keys_that_the_journal_no_longer_holds()
     {
         var before = node.Node.View.KeySpace;
@@ -18,6 +29,9 @@ public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
         });
         node.Node.View.KeySpace = before;
     }
+
+    private Task<JsonElement> AlarmAsync(string action, string alarm) =>
+        node.CallAsync(200, "POST /v3/maintenance/alarm", $$"""{"action":"{{action}}","memberID":"7","alarm":"{{alarm}}"}""");
 
     private Task<JsonElement> StatusAsync() => node.CallAsync(200, "POST /v3/maintenance/status", "{}");
 }
