@@ -63,7 +63,7 @@ public static class Readiness
     {
         try
         {
-            using var response = await http.GetAsync($"http://{node.Http}/readyz");
+            using var response = await http.GetAsync($"http://{node.Http}/readyz?exclude=data_corruption");
             return response.IsSuccessStatusCode;
         }
         catch (HttpRequestException)

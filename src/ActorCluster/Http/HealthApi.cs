@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
+using ActorCluster.Grpc;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
@@ -25,10 +26,12 @@ internal sealed class HealthApi(ClusterNode node)
         return context.Response.WriteAsync("ok\n");
     }
 
-    /// <summary><c>GET /readyz</c>: a linearizable read works through this node; else 503 with the reason.</summary>
+    /// <summary><c>GET /readyz</c>: a linearizable read works and no CORRUPT alarm is raised; else 503 with the reason.</summary>
     public async Task ReadyAsync(HttpContext context)
     {
-        if (await ProblemAsync(node, context.RequestAborted) is { } problem)
+        var isCorrupt = !context.Request.Query["exclude"].Contains("data_corruption")
+            && MaintenanceService.Alarms(node).Any(alarm => alarm.Alarm == AlarmType.Corrupt);
+        if ((isCorrupt ? "alarm activated: CORRUPT" : await ProblemAsync(node, context.RequestAborted)) is { } problem)
         {
             await HttpReplies.FailAsync(context, StatusCodes.Status503ServiceUnavailable, "unavailable", problem);
             return;
@@ -41,8 +44,9 @@ internal sealed class HealthApi(ClusterNode node)
     public async Task HealthAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var isFull = !query["exclude"].Contains("NOSPACE") && node.View.KeySpace.Problem(node.KeyRoom) is not null;
-        var reason = isFull ? "ALARM NOSPACE" : query["serializable"] == "true" ? null : await ProblemAsync(node, context.RequestAborted);
+        var alarm = MaintenanceService.Alarms(node).Select(MaintenanceService.NameOf).Except(query["exclude"]).FirstOrDefault();
+        var reason = alarm is not null ? $"ALARM {alarm}"
+            : query["serializable"] == "true" ? null : await ProblemAsync(node, context.RequestAborted);
         var status = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await HttpReplies.WriteAsync(context, new { health = reason is null ? "true" : "false", reason = reason ?? "" }, status);
     }

@@ -6,6 +6,22 @@ namespace ActorCluster.Tests.Http;
 
 public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
 {
+    [Theory]
+    [InlineData("CORRUPT", "NOSPACE", 503)]
+    [InlineData("NOSPACE", "CORRUPT", 200)]
+    public async Task An_alarm_is_named_and_only_corruption_ends_readiness(string alarm, string other, int ready)
+    {
+        await AlarmAsync("ACTIVATE", alarm);
+        using var health = await node.Http.GetAsync($"/health?exclude={other}");
+        int[] codes = [await CodeAsync("/readyz"), await CodeAsync($"/health?exclude={alarm}&serializable=true")];
+        await AlarmAsync("DEACTIVATE", alarm);
+
+        Assert.Contains($"ALARM {alarm}", await health.Content.ReadAsStringAsync());
+        Assert.Equal([ready, 200], codes);
+
+        async Task<int> CodeAsync(string path) => (int)(await node.Http.GetAsync(path)).StatusCode;
+    }
+
     [Fact]
     public async Task The_errors_of_the_status_have_alarms_and_no_warnings()
     {
