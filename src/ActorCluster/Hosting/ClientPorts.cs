@@ -44,6 +44,7 @@ internal static class ClientPorts
             Encrypt(listen, tls, certificates, warnings, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]);
             listen.Use(http2 => connection => ServeAsync(connection, http1.Task, http2));
             listen.Use(LingeringClose.Under);
+            listen.Use(OrderlyClose.Under);
         });
         kestrel.Listen(PlaceOf(settings.Self.Http, settings, log), listen =>
         {

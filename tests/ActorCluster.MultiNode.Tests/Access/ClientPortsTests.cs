@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Tls;
@@ -14,6 +16,41 @@ public sealed class ClientPortsTests : IDisposable
 {
     private readonly TestAuthority _authority = new();
     private readonly TestAuthority _other = new();
+
+    [Fact]
+    public async Task A_client_that_closes_with_an_open_watch_gets_no_reset()
+    {
+        // HTTP/2 frames: empty settings, the headers of a gRPC call, and a request to watch the key "a".
+        byte[] headers = [0x83, 0x87, 1, 1, .. "n"u8, 4, 25, .. "/etcdserverpb.Watch/Watch"u8, 15, 16, 16, .. "application/grpc"u8];
+        byte[] request =
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0,
+            0, 0, (byte)headers.Length, 1, 4, 0, 0, 0, 1, .. headers,
+            0, 0, 10, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 5, 10, 3, 10, 1, .. "a"u8,
+        ];
+        await using var node = await StartAsync("none");
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        for (var round = 0; round < 20; round++)
+        {
+            using var client = new TcpClient { NoDelay = true };
+            await client.ConnectAsync(IPEndPoint.Parse(node.Client));
+            await using var tls = new SslStream(client.GetStream(), false, (_, certificate, _, _) => certificate is not null);
+            await tls.AuthenticateAsClientAsync(new() { TargetHost = "n", ApplicationProtocols = [SslApplicationProtocol.Http2] }, default);
+            await tls.WriteAsync(request);
+            var frame = new byte[9];
+            do
+            {
+                await tls.ReadExactlyAsync(frame, timeout.Token);
+                await tls.ReadExactlyAsync(new byte[(frame[1] << 8) + frame[2]], timeout.Token);
+            }
+            while (frame[3] != 0);
+
+            await tls.ShutdownAsync();
+            client.Client.Shutdown(SocketShutdown.Send);
+
+            Assert.Null(await Record.ExceptionAsync(() => tls.CopyToAsync(Stream.Null, timeout.Token)));
+        }
+    }
 
     [Theory]
     [InlineData("http")]
