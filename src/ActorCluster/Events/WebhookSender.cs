@@ -15,6 +15,7 @@ namespace ActorCluster.Events;
 internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuard guard, WebhookGroup first)
 {
     private const int MaxRequests = 16;
+    private const string Gone = "HTTP 410";
 
     /// <summary>The sender holds an event this much longer than its request may take, to settle it.</summary>
     private const long SettleWithinMs = 10_000;
@@ -27,6 +28,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
     private readonly List<Task> _requests = [];
+    private readonly WebhookPause _pause = new(calls);
     private long _generation;
     private int _failuresInARow;
     private int _largeBatches;
@@ -46,6 +48,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             for (var group = first; group is not null;)
             {
                 await EndRequestsAsync(left: MaxRequests - 1);
+                _room?.Dispose();
+                await _pause.WaitAsync(group, _generation, ending.Token);
                 await WaitForRoomAsync(ending.Token);
                 group = await TakeAsync(group, ending.Token);
             }
@@ -62,7 +66,6 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     /// <summary>A web hook that hangs leaves half of the memory to the others.</summary>
     private async Task WaitForRoomAsync(CancellationToken cancellationToken)
     {
-        _room?.Dispose();
         while (calls.WebhookMemory.IsHalfUsed && Volatile.Read(ref _largeBatches) > 0 && _requests.Count > 0)
         {
             await EndRequestsAsync(left: _requests.Count - 1);
@@ -91,11 +94,16 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             calls.WebhookTroubles.Forget(group);
         }
 
+        if (_generation == 0 && group == first)
+        {
+            await _pause.RecoverAsync(group, received.Generation, cancellationToken);
+        }
+
         _generation = received.Generation;
 
         // This node has applied the delivery, and so every change of the group that came before these events.
         var current = await calls.RepeatAsync(_ => CurrentAsync(cancellationToken), cancellationToken);
-        if (current == group && !isOvertaking && TryBegin(group, received, cancellationToken))
+        if (current == group && !isOvertaking && !_pause.IsActive(group, _generation) && TryBegin(group, received, cancellationToken))
         {
             return group;
         }
@@ -175,9 +183,16 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         try
         {
             var refusal = await guard.CallUnlimitedAsync(BreakerOf(group), token => PostAsync(group, each, token), cancellationToken);
-            settle = settle with { Outcome = refusal is null ? Settlement.Acknowledge : Settlement.Refuse, Reason = refusal ?? "" };
             Volatile.Write(ref _failuresInARow, 0);
-            calls.WebhookTroubles.Answered(group, refusal);
+            if (refusal == Gone)
+            {
+                _pause.Extend(group, generation, WebhookPause.Gone);
+            }
+            else
+            {
+                settle = settle with { Outcome = refusal is null ? Settlement.Acknowledge : Settlement.Refuse, Reason = refusal ?? "" };
+                calls.WebhookTroubles.Answered(group, refusal);
+            }
         }
         catch (ServiceDownException down)
         {
@@ -185,6 +200,10 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             var reason = WebhookTroubles.ReasonOf(down.Message, TimeSpan.FromMilliseconds(delayMs));
             settle = settle with { Outcome = Settlement.Refuse, Reason = reason, DelayMs = delayMs > 0 ? delayMs : null };
             Interlocked.Increment(ref _failuresInARow);
+            if (delayMs > 0 && down.Status is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable)
+            {
+                _pause.Extend(group, generation, calls.Time.GetUtcNow().AddMilliseconds(delayMs));
+            }
         }
         catch (BreakerOpenException open) when (open.State == Breakers.BreakerState.Open && each.Delivery > 1)
         {
@@ -256,8 +275,9 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             var (status, retry) = ($"HTTP {(int)response.StatusCode}", response.Headers.RetryAfter);
+            var retryAfter = retry?.Delta ?? (retry?.Date - calls.Time.GetUtcNow());
             return response.StatusCode is >= HttpStatusCode.InternalServerError or HttpStatusCode.TooManyRequests
-                ? throw new ServiceDownException(status) { RetryAfter = retry?.Delta ?? (retry?.Date - calls.Time.GetUtcNow()) }
+                ? throw new ServiceDownException(status) { Status = response.StatusCode, RetryAfter = retryAfter }
                 : response.IsSuccessStatusCode ? null : status;
         }
         catch (HttpRequestException failure)
@@ -272,6 +292,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
 
     private sealed class ServiceDownException(string message) : Exception(message)
     {
+        public HttpStatusCode? Status { get; init; }
+
         public TimeSpan? RetryAfter { get; init; }
     }
 }

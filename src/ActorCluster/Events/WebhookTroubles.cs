@@ -15,6 +15,7 @@ internal sealed class WebhookTroubles(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Topic, string Group), (int InARow, string Status, DateTimeOffset At)> _refusals = [];
+    private readonly HashSet<(string Topic, string Group)> _gone = [];
 
     /// <summary>The <see cref="TopicDuties.Pauses"/> while this node leads. They are in the log, so a new leader knows them too.</summary>
     public IReadOnlyList<(string Topic, string Group, FailingEvent Event)> Pauses { get; set; } = [];
@@ -38,11 +39,20 @@ internal sealed class WebhookTroubles(TimeProvider time)
         }
     }
 
+    public void SetGone(WebhookGroup group, bool isGone)
+    {
+        lock (_gate)
+        {
+            _ = isGone ? _gone.Add((group.Topic, group.Group)) : _gone.Remove((group.Topic, group.Group));
+        }
+    }
+
     public void Forget(WebhookGroup group)
     {
         lock (_gate)
         {
             _refusals.Remove((group.Topic, group.Group));
+            _gone.Remove((group.Topic, group.Group));
         }
     }
 
@@ -58,7 +68,8 @@ internal sealed class WebhookTroubles(TimeProvider time)
                 from each in Pauses
                 where each.Event.RetryAt > now
                 select $"{HookOf((each.Topic, each.Group))} has postponed events by Retry-After, the last until {each.Event.RetryAt:u}";
-            return [.. refusing.Concat(pausing).Take(MaxWarnings)];
+            var gone = _gone.Select(name => $"{HookOf(name)} has stopped after HTTP 410: change its URL, or seek the group to resume");
+            return [.. gone.Concat(refusing).Concat(pausing).Take(MaxWarnings)];
         }
     }
 

@@ -22,6 +22,31 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
+    [Theory]
+    [InlineData(410, "has stopped after HTTP 410", 0)]
+    [InlineData(429, "has postponed events", 1)]
+    public async Task An_endpoint_that_wants_no_requests_gets_none_and_its_successor_gets_the_events(int status, string warning, int lag)
+    {
+        await using var next = await HookAsync(_ => Task.CompletedTask);
+        await using var old = await HookAsync(context =>
+        {
+            (context.Response.StatusCode, context.Response.Headers.RetryAfter) = (status, "3600");
+            return Task.CompletedTask;
+        });
+        await Topics.ConfigureGroupAsync("t", "g", new() { Webhook = new($"http://{old.Address}", "s") });
+        await PublishAsync("a");
+        await Eventually.HoldsAsync("the status warns", () => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains(warning)));
+
+        await PublishAsync("b");
+        await ConfigureAsync(next, "witness");
+        await Eventually.HoldsAsync("another group has posted both events", () => next.Calls.Count == 2);
+        Assert.Single(old.Calls);
+
+        await ConfigureAsync(next);
+        await Eventually.HoldsAsync("the successor has the events", async () => (await GroupAsync()).Lag == lag);
+        Assert.Equal(4 - lag, next.Calls.Count);
+    }
+
     [Fact]
     public async Task A_new_address_gets_all_later_events_and_the_running_request_ends_as_usual()
     {
@@ -73,6 +98,10 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         await _cluster.KillAsync(_cluster.Nodes[0]);
         await _cluster.StartNodesAsync([new("n1")]);
         await Eventually.HoldsAsync("the next leader warns", Warns);
+        await using var witness = await HookAsync(_ => Task.CompletedTask);
+        await PublishAsync("b");
+        await ConfigureAsync(witness, "witness");
+        await Eventually.HoldsAsync("another group has posted both events", () => witness.Calls.Count == 2);
         Assert.Single(hook.Calls);
 
         bool Warns() => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("has postponed events by Retry-After"));
