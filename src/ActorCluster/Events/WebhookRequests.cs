@@ -16,7 +16,7 @@ internal static class WebhookRequests
         ? null
         : new(RejectionReason.Invalid, "a web hook's URL must begin with http:// or https:// and a host, without a user or password");
 
-    public static HttpRequestMessage Of(WebhookGroup group, DeliveredEvent each, byte[] key, DateTimeOffset now)
+    public static HttpRequestMessage Of(WebhookGroup group, DeliveredEvent each, byte[][] keys, DateTimeOffset now)
     {
         var body = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(body, EventJson.Writing))
@@ -39,7 +39,7 @@ internal static class WebhookRequests
         request.Headers.Add("User-Agent", "ActorCluster"); // Firewalls often refuse a request without one.
         request.Headers.Add("webhook-id", id);
         request.Headers.Add("webhook-timestamp", timestamp);
-        request.Headers.Add("webhook-signature", Sign(key, $"{id}.{timestamp}.", body.WrittenSpan));
+        request.Headers.Add("webhook-signature", string.Join(' ', keys.Select(key => Sign(key, $"{id}.{timestamp}.", body.WrittenSpan))));
         if (each.Event.Trace is { } trace)
         {
             request.Headers.Add("traceparent", trace.Parent);

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorCluster.Core;
@@ -25,7 +26,7 @@ internal sealed partial class WebhookSecrets(IReadOnlyDictionary<string, SecretS
             : null;
 
     /// <exception cref="UnavailableException">The web hook names a secret that this node does not have now.</exception>
-    public byte[] KeyOf(Webhook hook)
+    public byte[][] KeysOf(Webhook hook)
     {
         if (hook.SecretName() is not { } name)
         {
@@ -40,8 +41,8 @@ internal sealed partial class WebhookSecrets(IReadOnlyDictionary<string, SecretS
 
         try
         {
-            return Decode(sources[name].Read() ?? "") is { Length: > 0 } key
-                ? key
+            return Decode(sources[name].Read() ?? "") is [{ Length: > 0 }, ..] keys
+                ? keys
                 : throw new UnavailableException($"secret '{name}' is not set at this node");
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or FormatException)
@@ -50,9 +51,11 @@ internal sealed partial class WebhookSecrets(IReadOnlyDictionary<string, SecretS
         }
     }
 
-    private static byte[] Decode(string secret) => secret.StartsWith(Webhook.SecretPrefix, StringComparison.Ordinal)
-        ? Convert.FromBase64String(secret[Webhook.SecretPrefix.Length..])
-        : Encoding.UTF8.GetBytes(secret);
+    /// <summary>Without the prefix, earlier releases took a secret as text, but the standard's libraries take it as base64.</summary>
+    private static byte[][] Decode(string secret) => secret.StartsWith(Webhook.SecretPrefix, StringComparison.Ordinal)
+        ? [Convert.FromBase64String(secret[Webhook.SecretPrefix.Length..])]
+        : Base64.IsValid(secret, out var length) && length > 0 ? [Encoding.UTF8.GetBytes(secret), Convert.FromBase64String(secret)]
+        : [Encoding.UTF8.GetBytes(secret)];
 
     [GeneratedRegex(@"^[\s$]*\{[{\s]*secrets?\.", RegexOptions.IgnoreCase)]
     private static partial Regex LikeAName();

@@ -29,6 +29,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
 
     private readonly List<Task> _requests = [];
     private readonly WebhookPause _pause = new(calls);
+    private readonly WebhookPoster _poster = new(calls, http);
     private long _generation;
     private int _failuresInARow;
     private int _largeBatches;
@@ -270,10 +271,9 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
 
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(group.TimeoutMs), calls.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        using var request = WebhookRequests.Of(group, each, calls.Secrets.KeyOf(group.Webhook), calls.Time.GetUtcNow());
         try
         {
-            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
+            using var response = await _poster.PostAsync(group, each, either.Token);
             var (status, retry) = ($"HTTP {(int)response.StatusCode}", response.Headers.RetryAfter);
             var retryAfter = retry?.Delta ?? (retry?.Date - calls.Time.GetUtcNow());
             return response.StatusCode is >= HttpStatusCode.InternalServerError or HttpStatusCode.TooManyRequests

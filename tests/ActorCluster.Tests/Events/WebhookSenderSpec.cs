@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Tests.Client;
@@ -21,6 +23,28 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         "breakers.default.reset-after = 200ms, memory.transfer-bytes = 10000000");
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData("secret", true, 2)]
+    [InlineData("c2VjcmV0", false, 3)]
+    public async Task A_base64_secret_without_a_prefix_suits_standard_and_earlier_receivers(string key, bool readsList, int requests)
+    {
+        ScriptedNode? receiver = null;
+        await using var hook = receiver = await HookAsync(context =>
+        {
+            var headers = context.Request.Headers;
+            var signed = $"{headers["webhook-id"]}.{headers["webhook-timestamp"]}.{receiver!.Calls.Last().Split(' ', 3)[2]}";
+            var hash = HMACSHA256.HashData(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(signed));
+            var signatures = $"{headers["webhook-signature"]}".Split(' ', readsList ? int.MaxValue : 1);
+            context.Response.StatusCode = signatures.Contains($"v1,{Convert.ToBase64String(hash)}") ? 200 : 401;
+            return Task.CompletedTask;
+        });
+        await Topics.ConfigureGroupAsync("t", "g", new() { MaxAttempts = 1, Webhook = new($"http://{hook.Address}", "c2VjcmV0") });
+
+        await PublishAsync("a", "a");
+
+        Assert.Equal((0, requests), ((await DoneAsync()).DeadLetters, hook.Calls.Count));
+    }
 
     [Theory]
     [InlineData(410, "has stopped after HTTP 410", 0)]
@@ -254,7 +278,7 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
 
     private async Task PublishLargeAsync(int count)
     {
-        var data = System.Text.Encoding.UTF8.GetBytes($"\"{new string('x', 1_000_000)}\"");
+        var data = Encoding.UTF8.GetBytes($"\"{new string('x', 1_000_000)}\"");
         for (var key = 0; key < count; key++)
         {
             await Topics.PublishAllAsync([new("t", [new NewEvent("", $"{key}", data)])]);
