@@ -36,16 +36,22 @@ internal sealed class NodeChild
     /// <summary>Starts <c>actorcluster node</c> for <paramref name="node"/>; every line that it prints goes to <paramref name="print"/>.</summary>
     public static NodeChild Start(ClusterLayout layout, RunningNode node, Action<string, string> print)
     {
-        var start = OwnProcess.Command("node", "--config", layout.SettingsFile, "--name", node.Name, "--data", layout.DataDirectory, "--stop-with-input");
-
-        // Profile-guided compilation gains a tenth in the end. But nodes that share a machine take 18 s instead of 5 to reach their speed.
-        start.Environment.TryAdd("DOTNET_TieredPGO", "0");
-        start.StandardInputEncoding = Utf8;
-        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        var start = CommandOf(layout, node);
         var process = Process.Start(start) ?? throw new InvalidOperationException($"the process for {node.Name} did not start: {start.FileName}");
         process.StandardInput.AutoFlush = true;
         return new NodeChild(process, Task.WhenAll(
             PumpAsync(process.StandardOutput, node.Name, print), PumpAsync(process.StandardError, node.Name, print)));
+    }
+
+    internal static ProcessStartInfo CommandOf(ClusterLayout layout, RunningNode node)
+    {
+        var start = OwnProcess.Command("node", "--config", layout.SettingsFile, "--name", node.Name, "--data", layout.DataDirectory, "--stop-with-input");
+
+        // Profile-guided compilation gains a tenth in the end. But nodes that share a machine take 18 s instead of 5 to reach their speed.
+        start.Environment.TryAdd("DOTNET_TieredPGO", "0");
+        start.StandardInputEncoding = start.StandardOutputEncoding = start.StandardErrorEncoding = Utf8;
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        return start;
     }
 
     /// <summary>Writes a line to the process's standard input.</summary>

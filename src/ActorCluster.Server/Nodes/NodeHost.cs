@@ -20,6 +20,12 @@ internal static class NodeHost
     public static async Task<int> RunAsync(Config config, NodeId name, bool stopWithInput)
     {
         var settings = NodeSettings.Read(config, name);
+        if (Stdio.IsOfProcess)
+        {
+            // Serilog writes to the console, and a parent process expects UTF-8.
+            Console.SetOut(Stdio.Out);
+        }
+
         Log.Logger = LogOf(settings);
 
         // Without a terminal SIGHUP means "reload": hooks send it after they have renewed a certificate or rotated logs.

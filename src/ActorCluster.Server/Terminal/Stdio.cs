@@ -15,7 +15,7 @@ internal static class Stdio
         Console.OpenStandardInput,
         Console.OpenStandardOutput(),
         Console.IsOutputRedirected && Console.OutputEncoding is not UTF8Encoding ? Utf8(Console.OpenStandardOutput()) : Console.Out,
-        Console.Error));
+        Console.IsErrorRedirected && Console.OutputEncoding is not UTF8Encoding ? Utf8(Console.OpenStandardError()) : Console.Error));
 
     public static TextWriter Out => Current.Out;
 
