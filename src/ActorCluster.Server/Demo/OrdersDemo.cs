@@ -39,6 +39,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
             Stdio.Out.WriteLine("Starting the services stock, payment and shipping, and a cluster of three nodes.");
             foreach (var (name, port) in names.Zip(ports)) services.Add(await DemoServiceProcess.StartAsync(name, folder, port, http, bound.Token));
             var layout = ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), DemoFiles.Write(folder, services));
+            layout.BypassesProxy = true;
             var lines = new NodeLines(layout.Nodes);
             await using var cluster = ClusterProcesses.Start(layout, restart: true, fresh: false, verbose ? lines.Print : (_, _) => { });
             await Readiness.WhenAllServeAsync(cluster).WaitAsync(bound.Token);

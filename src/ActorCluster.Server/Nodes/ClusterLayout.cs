@@ -34,6 +34,9 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
 
     private bool HasJournalsInServer { get; init; }
 
+    /// <summary>Whether the nodes call services at 127.0.0.1 directly, even if the environment names a proxy.</summary>
+    internal bool BypassesProxy { get; set; }
+
     /// <summary>The file with the settings that the node processes read.</summary>
     public string SettingsFile => Path.Combine(DataDirectory, "cluster.conf");
 

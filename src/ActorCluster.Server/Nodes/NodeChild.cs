@@ -51,6 +51,12 @@ internal sealed class NodeChild
         start.Environment.TryAdd("DOTNET_TieredPGO", "0");
         start.StandardInputEncoding = start.StandardOutputEncoding = start.StandardErrorEncoding = Utf8;
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        if (layout.BypassesProxy)
+        {
+            var others = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
+            start.Environment["no_proxy"] = $"127.0.0.1,{others}";
+        }
+
         return start;
     }
 

@@ -12,7 +12,11 @@ public sealed class DemoSpec
     [InlineData("cap")]
     public async Task TheDemoAddsUp(string name)
     {
-        var result = await Tool.RunAsync(OwnProcess.Command("demo", name));
+        using var silentProxy = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        silentProxy.Start();
+        var start = OwnProcess.Command("demo", name);
+        (start.Environment["http_proxy"], start.Environment["no_proxy"]) = ($"http://{silentProxy.LocalEndpoint}", "other.invalid");
+        var result = await Tool.RunAsync(start);
         Assert.True(result.ExitCode == 0, result.ToString());
         Assert.Contains("It adds up.", result.Output);
     }
