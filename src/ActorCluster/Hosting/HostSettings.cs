@@ -73,6 +73,24 @@ internal static class HostSettings
         static string PathOf(string member) => $"{Members}.{HoconWriter.Quote(member)}";
     }
 
+    /// <summary>
+    /// Puts a relative data directory under the content root: a Windows service works in System32. Earlier releases used the working
+    /// directory, so a node stays there if it finds its folder or a backup to restore.
+    /// </summary>
+    public static Config AnchorData(Config settings, NodeId node, string? contentRoot)
+    {
+        const string Key = "actorcluster.data-directory";
+        if (string.IsNullOrEmpty(contentRoot) || settings.WithFallback(NodeSettingsReader.Unfitted()).GetString(Key) is not { } folder
+            || !SettingsReader.IsPath(folder) || !SettingsReader.IsPath(node.Name) || Path.IsPathRooted(folder))
+        {
+            return settings;
+        }
+
+        return DiskPath.Exists(Path.Combine(folder, node.Name)) || DiskPath.Exists(Path.Combine(folder, Backups.BackupFile.RestoreName))
+            ? settings
+            : ConfigurationFactory.ParseString($"{Key} = {HoconWriter.Quote(Path.Combine(contentRoot, folder))}").WithFallback(settings);
+    }
+
     private static string ValueOf(IEnumerable<Setting> spellings, IConfiguration? host)
     {
         // Earlier releases took the last spelling in the alphabet. After an upgrade the node must not begin anew in another place.

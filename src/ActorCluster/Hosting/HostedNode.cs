@@ -30,6 +30,7 @@ internal sealed class HostedNode : IAsyncDisposable
         var name = options.Node ?? (options.Configuration ?? host)?[$"{HostSettings.Section}:{HostSettings.NodeKey}"];
         var (given, overrides) = (options.Settings(host), services.GetService<NodeOverrides>());
         (var settings, NodeId node) = HostSettings.Complete(overrides?.Settings(given) ?? given, name);
+        settings = HostSettings.AnchorData(settings, node, services.GetService<IHostEnvironment>()?.ContentRootPath);
         options.Json ??= overrides?.Json;
         options.ServesClients &= overrides is null && HostSettings.ServesClients(options.Configuration ?? host);
         var loggers = services.GetService<ILoggerFactory>();

@@ -16,6 +16,21 @@ public sealed class HostSettingsTests
     ];
 
     [Theory]
+    [InlineData("other", false)]
+    [InlineData("n1", true)]
+    [InlineData(ActorCluster.Backups.BackupFile.RestoreName, true)]
+    public void New_data_goes_under_the_content_root_and_existing_data_stays(string existing, bool stays)
+    {
+        var (folder, root) = ($"data-{Guid.NewGuid():n}", Path.GetTempPath());
+        var (settings, name) = HostSettings.Complete(ToHocon(("ActorCluster:DataDirectory", folder)), "n1");
+        Directory.CreateDirectory(Path.Combine(folder, existing));
+        settings = HostSettings.AnchorData(settings, name, root);
+        Directory.Delete(folder, recursive: true);
+
+        Assert.Equal(Path.GetFullPath(Path.Combine(stays ? "." : root, folder, "n1")), NodeSettings.Read(settings, name).DataDirectory);
+    }
+
+    [Theory]
     [InlineData("ActorCluster:Requests:MaxBytes")]
     [InlineData("actorcluster:requests:max-bytes")]
     [InlineData("ACTORCLUSTER:REQUESTS:MAX_BYTES")]
