@@ -10,6 +10,7 @@ internal static class DiskFlush
 {
     private const int ReadOnly = 0;
     private const int Interrupted = 4;
+    private const int BadDescriptor = 9;
     private const int InvalidArgument = 22;
 
     private static int NotSupported => OperatingSystem.IsLinux() ? 95 : 45;
@@ -58,7 +59,9 @@ internal static class DiskFlush
         }
 
         using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (ErrorOf(Fsync, folder) is not 0 and var error)
+
+        // Some file systems, such as the shared folders of virtual machines, cannot flush a folder at all.
+        if (ErrorOf(Fsync, folder) is not (0 or InvalidArgument or BadDescriptor) and var error && error != NotSupported)
         {
             throw new IOException($"the folder {path} cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}");
         }

@@ -7,6 +7,8 @@ internal sealed class DiskFolder(string path) : ISnapshotFolder
     /// <inheritdoc />
     public string Path => path;
 
+    public Action<string> FlushFolder { get; init; } = DiskFlush.FlushFolder;
+
     /// <inheritdoc />
     public IReadOnlyList<string> Names() =>
         DiskPath.Exists(path) ? [.. Directory.EnumerateFiles(path).Select(file => System.IO.Path.GetFileName(file))] : [];
@@ -28,8 +30,18 @@ internal sealed class DiskFolder(string path) : ISnapshotFolder
     /// <inheritdoc />
     public void Rename(string from, string to)
     {
+        var isNew = !DiskPath.Exists(At(to));
         File.Move(At(from), At(to), overwrite: true);
-        DiskFlush.FlushFolder(path);
+        try
+        {
+            FlushFolder(path);
+        }
+        catch (IOException) when (isNew)
+        {
+            // Only a successful snapshot prunes files, so each failed one would leave another.
+            Delete(to);
+            throw;
+        }
     }
 
     /// <inheritdoc />

@@ -32,8 +32,8 @@ internal sealed class PartFile(ISnapshotFolder folder, string partName) : IDispo
     {
         folder.Flush(_file);
         _file.Dispose();
-        _isOpen = false;
         folder.Rename(partName, name);
+        _isOpen = false;
     }
 
     public void Dispose()

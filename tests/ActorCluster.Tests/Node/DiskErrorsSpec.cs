@@ -20,6 +20,25 @@ public sealed class DiskErrorsSpec : IDisposable
     /// <summary>How SQLite reports EIO.</summary>
     private static SqliteException FailedRead => new("database disk image is malformed", raw.SQLITE_CORRUPT);
 
+    /// <summary>Linux answers EINVAL for /proc.</summary>
+    [Fact]
+    public void A_file_system_that_cannot_flush_folders_is_tolerated() =>
+        Assert.Null(Record.Exception(() => DiskFlush.FlushFolder(OperatingSystem.IsLinux() ? "/proc" : "/dev")));
+
+    [Fact]
+    public void A_failed_rename_leaves_no_new_file_and_removes_no_old_one()
+    {
+        var folder = new DiskFolder(_folder.FullName) { FlushFolder = _ => throw new IOException("the disk has failed") };
+        folder.Create("old").Dispose();
+        foreach (var name in new[] { "old", "new", "missing/new" })
+        {
+            using var part = new PartFile(folder, "part");
+            Assert.ThrowsAny<IOException>(() => part.Publish(name));
+        }
+
+        Assert.Equal(["old"], folder.Names());
+    }
+
     [Fact]
     public void Read_models_keep_their_rows_after_a_failed_read()
     {
