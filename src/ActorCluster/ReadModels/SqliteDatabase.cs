@@ -240,6 +240,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         _guard.Watch(_connection);
         Run("PRAGMA journal_mode = WAL");
         Run("PRAGMA synchronous = NORMAL");
+        Run("PRAGMA fullfsync = ON");
         Run("PRAGMA cache_size = -16384");
         Run("PRAGMA wal_autocheckpoint = 8192");
         Run("PRAGMA journal_size_limit = 67108864");

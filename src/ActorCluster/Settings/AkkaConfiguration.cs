@@ -56,6 +56,7 @@ internal static class AkkaConfiguration
         {
             var setup = ActorSystemSetup.Create(
                 [BootstrapSetup.Create().WithConfig(Of(settings, deployment)), new LogFilterSetup([new LostPeerLogFilter()]), .. setups]);
+            setup = settings.Journal.IsFileOfSqlPlugin ? SqlPluginSetup.AddTo(setup, settings.Journal) : setup;
             var system = ActorSystem.Create(settings.ClusterName, settings.Tls.Peers is { } tls ? setup.And(tls) : setup);
             if (TimeSetup.Find(system) is { } time)
             {
@@ -102,6 +103,7 @@ internal static class AkkaConfiguration
                 actorcluster.connection-string = {{Quote(journal.ConnectionString)}}
                 sql {
                   connection-string = {{Quote(journal.ConnectionString)}}
+                  {{(journal.IsFileOfSqlPlugin ? $"plugin-id = {SqlPluginSetup.PluginId}" : "")}}
                   provider-name = {{Quote(journal.Provider)}}
                   default.journal.table-name = {{Quote(journal.Table)}}
                   auto-initialize = {{(journal.HasTable ? "off" : "on")}}

@@ -17,6 +17,7 @@ internal sealed class SharedFile : IDisposable
     private const string Schema = """
         PRAGMA journal_mode = WAL;
         PRAGMA synchronous = FULL;
+        PRAGMA fullfsync = ON;
         CREATE TABLE IF NOT EXISTS replica (id TEXT NOT NULL, start INTEGER NOT NULL);
         CREATE TABLE IF NOT EXISTS states (key TEXT NOT NULL PRIMARY KEY, state BLOB NOT NULL) WITHOUT ROWID;
         CREATE TABLE IF NOT EXISTS unfilled (greeted INTEGER NOT NULL);
@@ -214,7 +215,7 @@ internal sealed class SharedFile : IDisposable
         }
     }
 
-    private long Number(string sql)
+    internal long Number(string sql)
     {
         using var command = Command(sql);
         return (long)command.ExecuteScalar()!;

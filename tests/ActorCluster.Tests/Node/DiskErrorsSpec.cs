@@ -20,6 +20,23 @@ public sealed class DiskErrorsSpec : IDisposable
     /// <summary>How SQLite reports EIO.</summary>
     private static SqliteException FailedRead => new("database disk image is malformed", raw.SQLITE_CORRUPT);
 
+    [Fact]
+    public async Task Shared_data_and_the_SQL_plugin_ask_for_a_full_flush()
+    {
+        using var shared = new ActorCluster.Shared.SharedFile(Database);
+        Assert.Equal(1, shared.Number("PRAGMA fullfsync"));
+
+        await using var cluster = await StartOneAsync("journal.provider = \"SQLite.MS\"");
+        await Eventually.HoldsAsync("the plugin's pooled connection has the setting", async () =>
+        {
+            await cluster.Nodes[0].Keys.PutAsync("k", "v");
+            using var pooled = new SqliteConnection(cluster.Nodes[0].Settings.Journal.ConnectionString);
+            pooled.Open();
+            using var command = new SqliteCommand("PRAGMA fullfsync", pooled);
+            return command.ExecuteScalar() is 1L;
+        });
+    }
+
     /// <summary>Linux answers EINVAL for /proc.</summary>
     [Fact]
     public void A_file_system_that_cannot_flush_folders_is_tolerated() =>
