@@ -31,13 +31,11 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
         var bytes = GC.AllocateUninitializedArray<byte>(count + SnapshotFiles.ChecksumSize);
         lock (_gate)
         {
-            using var hold = Hold();
+            using var hold = HoldForRead();
             _open!.Position = position;
             var isWhole = _open.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length
                 && Crc32C.Of(bytes.AsSpan(0, count)) == BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(count));
-            return isWhole ? bytes.AsMemory(0, count) : throw new IOException(
-                $"{Path.Combine(folder.Path, Name)} is damaged after byte {position}; "
-                + "'actorcluster member repair' gets this node's data from the other members");
+            return isWhole ? bytes.AsMemory(0, count) : throw Damaged($"is damaged after byte {position}");
         }
     }
 
@@ -59,6 +57,20 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
             return new Held(this);
         }
     }
+
+    private IDisposable HoldForRead()
+    {
+        try
+        {
+            return Hold();
+        }
+        catch (IOException cause) when (cause is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw Damaged("is missing");
+        }
+    }
+
+    private DamagedFileException Damaged(string problem) => new(Path.Combine(folder.Path, Name), problem);
 
     private sealed class Held(EventFile file) : IDisposable
     {

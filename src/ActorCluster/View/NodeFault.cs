@@ -57,6 +57,11 @@ internal sealed class NodeFault(ActorSystem system)
     /// </summary>
     public void Report(string what, Exception? cause, NodeFailureKind kind = NodeFailureKind.Broken)
     {
+        if (cause?.GetBaseException() is DamagedFileException damage)
+        {
+            (what, kind) = (damage.Message, NodeFailureKind.Damaged);
+        }
+
         what = HeapLimit.IsExhaustedBy(cause) ? $"{what}; {HeapLimit.Exhausted}" : what;
         var first = Interlocked.CompareExchange(ref _failure, new NodeFailure(what, cause, kind), null) is null;
         if (first)

@@ -20,6 +20,22 @@ public sealed class DiskErrorsSpec : IDisposable
     /// <summary>How SQLite reports EIO.</summary>
     private static SqliteException FailedRead => new("database disk image is malformed", raw.SQLITE_CORRUPT);
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_node_that_stops_over_an_event_file_reports_damage_and_names_it(bool exists)
+    {
+        await using var cluster = await StartOneAsync("");
+        var file = new EventFile(new DiskFolder(_folder.FullName), [1], 8);
+        File.WriteAllText(Path.Combine(_folder.FullName, exists ? file.Name : "other"), "12345678");
+        var fault = new NodeFault(cluster.Nodes[0].System);
+
+        fault.Report("an actor failed", Record.Exception(() => file.Read(0, 4)));
+
+        Assert.Equal(NodeFailureKind.Damaged, fault.Failure?.Kind);
+        Assert.Contains(file.Name, fault.Failure?.What);
+    }
+
     [Fact]
     public async Task Shared_data_and_the_SQL_plugin_ask_for_a_full_flush()
     {

@@ -84,7 +84,7 @@ public sealed class EventFilesTests
         var bytes = ((MemoryStream)_folder.Open(EventNames.Single())).ToArray();
         bytes[5000] ^= 1;
         _folder.Create(EventNames.Single()).Write(bytes);
-        Assert.Contains("is damaged", Assert.Throws<IOException>(() => AssertEvents(_state, Count)).Message);
+        Assert.Contains("is damaged", Assert.Throws<DamagedFileException>(() => AssertEvents(_state, Count)).Message);
         Assert.Throws<IOException>(() => Send(id, 1 << 20));
         Assert.Equal(EventNames, _damaged.Select(file => file.Name));
         Assert.Empty(new SnapshotFiles(_other).List());
