@@ -10,14 +10,16 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Telemetry;
 
 /// <summary>A node sends its metrics and traces to the collectors that OpenTelemetry's environment variables name.</summary>
-public sealed class TelemetryExportSpec : IAsyncDisposable
+public sealed class TelemetryExportSpec : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly Channel<(string Path, string Body)> _received = Channel.CreateUnbounded<(string, string)>();
     private readonly MemberProcess _node = new(Directory.CreateTempSubdirectory("actorcluster-otlp-").FullName, "m1");
 
-    public ValueTask DisposeAsync() => _node.DisposeAsync();
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _node.DisposeAsync().AsTask();
 
     [Theory]
     [InlineData("grpc", "OTEL_EXPORTER_OTLP_ENDPOINT", "", "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export")]
