@@ -30,6 +30,10 @@ internal static class RepeatRules
         && Array.Exists(prepared, static each => each is Publish publish && publish.Events.Any(added => added.MessageId.Length > 0))
         && prepared[0] is not AdvanceSaga;
 
+    /// <summary>A transaction that only writes, decided without a check; null for any other operation.</summary>
+    public static DecidedTxn? AsPlainWrites(Operation operation) =>
+        operation is Txn([], var writes, []) && writes.All(each => each is Put or DeleteRange) ? new(Succeeded: true, writes) : null;
+
     /// <summary>Checks a command, and replaces its prepared operations with those to apply.</summary>
     public static Rejection? Decide(Operation[] prepared, EventStore events, long nowUnixMs, out bool isRepeat)
     {

@@ -223,6 +223,7 @@ public sealed class ReplicatedState
         }
 
         EventCommandRules eventRules = default;
+        Rejection? unlessRepeat = null;
         for (var i = 0; i < prepared.Length; i++)
         {
             if (i > 0)
@@ -232,7 +233,13 @@ public sealed class ReplicatedState
 
             if (Prepare(operations[i], eventRules, out prepared[i]) is { } refused)
             {
-                return (prepared, refused);
+                // The lease of a commit's put may have ended since its first copy was applied.
+                if (operations[0] is not RequireKeys || RepeatRules.AsPlainWrites(operations[i]) is not { } writes)
+                {
+                    return (prepared, unlessRepeat ?? refused);
+                }
+
+                (prepared[i], unlessRepeat) = (writes, refused);
             }
 
             if (i > 0 && prepared[i - 1] is AdvanceSaga { NeedsTxn: true } && prepared[i] is DecidedTxn { Succeeded: false })
@@ -241,13 +248,13 @@ public sealed class ReplicatedState
             }
         }
 
-        return (prepared, DecideTogether(prepared));
+        return (prepared, DecideTogether(prepared, out var isRepeat) ?? (isRepeat ? null : unlessRepeat));
     }
 
     /// <summary>A repeat is recognized before conditions are checked, because its first copy has usually made them false.</summary>
-    private Rejection? DecideTogether(Operation[] prepared)
+    private Rejection? DecideTogether(Operation[] prepared, out bool isRepeat)
     {
-        var isRepeat = false;
+        isRepeat = false;
         if (_events.Format >= AgreeOnFormat.CheckedOutcomes && RepeatRules.AppliesTo(prepared)
             && RepeatRules.Decide(prepared, _events, NowUnixMs, out isRepeat) is { } conflict)
         {

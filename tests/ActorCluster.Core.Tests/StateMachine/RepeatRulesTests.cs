@@ -69,6 +69,21 @@ public sealed class RepeatRulesTests
     }
 
     [Fact]
+    public void A_repeat_succeeds_after_its_lease_has_ended_and_a_new_commit_does_not()
+    {
+        Operation[] leased = [new RequireKeys([]), new Txn([], [Write(1) with { Lease = 7 }], [])];
+        _bus.Agree();
+        _bus.Do(new GrantLease(7, 5));
+        _bus.Do([.. leased, Append(null, First)]);
+        _bus.Do(new RevokeLease(7));
+        var revision = _bus.State.Revision;
+
+        Assert.Null(_bus.Try([.. leased, Append(null, First)]).Rejection);
+        Assert.Contains("lease", _bus.Try([.. leased, Append(null, Event("y", 1))]).Rejection?.Message);
+        Assert.Equal((revision, 1), (_bus.State.Revision, _bus.Topic.LastOffset));
+    }
+
+    [Fact]
     public void A_publish_without_a_condition_is_still_deduplicated_by_its_ID_alone()
     {
         _bus.Agree();
