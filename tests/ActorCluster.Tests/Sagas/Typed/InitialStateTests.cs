@@ -113,7 +113,7 @@ public sealed class InitialStateTests(SagaHost host)
         Assert.Equal((LogFormat.First, 1), (Assert.Single(mixed.Formats), _seen.DistinctBy(Generated).Count()));
     }
 
-    private static (Guid, Guid, Guid) Generated(Payment payment) => (payment.Id, payment.Receipt, payment.Lines[0].Id);
+    private static (Guid, Guid, Guid, Guid) Generated(Payment payment) => (payment.Id, payment.Receipt, payment.Nonce, payment.Lines[0].Id);
 
     private Task<Payment> See(Payment payment, SagaStepContext step, CancellationToken token)
     {
@@ -155,6 +155,8 @@ public sealed class InitialStateTests(SagaHost host)
         public Guid Id { get; init; } = Guid.NewGuid();
 
         public Guid Receipt { get; private set; } = Guid.NewGuid();
+
+        public Guid Nonce { get; } = Guid.NewGuid();
 
         public string? Owner { get; init; } = Tenant.Value;
 
