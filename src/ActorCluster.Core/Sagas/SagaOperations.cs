@@ -107,6 +107,10 @@ public abstract record StepOutcome
         public bool IsUndone { get; init; }
     }
 
+    /// <summary>A compensation that is done has overtaken its action. It runs again, after the compensations that are left.</summary>
+    /// <param name="Note">Where the action ran.</param>
+    public sealed record Overtaken(string Note) : StepOutcome;
+
     /// <summary>The time of a delayed start has come.</summary>
     public sealed record Begun : StepOutcome;
 

@@ -78,6 +78,7 @@ public static class SagaRules
         var canMove = advance.Outcome switch
         {
             _ when advance.Step < 0 || advance.Step >= saga.Steps.Count => false,
+            StepOutcome.Overtaken => advance.Compensating && LastCompensation(saga, advance.Step)?.Outcome is "succeeded" or "undone",
             StepOutcome.Mended => !saga.IsFinal && !advance.Compensating,
             _ when saga.Flow is not null && !advance.Compensating => FlowRules.Allows(saga, advance),
             StepOutcome.Resumed => isThere && saga.Status == SagaStatus.Stuck,
@@ -101,6 +102,7 @@ public static class SagaRules
             StepOutcome.Failed failed when FlowRules.Sticks(saga, advance) => ("stuck", failed.Error),
             StepOutcome.Failed failed when saga.Status == SagaStatus.Compensating && !advance.Compensating => ("stopped", failed.Error),
             StepOutcome.Failed failed => ("failed", failed.Error),
+            StepOutcome.Overtaken overtaken => ("overtaken", overtaken.Note),
             StepOutcome.Begun => ("due", ""),
             StepOutcome.Waiting => ("waiting", ""),
             StepOutcome.Canceled canceled => ("canceled", canceled.Reason),
@@ -111,6 +113,7 @@ public static class SagaRules
         saga = Note(saga, new SagaHistoryEntry(nowUnixMs, advance.Step, advance.Attempt, advance.Compensating, outcome, error));
         return advance.Outcome switch
         {
+            StepOutcome.Overtaken => saga.IsFinal ? Undo(saga, -1) : saga,
             StepOutcome.Mended mended => saga with
             {
                 Input = mended.Input.IsEmpty ? saga.Input : mended.Input,
@@ -155,6 +158,11 @@ public static class SagaRules
             step--;
         if (step >= 0)
             return saga with { Status = SagaStatus.Compensating, Step = step, Attempt = 1, DueUnixMs = 0 };
+        if (saga.History.LastOrDefault(each => each.Outcome == "overtaken" && each == LastCompensation(saga, each.Step)) is { } early)
+        {
+            return saga with { Status = SagaStatus.Compensating, Step = early.Step, Attempt = early.Attempt + 1, DueUnixMs = 0 };
+        }
+
         for (var left = saga.Steps.Count - 1; left >= 0; left--)
         {
             if (LastCompensation(saga, left) is { Outcome: "failed" } failed)

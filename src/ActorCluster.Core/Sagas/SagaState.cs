@@ -79,7 +79,7 @@ public sealed record SagaState(
 /// <param name="Outcome">
 /// "succeeded"; "skipped": there was nothing to do; "retry": it is tried again and may have been done; "refused": it is tried again and was
 /// surely not done; "failed"; "resumed": somebody had a stuck saga go on; "undone": somebody has undone the step by hand.
-/// The page on sagas explains "due", "admitted", "waiting", "received", "missed", "canceled", "stopped", "stuck" and "mended".
+/// The page on sagas explains "due", "admitted", "waiting", "received", "missed", "canceled", "stopped", "stuck", "overtaken" and "mended".
 /// </param>
 /// <param name="Error">What went wrong, or what could not be kept of an output; empty where nothing did.</param>
 public sealed record SagaHistoryEntry(long AtUnixMs, int Step, int Attempt, bool Compensating, string Outcome, string Error);

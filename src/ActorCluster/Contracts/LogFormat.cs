@@ -53,6 +53,9 @@ internal static class LogFormat
     /// <summary>The kind of operation of a start with a <see cref="Core.Sagas.StartSaga.Baseline"/>.</summary>
     public const int StartWithBaselineKind = 1520;
 
+    /// <summary>The kind of operation of a saga's transition with <see cref="Core.Sagas.StepOutcome.Overtaken"/>.</summary>
+    public const int OvertakenKind = 1521;
+
     private const int LastKnownKind = 1529;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>

@@ -79,7 +79,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             var definitions = question.WithDefinitions && !node.IsAside ? SagaHandover.DefinitionsOf(node) : null;
             var projections = question.WithDefinitions ? node.Positions.Initial : null;
             var report = Report(node, breakers) with { SagaDefinitions = definitions, Projections = projections };
-            var actions = question.WithActions ? node.SagaService.Calls.Actions.Ids() : null;
+            var actions = question.WithActions ? node.SagaService.Calls.Actions.Ids(node.System.Scheduler.Now) : null;
             Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(report with { SagaActions = actions }));
         }
         else

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Calls;
 
 namespace ActorCluster.Sagas;
 
@@ -28,6 +29,12 @@ internal static class LostOutputs
             }
         }
     }
+
+    /// <summary>Keeps an untyped step in C# from taking a dropped output for an empty one.</summary>
+    public static SagaStepContext Guard(SagaStepContext context) =>
+        context is { Definition: { Json.IsEmpty: true, State: null }, Saga: { } saga } && PathsIn(saga).ToArray() is [_, ..] lost
+            ? context with { Outputs = new GuardedOutputs(context.Outputs, lost) }
+            : context;
 
     private static bool IsWithin(string part, string whole) =>
         part.StartsWith(whole[..^1], StringComparison.Ordinal) && part[(whole.Length - 1)..] is ['.' or '[' or '}', ..];

@@ -98,7 +98,7 @@ internal sealed class SagaAttempt(
         try
         {
             var call = calls is not null && definition.Json.IsEmpty
-                ? CallAsync(calls, action, Context(report), limit.Token)
+                ? CallAsync(calls, action, StoredContext(report), limit.Token)
                 : action(Context(report), limit.Token);
             var output = await call.WaitAsync(limit.Token);
 
@@ -121,8 +121,10 @@ internal sealed class SagaAttempt(
             context = context.WithOutput(step.Name, SagaJson.OutputOf(output));
         }
 
-        var call = code.RunAsync(action, context, limit);
-        return compensating || step.Compensation is null ? call : code.Actions.TrackAsync(RunningActions.IdOf(saga), call, limit);
+        var call = code.RunAsync(action, LostOutputs.Guard(context), limit);
+        return compensating || step.Compensation is null
+            ? call
+            : code.Actions.TrackAsync(RunningActions.IdOf(saga), Late?.SettledAsync(saga, call) ?? call, limit);
     }
 
     /// <summary>What an attempt that threw comes to: another attempt later, or no other one.</summary>
@@ -204,7 +206,7 @@ internal sealed class SagaAttempt(
     private (int Attempts, DateTimeOffset Since) Earlier(DateTimeOffset now)
     {
         var (attempts, first) = (0, saga.History.Count);
-        for (var at = first - 1; at >= 0 && !(IsOwn(saga.History[at]) && saga.History[at].Outcome == "resumed"); at--)
+        for (var at = first - 1; at >= 0 && !(IsOwn(saga.History[at]) && saga.History[at].Outcome is "resumed" or "overtaken"); at--)
         {
             if (IsOwn(saga.History[at]) && saga.History[at] is { Outcome: "retry" or "refused", Error: not NotWaitedFor })
                 (attempts, first) = (attempts + 1, at);
@@ -231,7 +233,9 @@ internal sealed class SagaAttempt(
         return wait - (wait * (chance * (step.Retries?.Jitter ?? definition.Jitter)));
     }
 
-    public SagaStepContext Context(SagaStepReport? report = null) => ContextOf(saga, compensating) with
+    public SagaStepContext Context(SagaStepReport? report = null) => LostOutputs.Guard(StoredContext(report));
+
+    private SagaStepContext StoredContext(SagaStepReport? report) => ContextOf(saga, compensating) with
     {
         Definition = definition,
         Report = report,

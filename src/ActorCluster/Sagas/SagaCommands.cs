@@ -40,6 +40,17 @@ internal static class SagaCommands
         return topic is null ? [operation] : [operation, Event(topic, StartedType, begun, detail)];
     }
 
+    /// <summary>Has a compensation repeated, which is named by its last line in the history.</summary>
+    public static Operation Overtaken(SagaState saga, SagaHistoryEntry done, string note) => LogFormat.OperationOf(
+        LogFormat.OvertakenKind,
+        new Wire.AdvanceSaga { Id = saga.Id, Step = done.Step, Attempt = done.Attempt, Seen = saga.History.Count, Note = note });
+
+    public static AdvanceSaga ReadOvertaken(ReadOnlyMemory<byte> bytes)
+    {
+        var wire = Wire.AdvanceSaga.Parser.ParseFrom(bytes.Span);
+        return new(wire.Id, wire.Step, wire.Attempt, Compensating: true, new StepOutcome.Overtaken(wire.Note)) { Seen = wire.Seen };
+    }
+
     public static Operation Delete(string id, long endedBeforeUnixMs = 0) =>
         new() { DeleteSaga = new Wire.DeleteSaga { Id = id, EndedBeforeUnixMs = endedBeforeUnixMs } };
 

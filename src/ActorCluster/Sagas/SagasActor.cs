@@ -13,6 +13,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     public const string Name = "sagas";
 
     private readonly IReplica _replica;
+    private readonly CancellationTokenSource _stopping = new();
     private SagaLeader _leader;
     private IActorRef? _running;
 
@@ -92,7 +93,11 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(BreakerStateChanged));
     }
 
-    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+    protected override void PostStop()
+    {
+        Context.System.EventStream.Unsubscribe(Self);
+        _stopping.Cancel();
+    }
 
     // A failed child is replaced after a pause, not restarted: its mailbox holds answers that only the failed instance understands.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -102,6 +107,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     {
         Timers.CancelAll();
         _leader.Stranded?.Begin(term);
+        _leader.Late?.EndTerm(new OvertakenActions(_replica, _leader.Calls!.Actions, _leader.Warnings, _leader.Time, _stopping.Token));
         foreach (var child in Context.GetChildren())
         {
             Context.Stop(Context.Unwatch(child));

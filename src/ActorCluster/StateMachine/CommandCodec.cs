@@ -115,6 +115,7 @@ public static class CommandCodec
         Wire.Operation.FetchFieldNumber => EventsTranslation.ToCore(Events.Wire.FetchGroup.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.AcknowledgeFieldNumber => EventsTranslation.ToCore(Events.Wire.AcknowledgeGroup.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.StartSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.StartSaga.Parser.ParseFrom(bytes.Span)),
+        LogFormat.OvertakenKind => SagaCommands.ReadOvertaken(bytes),
         LogFormat.StartWithBaselineKind => SagasTranslation.ToCore(Sagas.Wire.StartWithBaseline.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.SignalSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.SignalSaga.Parser.ParseFrom(bytes.Span)),
         Wire.Operation.DeleteSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.DeleteSaga.Parser.ParseFrom(bytes.Span)),

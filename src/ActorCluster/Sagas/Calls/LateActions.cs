@@ -7,11 +7,15 @@ namespace ActorCluster.Sagas.Calls;
 internal sealed record MemberActions(NodeId Member, long Term, IReadOnlySet<ulong>? Ids);
 
 /// <summary>A compensation was not called. It is retried like a failed one, so a hung action leaves its saga stuck at last.</summary>
-internal sealed class ActionStillRunningException(string place) : Exception($"waits for the action, which is still running {place}");
+internal sealed class ActionStillRunningException(string place) : Exception(Waits + place)
+{
+    /// <summary>Stored histories hold this text, so it must not change.</summary>
+    public const string Waits = "waits for the action, which is still running ";
+}
 
 /// <summary>
 /// For one term, holds a compensation back while its action still runs here or at a former leader: a refund that overtakes its charge finds
-/// nothing to undo. A member that stays silent counts as dead. Safe for use by many threads at once.
+/// nothing to undo. A member that stays silent counts as dead: see <see cref="OvertakenActions"/>. Safe for use by many threads.
 /// </summary>
 internal sealed class LateActions(RunningActions own, Func<Task<MemberActions[]>> askMembers, long term, TimeProvider time)
 {
@@ -25,6 +29,26 @@ internal sealed class LateActions(RunningActions own, Func<Task<MemberActions[]>
     private readonly Lock _gate = new();
     private readonly long _inheritedUntilUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() + EarlierCalls.ClocksDifferByMs;
     private Task<Survey> _survey = Task.FromResult(new Survey([], DateTimeOffset.MinValue));
+    private volatile OvertakenActions? _afterTerm;
+
+    /// <summary>From now on another leader may compensate the actions of this term.</summary>
+    public void EndTerm(OvertakenActions overtaken) => _afterTerm = overtaken;
+
+    /// <summary>An action's result, once no compensation can have missed it. One that obeys its token at once has ended in time.</summary>
+    public async Task<string> SettledAsync(SagaState saga, Task<string> action)
+    {
+        try
+        {
+            return await action;
+        }
+        finally
+        {
+            if (_afterTerm is { } overtaken && !(action.IsCanceled && time.GetUtcNow() - overtaken.Since < FirstWait))
+            {
+                await overtaken.SettleAsync(saga);
+            }
+        }
+    }
 
     /// <summary>Waits until no action of the saga's current step runs, and returns whether one did.</summary>
     /// <exception cref="ActionStillRunningException">One has not returned within the time of this attempt.</exception>

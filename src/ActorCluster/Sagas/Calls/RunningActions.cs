@@ -13,18 +13,34 @@ internal sealed class RunningActions
     private const int MaxLateOutputs = 1024;
     private const int MaxLateCharacters = 4 << 20;
 
+    /// <summary>Half of the silence after which <see cref="LateActions"/> gives a member up.</summary>
+    private const long MaxUnaskedMs = 5000;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<ulong, int> _calls = [];
     private readonly OrderedDictionary<ulong, string> _lateOutputs = [];
+    private (long FirstUnixMs, long LastUnixMs) _questions;
 
     /// <summary>The same for all attempts at the step that a saga is at, and at every node.</summary>
     public static ulong IdOf(SagaState saga) => StableId.Of(Encoding.UTF8.GetBytes($"{saga.Id}/{saga.Step}@{saga.StartedUnixMs}"));
 
-    public ulong[] Ids()
+    /// <summary>Answers a leader's question.</summary>
+    public ulong[] Ids(DateTimeOffset at)
+    {
+        var now = at.ToUnixTimeMilliseconds();
+        lock (_gate)
+        {
+            _questions = (now - _questions.LastUnixMs < MaxUnaskedMs ? _questions.FirstUnixMs : now, now);
+            return [.. _calls.Keys];
+        }
+    }
+
+    /// <summary>Whether a leader has kept asking for <see cref="Ids"/> throughout this time.</summary>
+    public bool WasWatched(long fromUnixMs, long toUnixMs)
     {
         lock (_gate)
         {
-            return [.. _calls.Keys];
+            return _questions.FirstUnixMs <= fromUnixMs && toUnixMs - _questions.LastUnixMs < MaxUnaskedMs;
         }
     }
 
