@@ -50,22 +50,29 @@ internal sealed class KvCursor(KvStore store) : IRecordSource
     /// <summary>Reads one record.</summary>
     internal static void Read(ref CompactReader reader, KeyTree.Builder keys, ref KeyHistory? last)
     {
-        switch (reader.Octet())
+        if (ReadIsNextKey(ref reader, hasKey: last is not null))
         {
-            case NextKey:
-                // A copy: a key outlives its values, and would keep their whole block.
-                last = new KeyHistory(reader.Bytes().ToArray());
-                keys.Add(last);
-                break;
-            case SameKey when last is not null:
-                break;
-            case var other:
-                throw new FormatException($"a record of keys begins with {other}");
+            // A copy: a key outlives its values, and would keep their whole block.
+            last = new KeyHistory(reader.Bytes().ToArray());
+            keys.Add(last);
         }
 
+        last!.Add(ReadVersion(ref reader, last.Key));
+    }
+
+    /// <summary>Reads the first byte of a record, which says whether a key comes before the version.</summary>
+    internal static bool ReadIsNextKey(ref CompactReader reader, bool hasKey) => reader.Octet() switch
+    {
+        NextKey => true,
+        SameKey when hasKey => false,
+        var other => throw new FormatException($"a record of keys begins with {other}"),
+    };
+
+    internal static KeyValue ReadVersion(ref CompactReader reader, ReadOnlyMemory<byte> key)
+    {
         var (mod, create) = (new Revision(reader.Number()), new Revision(reader.Number()));
         var (version, lease) = (reader.Number(), reader.Number());
-        last.Add(new KeyValue(last.Key, create, mod, version, reader.Bytes(), lease));
+        return new KeyValue(key, create, mod, version, reader.Bytes(), lease);
     }
 
     /// <summary>False where the block is full before the key's last version.</summary>
@@ -82,7 +89,7 @@ internal sealed class KvCursor(KvStore store) : IRecordSource
         return true;
     }
 
-    private static void Write(RecordWriter block, KeyValue version, bool isFirst)
+    internal static void Write(RecordWriter block, KeyValue version, bool isFirst)
     {
         block.Octet(isFirst ? NextKey : SameKey);
         if (isFirst)

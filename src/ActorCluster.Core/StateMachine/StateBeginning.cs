@@ -34,9 +34,18 @@ public sealed class StateBeginning
     public long NowUnixMs => _head.NowUnixMs;
 
     /// <summary>The bytes that replace the preamble and the first block for a cluster with other members.</summary>
-    public ReadOnlyMemory<byte> For(Configuration members)
+    public ReadOnlyMemory<byte> For(Configuration members) => Serialize(_head with { Configuration = members });
+
+    /// <summary>The same for a state whose keys are at a later revision, and compacted there.</summary>
+    internal ReadOnlyMemory<byte> CompactedAt(Revision revision)
     {
-        using var cursor = new StateCursor(_head with { Configuration = members }, BlockSize, new TraceRecords());
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(revision, Revision);
+        return Serialize(_head with { Revision = revision, Compacted = revision });
+    }
+
+    private static ReadOnlyMemory<byte> Serialize(StateHead head)
+    {
+        using var cursor = new StateCursor(head, BlockSize, new TraceRecords());
         return cursor.Next()!.Value;
     }
 }

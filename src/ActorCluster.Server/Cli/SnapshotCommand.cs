@@ -8,6 +8,11 @@ namespace ActorCluster.Server.Cli;
 internal static class SnapshotCommand
 {
     private static readonly Argument<FileInfo> Backup = new("file") { Description = "The backup" };
+    private static readonly Argument<FileInfo> Source = new("file") { Description = "The backup, or a snapshot of etcd 3.4 to 3.6" };
+    private static readonly Option<bool> SkipHashCheck = new("--skip-hash-check")
+    {
+        Description = "Accept an etcd snapshot whose checksum is missing. A wrong checksum is still refused",
+    };
 
     public static Command Create() =>
         new("snapshot", "Makes backups, and new clusters from them") { Save(), Salvage(), Status(), Restore() };
@@ -61,38 +66,67 @@ internal static class SnapshotCommand
     private static Command Status()
     {
         var output = CommandRun.OutputOption();
-        var command = new Command("status", "Checks a backup and says what it holds") { Backup, output };
+        var command = new Command("status", "Checks a backup and says what it holds") { Source, SkipHashCheck, output };
         command.SetAction((parsed, _) => CommandRun.GuardAsync(
-            () => Task.FromResult(PrintoutOf(new BackupFile(parsed.GetValue(Backup)!.FullName)).PrintAs(parsed.GetValue(output)))));
+            () => Task.FromResult(PrintoutOf(OpenSource(parsed)).PrintAs(parsed.GetValue(output)))));
         return command;
     }
 
     private static Command Restore()
     {
         var data = new Option<DirectoryInfo>("--data") { Description = "The data directory of the new cluster", Required = true };
+        var bump = new Option<long>("--bump-revision")
+        {
+            Description = "Add this to the revision of the keys, so that no revision is used twice. Needs --mark-compacted",
+        };
+        var compacted = new Option<bool>("--mark-compacted")
+        {
+            Description = "Compact the keys at the new revision, so that watchers read them again. Needs --bump-revision",
+        };
         var command = new Command("restore", "Prepares an empty data directory: a cluster founded there begins with the backup")
         {
-            Backup, data,
+            Source, data, bump, compacted, SkipHashCheck,
         };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(async () =>
-        {
-            var (source, folder) = (parsed.GetValue(Backup)!, parsed.GetValue(data)!);
-            if (folder.Exists && folder.EnumerateFileSystemInfos().Any(entry => entry.Name != "lost+found"))
-            {
-                throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
-            }
-
-            var backup = new BackupFile(source.FullName);
-            OwnerOnly.CreateFolder(folder.FullName);
-            await using var bytes = source.OpenRead();
-            var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
-            await Interruption.AllowCleanupAsync(stop => WriteAsync(target, file => bytes.CopyToAsync(file, stop)));
-            PrintoutOf(backup).Print();
-            Stdio.Out.WriteLine("A backup holds no registers and no shared data. On several machines, restore this same file on each.");
-            Stdio.Out.WriteLine($"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}");
-            return ExitCodes.Ok;
-        }));
+        command.SetAction((parsed, _) => CommandRun.GuardAsync(() => (parsed.GetValue(bump) != 0) == parsed.GetValue(compacted)
+            ? RestoreAsync(parsed, parsed.GetValue(data)!, parsed.GetValue(bump))
+            : throw new FormatException("give --mark-compacted and a --bump-revision above 0 together, or neither")));
         return command;
+    }
+
+    private static async Task<int> RestoreAsync(ParseResult parsed, DirectoryInfo folder, long bumpRevisions)
+    {
+        if (folder.Exists && folder.EnumerateFileSystemInfos().Any(entry => entry.Name != "lost+found"))
+        {
+            throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
+        }
+
+        var source = OpenSource(parsed);
+        var blocks = source.BumpedBy(bumpRevisions);
+        OwnerOnly.CreateFolder(folder.FullName);
+        var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
+        var restored = await Interruption.AllowCleanupAsync(
+            stop => WriteAsync(target, file => BackupWriter.WriteAsync(blocks, bytes => file.WriteAsync(bytes, stop).AsTask())));
+        PrintoutOf(RestoreSource.Of(restored) with { IsFromEtcd = source.IsFromEtcd }).Print();
+        Stdio.Out.WriteLine((source.IsFromEtcd ? "The etcd snapshot is converted." : "A backup holds no registers and no shared data.")
+            + $" On several machines, restore this same file on each{(bumpRevisions == 0 ? "" : ", with the same --bump-revision")}.");
+        if (bumpRevisions != 0)
+        {
+            Stdio.Out.WriteLine("The history of the keys is compacted: read models over keys get only the latest version of each.");
+        }
+
+        Stdio.Out.WriteLine($"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}");
+        return ExitCodes.Ok;
+    }
+
+    private static RestoreSource OpenSource(ParseResult parsed)
+    {
+        var source = RestoreSource.Open(parsed.GetValue(Source)!.FullName, parsed.GetValue(SkipHashCheck));
+        foreach (var warning in source.Warnings)
+        {
+            Stdio.Error.WriteLine($"warning: {PlainText.OneLine(warning)}");
+        }
+
+        return source;
     }
 
     /// <summary>A backup is renamed into its place, which would replace a pipe or a device instead of writing to it.</summary>
@@ -136,10 +170,12 @@ internal static class SnapshotCommand
         }
     }
 
-    private static Printout PrintoutOf(BackupFile backup) => new(
+    private static Printout PrintoutOf(BackupFile backup) => PrintoutOf(RestoreSource.Of(backup));
+
+    private static Printout PrintoutOf(RestoreSource backup) => new(
         new { backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum },
         $"revision    {backup.Revision}",
-        $"last write  {backup.LastWrite?.ToString("u") ?? "none"}",
+        $"last write  {backup.LastWrite?.ToString("u") ?? (backup.IsFromEtcd ? "unknown" : "none")}",
         $"bytes       {backup.Bytes}",
         $"checksum    {backup.Checksum}");
 

@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Text;
-using System.Text.RegularExpressions;
 using ActorCluster.Client.Wire;
 using Bcrypt = BCrypt.Net.BCrypt;
 
@@ -8,7 +7,7 @@ namespace ActorCluster.Auth;
 
 /// <summary>Hashes passwords with bcrypt, the form in which etcd's clients may send them too.</summary>
 /// <param name="cost">The binary logarithm of bcrypt's rounds.</param>
-internal sealed partial class Passwords(int cost)
+internal sealed class Passwords(int cost)
 {
     /// <summary>bcrypt would ignore further bytes.</summary>
     private const int MaxBytes = 72;
@@ -24,7 +23,7 @@ internal sealed partial class Passwords(int cost)
     {
         if (password.Length == 0 && hashed.Length > 0)
         {
-            return Base64.IsValid(hashed) && Convert.FromBase64String(hashed) is var hash && Hash().IsMatch(Encoding.ASCII.GetString(hash))
+            return Base64.IsValid(hashed) && Convert.FromBase64String(hashed) is var hash && BcryptHash.IsSupported(hash)
                 ? hash
                 : throw new GrpcException(GrpcStatusCode.InvalidArgument, "hashedPassword must be base64 of a bcrypt hash of cost 4 to 16");
         }
@@ -37,10 +36,9 @@ internal sealed partial class Passwords(int cost)
     /// <summary>Whether a password has this hash. To be called through <see cref="InTurnAsync"/>.</summary>
     public bool Matches(string password, ReadOnlySpan<byte> hash)
     {
-        var text = Encoding.ASCII.GetString(hash);
-        if (Hash().IsMatch(text) && Encoding.UTF8.GetByteCount(password) <= MaxBytes)
+        if (BcryptHash.IsSupported(hash) && Encoding.UTF8.GetByteCount(password) <= MaxBytes)
         {
-            return Bcrypt.Verify(password, text);
+            return Bcrypt.Verify(password, Encoding.ASCII.GetString(hash));
         }
 
         // Takes as long as a comparison, so that the time does not tell which users exist.
@@ -60,7 +58,4 @@ internal sealed partial class Passwords(int cost)
             _turns.Release();
         }
     }
-
-    [GeneratedRegex(@"^\$2[aby]\$(0[4-9]|1[0-6])\$[./A-Za-z0-9]{53}\z")]
-    private static partial Regex Hash();
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using ActorCluster.Backups.Etcd;
 using ActorCluster.Core.Machine;
 
 namespace ActorCluster.Backups;
@@ -29,9 +30,8 @@ public sealed class BackupFile
     /// <exception cref="IOException">It cannot be read.</exception>
     public BackupFile(string path)
     {
-        _path = Directory.Exists(path) ? throw new FormatException($"{path} is a folder: a backup is one file") : path;
-        using var file = File.OpenRead(path);
-        Bytes = file.CanSeek ? file.Length : throw new FormatException($"{path} is a pipe: save the backup as a file first");
+        using var file = Open(path);
+        (_path, Bytes) = (path, file.Length);
         var first = Read(0, Bytes).FirstOrDefault();
         if (first.Span is [0x1f, 0x8b, ..] or [0x28, 0xb5, 0x2f, 0xfd, ..] or [0xfd, 0x37, 0x7a, ..] or [0x50, 0x4b, 3, 4, ..])
         {
@@ -40,7 +40,9 @@ public sealed class BackupFile
 
         if (!first.Span.StartsWith("ACSTATE"u8))
         {
-            throw new FormatException($"{path} is no backup of ActorCluster's; the snapshots of etcd's own servers cannot be restored");
+            throw new FormatException(BoltMeta.HasMagic(first.Span)
+                ? $"{path} is no backup of ActorCluster's; 'snapshot restore' converts an etcd snapshot"
+                : $"{path} is no backup of ActorCluster's, and no etcd snapshot");
         }
 
         if (Bytes < SectorBytes || Bytes % SectorBytes != ChecksumBytes)
@@ -75,6 +77,19 @@ public sealed class BackupFile
 
     internal StateBeginning Beginning { get; }
 
+    /// <exception cref="FormatException">The path names a folder or a pipe.</exception>
+    internal static FileStream Open(string path)
+    {
+        var file = Directory.Exists(path) ? throw new FormatException($"{path} is a folder: a backup is one file") : File.OpenRead(path);
+        if (!file.CanSeek)
+        {
+            file.Dispose();
+            throw new FormatException($"{path} is a pipe: save the backup as a file first");
+        }
+
+        return file;
+    }
+
     /// <summary>What stands between a state of this length and the checksum.</summary>
     internal static byte[] EndAfter(long stateBytes)
     {
@@ -85,6 +100,36 @@ public sealed class BackupFile
 
     /// <summary>The state after its <see cref="Beginning"/>. Each piece is good until the next is read.</summary>
     internal IEnumerable<ReadOnlyMemory<byte>> Rest() => Read(Beginning.Length, _stateBytes);
+
+    /// <summary>The state, as <see cref="StateCursor.Next"/> returned it. The checksum is verified again at the end.</summary>
+    /// <exception cref="FormatException">The file has changed since it was checked.</exception>
+    internal IEnumerable<ReadOnlyMemory<byte>> Blocks()
+    {
+        using var file = File.OpenRead(_path);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        for (var length = Beginning.Length; length > 0 && length <= _stateBytes - file.Position; length = PeekBlockLength(file))
+        {
+            var block = new byte[length];
+            file.ReadExactly(block);
+            hash.AppendData(block);
+            yield return block;
+        }
+
+        hash.AppendData(EndAfter(_stateBytes));
+        if (Convert.ToHexStringLower(hash.GetCurrentHash()) != Checksum)
+        {
+            throw new FormatException($"{_path} is damaged, or has changed while it was read");
+        }
+    }
+
+    /// <summary>A block begins with its kind and the length of its content.</summary>
+    private static int PeekBlockLength(Stream file)
+    {
+        Span<byte> header = stackalloc byte[1 + sizeof(int)];
+        file.ReadExactly(header);
+        file.Position -= header.Length;
+        return header.Length + BinaryPrimitives.ReadInt32LittleEndian(header[1..]);
+    }
 
     private IEnumerable<ReadOnlyMemory<byte>> Read(long from, long to)
     {

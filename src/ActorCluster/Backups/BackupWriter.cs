@@ -24,10 +24,22 @@ internal static class BackupWriter
     }
 
     /// <summary>The same for a state that no node has.</summary>
-    public static async Task WriteAsync(ReplicatedState state, Func<ReadOnlyMemory<byte>, Task> write)
+    public static Task WriteAsync(ReplicatedState state, Func<ReadOnlyMemory<byte>, Task> write) => WriteAsync(BlocksOf(state), write);
+
+    /// <summary>The same for a serialized state.</summary>
+    public static async Task WriteAsync(IEnumerable<ReadOnlyMemory<byte>> blocks, Func<ReadOnlyMemory<byte>, Task> write)
+    {
+        using var source = blocks.GetEnumerator();
+        await WriteAsync(() => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(source.MoveNext() ? [source.Current] : []), write);
+    }
+
+    public static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplicatedState state)
     {
         using var cursor = state.BeginSnapshot();
-        await WriteAsync(() => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(cursor.Next() is { } block ? [block] : []), write);
+        while (cursor.Next() is { } block)
+        {
+            yield return block;
+        }
     }
 
     private static async Task WriteAsync(Func<Task<IReadOnlyList<ReadOnlyMemory<byte>>>> next, Func<ReadOnlyMemory<byte>, Task> write)

@@ -1,0 +1,55 @@
+using ActorCluster.Backups.Etcd;
+using ActorCluster.Core.Machine.Restoring;
+
+namespace ActorCluster.Backups;
+
+/// <summary>A checked file from which a cluster can be founded: a backup or an etcd snapshot.</summary>
+/// <param name="Revision">The revision of the keys.</param>
+/// <param name="LastWrite">The time of the last command; null if the file records none.</param>
+/// <param name="Bytes">The size of the file.</param>
+/// <param name="Checksum">The SHA-256 of its content, in hexadecimal.</param>
+/// <param name="Blocks">The serialized state, which is produced as it is enumerated.</param>
+internal sealed record RestoreSource(
+    long Revision, DateTimeOffset? LastWrite, long Bytes, string Checksum, IEnumerable<ReadOnlyMemory<byte>> Blocks)
+{
+    public bool IsFromEtcd { get; init; }
+
+    public IReadOnlyList<string> Warnings { get; private init; } = [];
+
+    /// <summary>Reads and checks a whole file.</summary>
+    /// <exception cref="FormatException">It is truncated, damaged, or of another kind.</exception>
+    public static RestoreSource Open(string path, bool mayLackChecksum)
+    {
+        using var file = BackupFile.Open(path);
+        if (!EtcdSnapshot.Recognizes(file))
+        {
+            return Of(new BackupFile(path));
+        }
+
+        try
+        {
+            var (state, checksum, warnings) = EtcdSnapshot.Read(file, mayLackChecksum);
+            return new(state.Revision.Value, null, file.Length, checksum, BackupWriter.BlocksOf(state))
+            {
+                IsFromEtcd = true,
+                Warnings = warnings,
+            };
+        }
+        catch (FormatException cause)
+        {
+            throw new FormatException($"{path} is not a usable etcd snapshot: {cause.Message}", cause);
+        }
+    }
+
+    public static RestoreSource Of(BackupFile backup) =>
+        new(backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum, backup.Blocks());
+
+    /// <summary>The state with its revision raised and all earlier revisions compacted; for 0, the unchanged state.</summary>
+    /// <exception cref="FormatException">The amount is negative or too large.</exception>
+    public IEnumerable<ReadOnlyMemory<byte>> BumpedBy(long revisions) => revisions switch
+    {
+        0 => Blocks,
+        > 0 when revisions <= RevisionBump.MaxRevision - Revision => RevisionBump.Apply(Blocks, new(Revision + revisions)),
+        _ => throw new FormatException($"--bump-revision must be between 0 and {RevisionBump.MaxRevision - Revision}"),
+    };
+}
