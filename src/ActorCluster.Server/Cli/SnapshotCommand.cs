@@ -11,7 +11,7 @@ internal static class SnapshotCommand
     private static readonly Argument<FileInfo> Source = new("file") { Description = "The backup, or a snapshot of etcd 3.4 to 3.6" };
     private static readonly Option<bool> SkipHashCheck = new("--skip-hash-check")
     {
-        Description = "Accept an etcd snapshot whose checksum is missing. A wrong checksum is still refused",
+        Description = "Accept a copy of etcd's member/snap/db, which has no checksum. A wrong checksum is still refused",
     };
 
     public static Command Create() =>

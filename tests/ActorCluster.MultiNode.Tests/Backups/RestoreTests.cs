@@ -55,7 +55,7 @@ public sealed class RestoreTests : IDisposable
     {
         const string Models = """
             actorcluster.read-models {
-              now { keys = k, table = now, key = id, columns.id { path = "$", type = INTEGER } }
+              now { keys = k, table = now, key = id, columns.id { path = "$", type = INTEGER }, columns.keys.count = on }
               past { keys = k, history = on, table = past, key = id, columns.id { path = "$", type = INTEGER } }
               sent { topic = t, table = sent, key = id, columns.id { path = "$", type = INTEGER } }
             }

@@ -30,12 +30,8 @@ internal sealed class BoltFile
             throw CutShort();
         }
 
-        IsExport = bytes / _meta.PageBytes == _meta.Pages && second == first with { Transaction = first.Transaction - 1 };
         _buckets = Walk(PageAt(_meta.Root)).ToDictionary(entry => Encoding.Latin1.GetString(entry.Key.Span), entry => entry.Value);
     }
-
-    /// <summary>Whether the file looks as bbolt's backups do: both meta pages describe one tree, and there is no spare room.</summary>
-    public bool IsExport { get; }
 
     /// <summary>The entries of a bucket, in the order of their keys.</summary>
     public IEnumerable<BoltEntry> Bucket(string name)

@@ -15,6 +15,8 @@ internal sealed record EtcdSnapshot(ReplicatedState State, string Checksum, IRea
 {
     private const int SectorBytes = 512;
     private const int CorruptAlarm = 2;
+    private const string Unverified = "the file has no checksum, so only its structure is checked. "
+        + "It may lack the last writes unless etcd had stopped cleanly. Prefer 'etcdctl snapshot save'";
 
     /// <summary>Whether a seekable stream begins like a bbolt database.</summary>
     public static bool Recognizes(Stream file)
@@ -26,27 +28,25 @@ internal sealed record EtcdSnapshot(ReplicatedState State, string Checksum, IRea
 
     /// <summary>Reads and checks a whole file.</summary>
     /// <param name="file">A seekable stream.</param>
-    /// <param name="mayLackChecksum">Accepts a saved snapshot that ends before its checksum.</param>
+    /// <param name="mayLackChecksum">Accepts a copied database. It cannot be told from a snapshot that has lost its checksum.</param>
     /// <exception cref="FormatException">The file is truncated, damaged or not etcd's.</exception>
-    public static EtcdSnapshot Read(Stream file, bool mayLackChecksum = false)
+    public static EtcdSnapshot Read(Stream file, bool mayLackChecksum)
     {
         var stored = new byte[file.Length % SectorBytes == SHA256.HashSizeInBytes ? SHA256.HashSizeInBytes : 0];
         var database = new BoltFile(file, file.Length - stored.Length);
         var (checksum, tokenKey) = Digest(file, file.Length - stored.Length);
         file.ReadExactly(stored);
-        List<string> warnings = [];
-        if (stored.Length == 0)
+        if (stored.Length == 0 && !mayLackChecksum)
         {
-            warnings.Add(database.IsExport && !mayLackChecksum
-                ? throw new FormatException("it is cut short before its checksum. --skip-hash-check accepts that")
-                : "the file has no checksum, so damage inside a value goes unnoticed, and it may lack the last writes unless etcd "
-                    + "had stopped cleanly. Prefer 'etcdctl snapshot save'");
+            throw new FormatException("it has no checksum, so it may be cut short. For a copy of member/snap/db, add --skip-hash-check");
         }
-        else if (!stored.SequenceEqual(checksum))
+
+        if (stored.Length > 0 && !stored.SequenceEqual(checksum))
         {
             throw new FormatException("it is damaged: its checksum is wrong");
         }
 
+        List<string> warnings = stored.Length == 0 ? [Unverified] : [];
         return new EtcdSnapshot(StateOf(database.Bucket, tokenKey, warnings.Add), Convert.ToHexStringLower(checksum), warnings);
     }
 

@@ -48,11 +48,10 @@ public sealed class EtcdSnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_is_refused_wherever_it_is_cut()
+    public void A_snapshot_is_refused_wherever_its_database_is_cut()
     {
-        var lengths = Enumerable.Range(0, (_saved.Length / 2048) + 1).SelectMany(i => new[] { i * 2048, (i * 2048) + 31, (i * 2048) + 32 });
-        Assert.All(lengths.Where(length => length < _saved.Length), length => Assert.Throws<FormatException>(() => Read(_saved[..length])));
-        Assert.Single(EtcdSnapshot.Read(new MemoryStream(_saved[..^32]), mayLackChecksum: true).Warnings);
+        var lengths = Enumerable.Range(0, _saved.Length / 2048).SelectMany(i => new[] { i * 2048, (i * 2048) + 31, (i * 2048) + 32 });
+        Assert.All(lengths, length => Assert.Throws<FormatException>(() => Read(_saved[..length])));
     }
 
     [Fact]
@@ -135,7 +134,7 @@ public sealed class EtcdSnapshotTests
         Assert.Contains("CORRUPT", Assert.Single(_warnings));
     }
 
-    private static EtcdSnapshot Read(byte[] file) => EtcdSnapshot.Read(new MemoryStream(file));
+    private static EtcdSnapshot Read(byte[] file) => EtcdSnapshot.Read(new MemoryStream(file), mayLackChecksum: true);
 
     private static IEnumerable<string> KeysAt(ReplicatedState state, long revision) =>
         state.Keys.Read(new ReadRange(KeyRange.Prefix(default)) { Revision = new(revision) }).Result!.KeyValues
@@ -144,6 +143,7 @@ public sealed class EtcdSnapshotTests
     /// <summary>Most of a file is padding, so bits are flipped only near other bytes. A failure names its seed.</summary>
     private static void AssertOfEachFlip(byte[] file, Action<byte[]> assert)
     {
+        Assert.Equal(25, Read(file).State.Revision.Value);
         var places = Enumerable.Range(4, file.Length - 4).Where(at => file.AsSpan(at - 4, 5).ContainsAnyExcept("\00"u8)).ToArray();
         Assert.All(Enumerable.Range(0, Tier.Pick(300, 10_000)), seed =>
         {
