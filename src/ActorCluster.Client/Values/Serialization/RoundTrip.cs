@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -25,8 +26,9 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
     private static readonly ValueLoss s_changed = new("", "it would come back with another value");
     private static readonly ValueLoss s_hidden = new("", "the JSON does not keep it; add [JsonInclude], [JsonIgnore] or a converter");
 
-    /// <summary>The objects in comparison and those found equal. Private fields and preserved references can form cycles.</summary>
+    /// <summary>The objects in comparison. Private fields and preserved references can form cycles.</summary>
     private readonly HashSet<object> _compared = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<Pair> _equal = [];
     private readonly HashSet<object> _written = new(ReferenceEqualityComparer.Instance);
 
     public ValueLoss? Of(object value, JsonTypeInfo contract, Bytes json)
@@ -110,7 +112,7 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
                 && !ValueConverters.Made(options.GetConverter(type))) ? null : s_changed;
         }
 
-        if (!_compared.Add(value))
+        if (_equal.Contains(new(value, copy)) || !_compared.Add(value))
         {
             return null;
         }
@@ -120,9 +122,10 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
         var loss = value is IEnumerable && copy is IEnumerable ? CompareItems(value, copy, options)
             : type != copy.GetType() && !isStandIn ? new("", $"a {type.Name} would come back as a {copy.GetType().Name}")
             : CompareMembers(value, copy, options?.GetTypeInfo(copy.GetType()));
-        if (loss is not null)
+        _compared.Remove(value);
+        if (loss is null)
         {
-            _compared.Remove(value);
+            _equal.Add(new(value, copy));
         }
 
         return loss;
@@ -208,4 +211,12 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
         item?.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>)
             ? new DictionaryEntry(type.GetProperty("Key")!.GetValue(item)!, type.GetProperty("Value")!.GetValue(item))
             : item as DictionaryEntry?;
+
+    /// <summary>An object that occurs in two places has two copies, and only one of them may be right.</summary>
+    private readonly record struct Pair(object Value, object Copy)
+    {
+        public bool Equals(Pair other) => ReferenceEquals(Value, other.Value) && ReferenceEquals(Copy, other.Copy);
+
+        public override int GetHashCode() => RuntimeHelpers.GetHashCode(Copy);
+    }
 }

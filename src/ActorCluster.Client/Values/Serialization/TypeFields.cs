@@ -102,7 +102,10 @@ internal static class TypeFields
     private static bool IsData(FieldInfo field)
     {
         var type = field.FieldType;
-        var isService = type == typeof(object) || type.IsPointer || (type.IsAbstract && !IsCollection(type))
+
+        // An abstract type is taken for a service, unless it is declared as a family of values and the field can change.
+        var isVariant = !field.IsInitOnly && (type.GetMember("<Clone>$").Length > 0 || type.IsDefined(typeof(JsonDerivedTypeAttribute)));
+        var isService = type == typeof(object) || type.IsPointer || (type.IsAbstract && !IsCollection(type) && !isVariant)
             || type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(IDisposable))
             || type.Namespace is "System.Threading" or "System.Diagnostics" or "System.Text.RegularExpressions"
             || type == typeof(Random) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>));

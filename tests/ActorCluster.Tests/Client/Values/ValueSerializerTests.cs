@@ -75,6 +75,17 @@ public sealed class ValueSerializerTests
     }
 
     [Fact]
+    public void A_private_field_of_an_abstract_record_is_data()
+    {
+        Assert.Equal("{}", $"{s_values.Write(new Invoice())}");
+        Assert.Contains("$._stage", Assert.Throws<JsonException>(() => s_values.Write(new Invoice().Pay())).Message);
+    }
+
+    [Fact]
+    public void A_value_that_occurs_twice_is_compared_in_both_places() =>
+        Assert.Contains("$._saved", Assert.Throws<JsonException>(() => s_values.Write(new Draft { Lines = [1] }.Save())).Message);
+
+    [Fact]
     public void A_type_that_can_never_be_read_fails_its_check() =>
         Assert.Contains("'cents'", Assert.Throws<JsonException>(() => s_values.Check(typeof(Opaque))).Message);
 
@@ -145,6 +156,36 @@ public sealed class ValueSerializerTests
     private sealed record Twins : Twin
     {
         public int ID { get; set; }
+    }
+
+    private abstract record Stage;
+
+    private sealed record Unpaid : Stage;
+
+    private sealed record Paid : Stage;
+
+    private sealed class Invoice
+    {
+        private Stage _stage = new Unpaid();
+
+        public Invoice Pay()
+        {
+            _stage = _stage as Paid ?? new Paid();
+            return this;
+        }
+    }
+
+    private sealed class Draft
+    {
+        private int[]? _saved;
+
+        public int[] Lines { get; set; } = [];
+
+        public Draft Save()
+        {
+            _saved ??= Lines;
+            return this;
+        }
     }
 
     private sealed class Link
