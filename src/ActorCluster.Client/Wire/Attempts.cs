@@ -161,8 +161,8 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
             ? string.Join("; ", _unreachable.Values.Append(failure.Message).Distinct())
             : failure.Message;
 
-        // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done.
-        var saysNothing = failure.IsWorthRepeating || failure.MayBeDone
+        // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done. A proxy never looks.
+        var saysNothing = failure.IsWorthRepeating || failure.MayBeDone || failure.IsBare || failure.Code == ErrorCodes.TooLarge
             || failure.Code is ErrorCodes.Unavailable or ErrorCodes.NoSpace or ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied;
         return MayBeDone && saysNothing ? new OutcomeUnknownException(message)
             : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);

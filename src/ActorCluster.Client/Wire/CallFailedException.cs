@@ -26,6 +26,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the endpoint itself has answered with this failure.</summary>
     public bool IsResponse { get; init; }
 
+    /// <summary>Whether the response is a bare status, as a proxy sends it.</summary>
+    public bool IsBare { get; private init; }
+
     /// <summary>There was no connection.</summary>
     public static CallFailedException Unreachable(string message) =>
         new(ErrorCodes.Unavailable, message) { IsWorthRepeating = true, IsUnreachable = true };
@@ -35,8 +38,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         new(ErrorCodes.Unavailable, message) { IsWorthRepeating = true, MayBeDone = true };
 
     /// <summary>The node has refused or failed to do it.</summary>
-    public static CallFailedException Of(string code, string message) => new(code, message)
+    public static CallFailedException Of(string code, string message, bool isBare = false) => new(code, message)
     {
+        IsBare = isBare,
         IsResponse = true,
         IsWorthRepeating = code is ErrorCodes.Unavailable or ErrorCodes.TooManyRequests or ErrorCodes.OutcomeUnknown,
         MayBeDone = code is ErrorCodes.OutcomeUnknown or ErrorCodes.Internal,
@@ -92,7 +96,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
             };
             return IsOfProxy(status)
                 ? Lost($"{endpoint} answered HTTP {(int)status}, as a proxy does that cannot reach its node")
-                : Of(code, $"{endpoint} answered HTTP {(int)status} without a reason; is it a client address of a node?");
+                : Of(code, $"{endpoint} answered HTTP {(int)status} without a reason; is it a client address of a node?", isBare: true);
         }
     }
 
