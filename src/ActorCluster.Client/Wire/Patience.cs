@@ -27,17 +27,13 @@ internal sealed class Patience(TimeSpan? limit)
     public async Task<T> AwaitAsync<T>(string endpoint, Func<CancellationToken, Task<T>> request, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        if (limit is { } atMost)
-        {
-            patience.CancelAfter(atMost);
-        }
-
+        using var patience = limit is null ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        patience?.CancelAfter(limit.GetValueOrDefault());
         try
         {
-            return await request(patience.Token).ConfigureAwait(false);
+            return await request(patience?.Token ?? cancellation).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (patience.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (patience is { IsCancellationRequested: true } && !cancellation.IsCancellationRequested)
         {
             throw new GrpcException(
                 GrpcStatusCode.DeadlineExceeded,
