@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
@@ -24,6 +25,18 @@ public sealed class TestHostTests
         Assert.True(Directory.Exists(folder));
         await one.DisposeAsync();
         Assert.False(Directory.Exists(folder));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_test_node_uses_the_JSON_options_of_the_cluster_that_it_replaces(bool isRemote)
+    {
+        var json = new JsonSerializerOptions { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+        await using var host = await ActorClusterTestHost.StartAsync(
+            services => _ = isRemote ? services.AddActorClusterClient(json) : services.AddActorCluster(node => node.Json = json));
+        await host.Cluster.Keys.PutValueAsync("k", new { NetTotal = 5 });
+        Assert.Equal("""{"net_total":5}""", (await host.Cluster.Keys.GetAsync("k"))!.ValueAs<string>());
     }
 
     [Fact]
