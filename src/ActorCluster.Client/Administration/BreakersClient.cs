@@ -6,6 +6,9 @@ namespace ActorCluster.Client.Administration;
 /// <inheritdoc />
 internal sealed class BreakersClient(ClusterCalls calls) : IBreakersClient
 {
+    /// <summary>Names the member to which a node passes an in-process request on.</summary>
+    public const string MemberHeader = "actorcluster-member";
+
     public static ApiRequest Listing { get; } = new(HttpMethod.Get, "/v1/breakers");
 
     public static ApiRequest Change(string name, string verb) =>
@@ -25,21 +28,25 @@ internal sealed class BreakersClient(ClusterCalls calls) : IBreakersClient
     public Task<IReadOnlyList<BreakerReport>> ResetAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(name, "reset", cancellationToken);
 
-    /// <summary>Sends a request to every endpoint once.</summary>
+    /// <summary>Sends a request once to every endpoint, or in-process to every member.</summary>
     public async Task<(JsonElement[] Nodes, CallFailedException[] Failures)> AskAllAsync(ApiRequest request, CancellationToken cancellation)
     {
-        var all = await Task.WhenAll(Enumerable.Range(0, calls.Count).Select(calls.NodeAt).Select(AskAsync)).ConfigureAwait(false);
+        var asked = calls.IsInProcess
+            ? (await new MembersClient(calls).KnownNamesAsync(cancellation).ConfigureAwait(false))
+                .Select(member => AskAsync(calls.NodeAt(0), request with { Headers = [(MemberHeader, member)] }))
+            : Enumerable.Range(0, calls.Count).Select(turn => AskAsync(calls.NodeAt(turn), request));
+        var all = await Task.WhenAll(asked).ConfigureAwait(false);
         JsonElement[] nodes = [.. all.Select(each => each.Response).OfType<JsonElement>()];
         var failures = all.Select(each => each.Failure).OfType<CallFailedException>();
 
         // A node that has made no call has nothing to reset. If none has, the name is wrong.
         return (nodes, [.. failures.Where(failure => failure.Code != ErrorCodes.NotFound || nodes.Length == 0)]);
 
-        async Task<(JsonElement? Response, CallFailedException? Failure)> AskAsync(NodeCalls node)
+        async Task<(JsonElement? Response, CallFailedException? Failure)> AskAsync(NodeCalls node, ApiRequest sent)
         {
             try
             {
-                return (await node.SendAsync(request, cancellation).ConfigureAwait(false), null);
+                return (await node.SendAsync(sent, cancellation).ConfigureAwait(false), null);
             }
             catch (CallFailedException failure)
             {
@@ -76,8 +83,9 @@ internal sealed class BreakersClient(ClusterCalls calls) : IBreakersClient
 
         // The breaker is missing only if every node says so.
         var code = Array.Find(failures, failure => failure.Code != ErrorCodes.NotFound)?.Code ?? ErrorCodes.NotFound;
+        var count = nodes.Length + failures.Length;
         throw nodes.Length > 0 || failures.Any(failure => failure.MayBeDone)
-            ? new OutcomeUnknownException($"{nodes.Length} of {calls.Count} nodes have confirmed the change: {Join(failures)}")
+            ? new OutcomeUnknownException($"{nodes.Length} of {count} nodes have confirmed the change: {Join(failures)}")
             : new ActorClusterException(code, Join(failures));
     }
 }

@@ -1,7 +1,7 @@
 namespace ActorCluster.Client.Administration;
 
 /// <summary>
-/// Circuit breakers. Each node has its own, so a call goes to every endpoint of this client; an in-process client has only its own node.
+/// Circuit breakers. Each node has its own, so a call goes to every endpoint of this client, or in-process to every member.
 /// </summary>
 public interface IBreakersClient
 {

@@ -36,7 +36,7 @@ public interface IMembersClient
     /// <returns>The members after the change.</returns>
     Task<IReadOnlyList<ClusterMember>> RemoveAsync(string name, CancellationToken cancellationToken = default);
 
-    /// <summary>Hands leadership to a voter. If another node leads than the one that is asked, its client address is called.</summary>
+    /// <summary>Hands leadership to a voter. Over the network, this calls the leader's client address.</summary>
     /// <returns>The term that the voter leads.</returns>
     Task<long> MoveLeaderAsync(string name, CancellationToken cancellationToken = default);
 }

@@ -72,13 +72,21 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
         var status = await NodeStatusAsync(cancellationToken).ConfigureAwait(false);
         var leader = all.Members.FirstOrDefault(member => member.Id == status.Leader)
             ?? throw new ActorClusterException(ErrorCodes.Unavailable, "no leader is known; try again once a majority of the members runs");
-        var atLeader = CallsTo(leader, all) ?? throw new ActorClusterException(
+        var atLeader = (calls.IsInProcess ? calls : CallsTo(leader, all)) ?? throw new ActorClusterException(
             ErrorCodes.Unavailable, $"the client address of {leader.Name}, which leads, is not known yet; try again");
         var request = new MemberRequest { Id = target.Id };
         var moved = await atLeader
             .CallAsync("/etcdserverpb.Maintenance/MoveLeader", request, HeaderResponse.Parser, Repetition.OnlyIfNotDone, cancellationToken)
             .ConfigureAwait(false);
         return moved.Header.Term;
+    }
+
+    /// <summary>The members that the node knows. This needs no majority, unless the node has not read its log yet.</summary>
+    public async Task<IEnumerable<string>> KnownNamesAsync(CancellationToken cancellation)
+    {
+        var known = await EntriesAsync(linearizable: false, cancellation).ConfigureAwait(false);
+        var all = known.Members.Count > 0 ? known : await EntriesAsync(linearizable: true, cancellation).ConfigureAwait(false);
+        return all.Members.Select(member => member.Name).Where(name => name.Length > 0);
     }
 
     /// <summary>The status of the one node that takes the call.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorCluster.Auth;
 using ActorCluster.Backups;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
@@ -145,9 +146,9 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
     {
         var status = await node.StatusAsync(context.CancellationToken);
-        if (status.Leader != status.Name)
+        if (status.Leader is not { } leader || (leader != status.Name && !OwnCaller.HasSent(context.GetHttpContext())))
         {
-            // Before anything else, as in etcd: its clients then ask the leader.
+            // Before anything else, as in etcd: its clients then ask the leader. The node's own application cannot.
             throw NotLeader(status.Leader);
         }
 
@@ -156,7 +157,8 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             throw BadTarget("no voter has this id");
         }
 
-        var answer = await node.TransferLeadershipAsync(to).WaitAsync(context.CancellationToken);
+        var answer = await ControlActor.TransferAsync(node, leader, to, context.CancellationToken)
+            ?? throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText) { Detail = $"{leader} does not answer" };
         return answer.Outcome switch
         {
             TransferOutcome.Done => new MoveLeaderResponse { Header = node.Header(status.Revision, answer.Term.Value) },

@@ -1,34 +1,22 @@
+using ActorCluster.Auth;
 using ActorCluster.Breakers;
+using ActorCluster.Client.Administration;
+using ActorCluster.Core;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
-/// <summary><c>/v1/breakers</c>: the circuit breakers of this node alone.</summary>
+/// <summary><c>/v1/breakers</c>: the circuit breakers of this node. Only its own application can name another member.</summary>
 internal sealed class BreakersApi(ClusterNode node)
 {
     /// <summary><c>GET /v1/breakers</c></summary>
-    public Task ListAsync(HttpContext context)
-    {
-        QueryParameters.AllowOnly(context);
-        return AnswerAsync(context, node.Breakers.Status());
-    }
+    public Task ListAsync(HttpContext context) => AnswerAsync(context, BreakerMove.None, "");
 
     /// <summary><c>POST /v1/breakers/{name}/isolate</c>; also before the first call, which may come at any time.</summary>
-    public Task IsolateAsync(HttpContext context)
-    {
-        QueryParameters.AllowOnly(context);
-        return AnswerAsync(context, [node.Breakers.Isolate(NameOf(context))]);
-    }
+    public Task IsolateAsync(HttpContext context) => AnswerAsync(context, BreakerMove.Isolate, NameOf(context));
 
     /// <summary><c>POST /v1/breakers/{name}/reset</c></summary>
-    public Task ResetAsync(HttpContext context)
-    {
-        QueryParameters.AllowOnly(context);
-        var name = NameOf(context);
-        return node.Breakers.Reset(name) is { } reset
-            ? AnswerAsync(context, [reset])
-            : HttpReplies.FailAsync(context, StatusCodes.Status404NotFound, "not_found", $"{node.Name} has no breaker '{name}': no call was made");
-    }
+    public Task ResetAsync(HttpContext context) => AnswerAsync(context, BreakerMove.Reset, NameOf(context));
 
     public IEnumerable<object> JsonOf(HttpContext context, IEnumerable<BreakerStatus> breakers) => breakers.Select(breaker => new
     {
@@ -44,8 +32,20 @@ internal sealed class BreakersApi(ClusterNode node)
         refused = breaker.Refused,
     });
 
-    private Task AnswerAsync(HttpContext context, IEnumerable<BreakerStatus> breakers) =>
-        HttpReplies.WriteAsync(context, new { node = node.Name.Name, breakers = JsonOf(context, breakers) });
+    private async Task AnswerAsync(HttpContext context, BreakerMove move, string name)
+    {
+        QueryParameters.AllowOnly(context);
+        var member = OwnCaller.HasSent(context) && context.Request.Headers[BreakersClient.MemberHeader] is [{ } other]
+            ? new NodeId(other)
+            : node.Name;
+        await (await ControlActor.BreakersAsync(node, member, move, name, context.RequestAborted) switch
+        {
+            null => HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{member} does not answer"),
+            [] when move == BreakerMove.Reset => HttpReplies.FailAsync(
+                context, StatusCodes.Status404NotFound, "not_found", $"{member} has no breaker '{name}': no call was made"),
+            var breakers => HttpReplies.WriteAsync(context, new { node = member.Name, breakers = JsonOf(context, breakers) }),
+        });
+    }
 
     /// <summary>ASP.NET leaves the slash of a name as it came.</summary>
     private static string NameOf(HttpContext context) => ((string)context.Request.RouteValues["name"]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);

@@ -88,6 +88,7 @@ public sealed partial class ClusterNode
             ClusterNode? node = null;
             features.StartShared(system, () => node?.Members ?? Configuration.None, () => node?.View.MemberId ?? 0);
             system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
+            system.ActorOf(ControlActor.Props(() => node), ControlActor.Name);
             node = new ClusterNode(
                 settings,
                 features,
