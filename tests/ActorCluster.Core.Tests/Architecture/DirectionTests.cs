@@ -18,6 +18,16 @@ public sealed class DirectionTests
         ["StateMachine"],
     ];
 
+    private static readonly string[][] Client =
+    [
+        ["Polyfills"],
+        ["Values", "Tls"],
+        ["Wire"],
+        ["Keys", "Topics", "Sagas", "ReadModels", "Registers", "Shared", "Administration"],
+        [SourceFolders.Top, "Consumers"],
+        ["Hosting", "Testing"],
+    ];
+
     private static readonly string[][] Actors =
     [
         ["Text", "IO", "Runtime", "Tls"],
@@ -54,10 +64,7 @@ public sealed class DirectionTests
     public void Folders_of_ActorCluster_use_only_lower_layers() => Check("src/ActorCluster", Actors);
 
     [Fact]
-    public void Folders_of_the_client_use_only_lower_layers() =>
-        Check(
-            "src/ActorCluster.Client",
-            [["Polyfills"], ["Values", "Tls"], ["Wire"], ["Administration"], [SourceFolders.Top], ["Consumers"], ["Hosting", "Testing"]]);
+    public void Folders_of_the_client_use_only_lower_layers() => Check("src/ActorCluster.Client", Client);
 
     [Fact]
     public void Folders_of_the_plugins_use_only_lower_layers() =>
