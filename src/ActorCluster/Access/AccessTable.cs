@@ -7,6 +7,7 @@ using static ActorCluster.Access.AccessRule;
 using static ActorCluster.Access.KeyChecks;
 using static ActorCluster.Access.RouteChecks;
 using static ActorCluster.Core.Auth.KeyAccess;
+using static ActorCluster.Modules.KeyPermissions;
 
 namespace ActorCluster.Access;
 

@@ -1,13 +1,12 @@
-using System.Text;
 using System.Text.Json;
 using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
-using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Http;
-using ActorCluster.Machine.Wire;
+using ActorCluster.Modules;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Auth.KeyAccess;
+using static ActorCluster.Modules.NamedPermissions;
 
 namespace ActorCluster.Access;
 
@@ -19,7 +18,7 @@ internal static class RouteChecks
 {
     /// <summary>For a member of the route's consumer group.</summary>
     public static AccessRule GroupMember { get; } =
-        AccessRule.Request((caller, context) => CheckGroup(caller, Route(context, "topic"), Route(context, "group")));
+        AccessRule.Request(ValueTask (caller, context) => CheckGroupAsync(caller, Route(context, "topic"), Route(context, "group")));
 
     /// <param name="access">What the route does.</param>
     /// <param name="name">To what. <c>{x}</c> stands for a value of the route, a last <c>*</c> for every ending.</param>
@@ -82,14 +81,14 @@ internal static class RouteChecks
     {
         foreach (var operation in CommandsApi.Parse(await PeekAsync(context, JsonBodies.TextAsync)).Operations)
         {
-            await CheckOperationAsync(caller, operation);
+            await OperationCatalog.AuthorizeAsync(caller, operation);
         }
     }
 
     public static async ValueTask CheckCommitAsync(Caller caller, HttpContext context)
     {
         var commit = await PeekAsync(context, Http.Commits.CommitRequest.ReadAsync);
-        await KeyChecks.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
+        await KeyPermissions.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
         foreach (var batch in commit.Batches)
         {
             caller.Require(Write, Named($"+topics/{batch.Topic}"));
@@ -101,43 +100,6 @@ internal static class RouteChecks
         }
     }
 
-    private static ValueTask CheckOperationAsync(Caller caller, Operation operation)
-    {
-        switch (operation)
-        {
-            case { Put: { } put }:
-                return KeyChecks.CheckPutAsync(caller, put);
-            case { Txn: { } txn }:
-                return KeyChecks.CheckTxnAsync(caller, txn);
-            case { DeleteRange: { } delete }:
-                KeyChecks.CheckDelete(caller, delete);
-                break;
-            case { Publish: { } publish }:
-                caller.Require(Write, Named($"+topics/{publish.Topic}"));
-                break;
-            case { Fetch: { } fetch }:
-                CheckGroup(caller, fetch.Topic, fetch.Group);
-                break;
-            case { Acknowledge: { } acknowledge }:
-                CheckGroup(caller, acknowledge.Topic, acknowledge.Group);
-                break;
-            case { StartSaga: { DefinitionJson.IsEmpty: true, Steps.Count: 0 } start }:
-                caller.Require(Write, SagasOf(start.Definition));
-                break;
-            default:
-                caller.RequireRoot();
-                break;
-        }
-
-        return default;
-    }
-
-    private static void CheckGroup(Caller caller, string topic, string group)
-    {
-        caller.Require(Read, Named($"+topics/{topic}"));
-        caller.Require(Write, Named($"+groups/{topic}/{group}"));
-    }
-
     /// <summary>Reads a body as its route will, and leaves it for the route.</summary>
     private static async Task<T> PeekAsync<T>(HttpContext context, Func<HttpContext, Task<T>> read)
     {
@@ -146,12 +108,6 @@ internal static class RouteChecks
         context.Request.Body.Position = 0;
         return body;
     }
-
-    private static KeyRange SagasOf(string? definition) => definition is null or "" ? AllUnder("+sagas/") : Named($"+sagas/{definition}");
-
-    private static KeyRange Named(string name) => KeyRange.Single(Encoding.UTF8.GetBytes(name));
-
-    private static KeyRange AllUnder(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));
 
     private static string Route(HttpContext context, string name) =>
         context.Request.RouteValues[name] as string ?? throw new InvalidOperationException($"the route has no value {name}");

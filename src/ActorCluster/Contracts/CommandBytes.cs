@@ -12,6 +12,12 @@ public static class CommandBytes
     private const int OriginTag = (Wire.Command.OriginFieldNumber << 3) | 1;
     private const int RequestTag = (Wire.Command.RequestFieldNumber << 3) | 0;
 
+    /// <summary>
+    /// Marks a strict entry: the request number's tag, padded to two bytes. Earlier releases read it as the same tag, whereas a new field
+    /// would make them skip the entry. They end every entry with the short tag and a number, so their clients cannot forge the mark.
+    /// </summary>
+    private static ReadOnlySpan<byte> StrictRequestTag => [RequestTag | 0x80, 0];
+
     /// <summary>One put, from the wire bytes of etcd's PutRequest.</summary>
     public static ReadOnlyMemory<byte> Put(ReadOnlySpan<byte> putRequest) => Of(Wire.Operation.PutFieldNumber, putRequest);
 
@@ -38,38 +44,35 @@ public static class CommandBytes
     public static ReadOnlyMemory<byte> Of(DateTimeOffset at, params Wire.Operation[] operations) =>
         new Wire.Command { AtUnixMs = at.ToUnixTimeMilliseconds(), Operations = { operations } }.ToByteArray();
 
-    /// <summary>Whether a command has an operation with this field number. It decodes no operation.</summary>
-    /// <exception cref="FormatException">The bytes are truncated or not protobuf.</exception>
-    internal static bool Has(ReadOnlyMemory<byte> command, int kind)
+    /// <summary>Encodes operations from the numbers of their kinds and their contents.</summary>
+    internal static ReadOnlyMemory<byte> Join(long atUnixMs, IEnumerable<(int Kind, ReadOnlyMemory<byte> Content)> operations)
     {
-        for (var fields = new WireReader(command); fields.Next();)
+        using var joined = new MemoryStream();
+        foreach (var (kind, content) in operations)
         {
-            if (fields.Field != Wire.Command.OperationsFieldNumber)
-            {
-                fields.Skip();
-                continue;
-            }
-
-            var kinds = new WireReader(fields.Bytes());
-            if (kinds.Next() && kinds.Field == kind)
-            {
-                return true;
-            }
+            var single = Of(kind, content.Span).Span;
+            TimeOf(single, out var timeLength);
+            joined.Write(single[timeLength..]);
         }
 
-        return false;
+        return WithTime(joined.ToArray(), atUnixMs);
     }
 
+    /// <summary>Whether the node that wrote an entry knew every field and value in it. See <see cref="StrictRequestTag"/>.</summary>
+    internal static bool IsStrict(ReadOnlySpan<byte> entry) => entry[..StartOfNumber(entry)].EndsWith(StrictRequestTag);
+
     /// <summary>Appends the request's name to a command.</summary>
-    internal static ReadOnlyMemory<byte> Named(ReadOnlyMemory<byte> command, RequestName request)
+    internal static ReadOnlyMemory<byte> Named(ReadOnlyMemory<byte> command, RequestName request, bool isStrict)
     {
-        var bytes = new byte[command.Length + 1 + sizeof(ulong) + 1 + SizeOf((ulong)request.Number)];
+        ReadOnlySpan<byte> tag = isStrict ? StrictRequestTag : [RequestTag];
+        var bytes = new byte[command.Length + 1 + sizeof(ulong) + tag.Length + SizeOf((ulong)request.Number)];
         command.CopyTo(bytes);
         var rest = bytes.AsSpan(command.Length);
         Write(ref rest, OriginTag);
         BinaryPrimitives.WriteUInt64LittleEndian(rest, request.Origin);
         rest = rest[sizeof(ulong)..];
-        Write(ref rest, RequestTag);
+        tag.CopyTo(rest);
+        rest = rest[tag.Length..];
         Write(ref rest, (ulong)request.Number);
         return bytes;
     }
@@ -79,15 +82,9 @@ public static class CommandBytes
     /// </summary>
     internal static RequestName NameOf(ReadOnlySpan<byte> command)
     {
-        // The number is a varint: all its bytes but the last have the highest bit set, and the tag before it does not.
-        var number = command.Length - 1;
-        while (number > 0 && command[number - 1] >= 0x80)
-        {
-            number--;
-        }
-
-        var origin = number - 1 - sizeof(ulong);
-        if (origin < 1 || command[number - 1] != RequestTag || command[origin - 1] != OriginTag)
+        var (number, isStrict) = (StartOfNumber(command), IsStrict(command));
+        var origin = number - (isStrict ? StrictRequestTag.Length : 1) - sizeof(ulong);
+        if (origin < 1 || !(isStrict || command[number - 1] == RequestTag) || command[origin - 1] != OriginTag)
         {
             return default;
         }
@@ -141,6 +138,9 @@ public static class CommandBytes
         request.CopyTo(rest);
         return bytes;
     }
+
+    /// <summary>The request number is a varint: all its bytes but the last have the highest bit set, unlike the byte before it.</summary>
+    private static int StartOfNumber(ReadOnlySpan<byte> entry) => entry.IsEmpty ? 0 : entry[..^1].LastIndexOfAnyInRange<byte>(0, 0x7F) + 1;
 
     private static long NowUnixMs() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 

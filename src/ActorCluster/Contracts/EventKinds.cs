@@ -21,11 +21,17 @@ internal static class EventKinds
     public static (Events.Wire.TopicChange Change, List<int> Numbers) ReadQualified(ReadOnlyMemory<byte> bytes)
     {
         var reader = new WireReader(bytes);
-        var change = Events.Wire.TopicChange.Parser.ParseFrom(Next(ref reader, 1).Bytes().Span);
+        var content = Next(ref reader, 1).Bytes();
+        var change = Events.Wire.TopicChange.Parser.ParseFrom(content.Span);
+        if (WireSchema.Of(Events.Wire.TopicChange.Descriptor).FindUnknown(content) is { } unknown)
+        {
+            throw new FormatException(unknown);
+        }
+
         List<int> numbers = [];
         while (reader.Next())
         {
-            numbers.Add((int)reader.Varint());
+            numbers.Add(reader.Field == 2 ? (int)reader.Varint() : throw Unknown("QualifiedChange", reader.Field));
         }
 
         return (change, numbers);
@@ -46,12 +52,18 @@ internal static class EventKinds
         List<ProjectedOffset> positions = [];
         while (reader.Next())
         {
-            var fields = new WireReader(reader.Bytes());
+            var fields = new WireReader(reader.Field == 2 ? reader.Bytes() : throw Unknown("Projections", reader.Field));
             positions.Add(new(Text(ref fields, 1), Text(ref fields, 2), Next(ref fields, 3).Varint(), Next(ref fields, 4).Bool()));
+            if (fields.Next())
+            {
+                throw Unknown("Position", fields.Field);
+            }
         }
 
         return new(member, positions);
     }
+
+    private static FormatException Unknown(string message, int field) => new($"{message} has no field {field}");
 
     private static string Text(ref WireReader reader, int field) => Encoding.UTF8.GetString(Next(ref reader, field).Bytes().Span);
 

@@ -3,8 +3,8 @@ using Google.Protobuf;
 namespace ActorCluster.Machine;
 
 /// <summary>
-/// Determines which release can apply a command. A release that adds a kind of operation raises <see cref="Known"/>. A new meaning always
-/// needs a new kind, because earlier releases skip fields that they do not know.
+/// Numbers the log's formats, and the kinds of operation that only nodes write. A release that adds a kind raises <see cref="Known"/>. A
+/// new meaning always needs a new kind, because earlier releases skip a field that they do not know, or stop at it.
 /// </summary>
 internal static class LogFormat
 {
@@ -56,8 +56,6 @@ internal static class LogFormat
     /// <summary>The kind of operation of a saga's transition with <see cref="Core.Sagas.StepOutcome.Overtaken"/>.</summary>
     public const int OvertakenKind = 1521;
 
-    private const int LastKnownKind = 1529;
-
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
     public static Wire.Operation OperationOf(int kind, IMessage content)
     {
@@ -70,45 +68,4 @@ internal static class LogFormat
 
         return Wire.Operation.Parser.ParseFrom(bytes.ToArray());
     }
-
-    /// <summary>The lowest format that has all operations of a command; null if the bytes are truncated or not protobuf.</summary>
-    public static int? NeededBy(ReadOnlyMemory<byte> command)
-    {
-        try
-        {
-            var needed = First;
-            for (var fields = new WireReader(command); fields.Next();)
-            {
-                if (fields.Field != Wire.Command.OperationsFieldNumber)
-                {
-                    fields.Skip();
-                    continue;
-                }
-
-                for (var kinds = new WireReader(fields.Bytes()); kinds.Next(); kinds.Skip())
-                {
-                    needed = Math.Max(needed, OfKind(kinds.Field));
-                }
-            }
-
-            return needed;
-        }
-        catch (FormatException)
-        {
-            return null;
-        }
-    }
-
-    public static int OfKind(int kind) => kind switch
-    {
-        Wire.Operation.ActorsFieldNumber => Actors,
-        LongTxnKind => LongTxns,
-        ShortScanKind => ShortScans,
-        RevisedReceiveKind => RevisedReceives,
-        >= AgreementKind and <= LastKnownKind => CheckedOutcomes,
-
-        // Later releases number their kinds in this range, so that this release can tell them from a caller's mistake.
-        > RevisedReceiveKind and < 2000 => Known + 1,
-        _ => First,
-    };
 }

@@ -42,8 +42,8 @@ internal static class TopicChangeTranslation
         var (wire, numbers) = EventKinds.ReadQualified(bytes);
         return (ToCore(wire), numbers) switch
         {
-            (ConfigureTopic update, [var only]) => update with { Only = (ChangedOptions)only },
-            (ConfigureGroup update, [var only]) => update with { Only = (ChangedOptions)only },
+            (ConfigureTopic update, [var only]) => update with { Only = OptionsOf(only) },
+            (ConfigureGroup update, [var only]) => update with { Only = OptionsOf(only) },
             (ReceiveEvents receive, []) => receive with { IsAscending = true, IsScanShort = true, StandsIn = true },
             (SettleEvents settle, _) => settle with { Deliveries = numbers },
             _ => throw new FormatException($"a change of kind {wire.KindCase} cannot be qualified"),
@@ -104,6 +104,11 @@ internal static class TopicChangeTranslation
         wire.Generation,
         [.. wire.Events.Zip(wire.Deliveries, (each, delivery) => new DeliveredEvent(EventsTranslation.ToCore(each), delivery))],
         wire.RedeliverAfterMs);
+
+    private static ChangedOptions OptionsOf(int flags) =>
+        Enum.GetValues<ChangedOptions>().Aggregate(flags, (rest, known) => rest & ~(int)known) == 0
+            ? (ChangedOptions)flags
+            : throw new FormatException($"{nameof(ChangedOptions)} has no value {flags}");
 
     private static StartAt ToCore(Wire.Start? wire) => wire is null ? StartAt.First : new((StartKind)wire.Kind, wire.Value);
 

@@ -15,6 +15,9 @@ internal struct WireReader(ReadOnlyMemory<byte> bytes)
     /// <summary>The number of the current field.</summary>
     public int Field { get; private set; }
 
+    /// <summary>The wire type of the current field.</summary>
+    public readonly int WireType => _wireType;
+
     /// <summary>Moves to the next field; false at the end.</summary>
     public bool Next()
     {

@@ -11,8 +11,11 @@ public static class KvTranslation
 {
     /// <summary>Reads the wire bytes of a PutRequest; the key and the value stay where they are.</summary>
     /// <exception cref="FormatException">They are none.</exception>
-    public static Put DecodePut(ReadOnlyMemory<byte> bytes)
+    public static Put DecodePut(ReadOnlyMemory<byte> bytes) => DecodePut(bytes, out _);
+
+    internal static Put DecodePut(ReadOnlyMemory<byte> bytes, out string? unknown)
     {
+        unknown = null;
         ReadOnlyMemory<byte> key = default, value = default;
         var (lease, withPrevious, ignoreValue, ignoreLease) = (0L, false, false, false);
         for (var reader = new WireReader(bytes); reader.Next();)
@@ -38,6 +41,7 @@ public static class KvTranslation
                     ignoreLease = reader.Bool();
                     break;
                 default:
+                    unknown ??= $"{nameof(PutRequest)} has no field {reader.Field}";
                     reader.Skip();
                     break;
             }

@@ -14,27 +14,18 @@ public sealed partial class ClusterNode
 
     internal PositionReporter Positions => _features.Positions;
 
-    private IEnumerable<NodeId> OtherMembers => Members.Members.Select(member => member.Name).Where(name => name != Name);
-
-    private int AgreedFormat => _view.Counts?.AgreedFormat ?? 0;
-
     /// <inheritdoc cref="StateMachine.UpgradeGate.HasConsentAsync"/>
-    internal Task<bool> HasConsentAsync(int logFormat) => _upgrades.HasConsentAsync(logFormat);
+    internal Task<bool> HasConsentAsync(int logFormat) => Log.Admission.Upgrades.HasConsentAsync(logFormat);
 
     ValueTask<bool> IFormatAgreement.AgreeOnFormatAsync(CancellationToken cancellationToken) =>
-        _agreement.AgreeOnFormatAsync(cancellationToken);
+        Log.AgreeOnFormatAsync(cancellationToken);
 
-    /// <summary>The same entry names every member's read models, so that retention waits for them from its first event on.</summary>
-    private Task<Machine.Wire.Answer> RecordAgreementAsync()
-    {
-        Machine.Wire.Operation[] operations =
-        [
-            LogFormat.OperationOf(LogFormat.AgreementKind, new Events.Wire.Nothing()),
-            .. _projectionsOfOthers.Select(other => EventKinds.Projections(other.Key.Name, other.Value)),
-            EventKinds.Projections(Name.Name, Positions.Initial),
-        ];
-        return _requests.ExecuteAsync(CommandBytes.Of(System.Scheduler.Now, operations), CancellationToken.None);
-    }
+    /// <summary>The agreement names every member's read models, so that retention waits for them from its first event on.</summary>
+    private Machine.Wire.Operation[] ProjectionsOfMembers() =>
+    [
+        .. _projectionsOfOthers.Select(other => EventKinds.Projections(other.Key.Name, other.Value)),
+        EventKinds.Projections(Name.Name, Positions.Initial),
+    ];
 
     private async Task ReportPositionsAsync()
     {
@@ -44,7 +35,7 @@ public sealed partial class ClusterNode
         {
             try
             {
-                await Positions.ReportAsync(_agreement.IsAgreed);
+                await Positions.ReportAsync(Log.Admission.Agreement.IsAgreed);
                 hasFailed = false;
             }
             catch (Exception cause)
@@ -55,33 +46,6 @@ public sealed partial class ClusterNode
                 hasFailed = true;
             }
         }
-    }
-
-    /// <summary>Learns the members' releases from the start on, until the log records that all know the latest format.</summary>
-    private async Task SurveyFormatsAsync()
-    {
-        await Task.WhenAny(WhenServing, WhenTerminated);
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        var hasWarned = false;
-        while (AgreedFormat < LogFormat.Known && !System.WhenTerminated.IsCompleted)
-        {
-            await _agreement.SurveyAsync(OtherMembers);
-            if (!hasWarned && _agreement.Blockers is { Count: > 0 } blockers)
-            {
-                hasWarned = true;
-                System.Log.Warning(
-                    "Events and sagas follow the rules of the earlier release until these members answer with this one: {0}.",
-                    string.Join(", ", blockers));
-            }
-
-            await timer.WaitForNextTickAsync();
-        }
-    }
-
-    private async Task<IEnumerable<NodeId>> OtherMembersAsync()
-    {
-        await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
-        return OtherMembers;
     }
 
     private async Task<int?> LogFormatOfAsync(NodeId member)

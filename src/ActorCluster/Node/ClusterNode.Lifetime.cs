@@ -103,7 +103,7 @@ public sealed partial class ClusterNode
             _ = node.WarmUpAsync();
             _ = node.PublishMetricsAsync();
             _ = node.AskForConsentAsync();
-            _ = node.SurveyFormatsAsync();
+            _ = node.Log.SurveyFormatsAsync(node.WhenServing);
             _ = node.ReportPositionsAsync();
             _ = new SagaHandover(node).RunAsync();
             return node;
@@ -186,7 +186,7 @@ public sealed partial class ClusterNode
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         while (await timer.WaitForNextTickAsync() && !System.WhenTerminated.IsCompleted)
         {
-            if (_view.Counts?.Groups > 0 && await consent.IsGivenAsync(awaitsFirstAnswer: false, CancellationToken.None))
+            if (View.Counts?.Groups > 0 && await consent.IsGivenAsync(awaitsFirstAnswer: false, CancellationToken.None))
             {
                 return;
             }
@@ -198,25 +198,5 @@ public sealed partial class ClusterNode
     {
         await Task.WhenAny(WhenServing, Task.Delay(MaxMetricsDelay));
         Metrics.Publish();
-    }
-
-    private async Task WaitUntilServingAsync()
-    {
-        while (true)
-        {
-            try
-            {
-                await _requests.ReadAsync(new ReadRequest(null, Consistency.Linearizable), CancellationToken.None);
-                return;
-            }
-            catch (ReadUnavailableException) when (!System.WhenTerminated.IsCompleted && Failed is null)
-            {
-                // No majority yet: the other members may still be starting. The next read waits for one again.
-            }
-            catch (ReadUnavailableException) when (Failed is { } failure)
-            {
-                throw new ReadUnavailableException($"{Name} stopped before it served: {failure.What}");
-            }
-        }
     }
 }

@@ -2,7 +2,6 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
-using Akka.Actor;
 
 namespace ActorCluster;
 
@@ -17,7 +16,7 @@ public sealed partial class ClusterNode
     internal bool IsAside => Environment.TickCount64 < Volatile.Read(ref _asideUntilMs);
 
     /// <summary>The members in the latest configuration of this node's log; empty until the log is read.</summary>
-    public Configuration Members => _view.Member.Configuration;
+    public Configuration Members => View.Member.Configuration;
 
     /// <summary>
     /// Returns a member's ID in etcd's API, taken from the configuration. If the configuration lacks the member, returns the ID that an
@@ -31,14 +30,7 @@ public sealed partial class ClusterNode
     /// </summary>
     /// <param name="to">The new leader; null selects the voter whose log is most up to date.</param>
     /// <returns>The outcome, at the latest after twice the longest election timeout.</returns>
-    public async Task<TransferAnswer> TransferLeadershipAsync(NodeId? to)
-    {
-        var request = new TransferRequest(to);
-        _member.Tell(request, ActorRefs.NoSender);
-        return await Task.WhenAny(request.Task, System.WhenTerminated) == request.Task
-            ? await request.Task
-            : new TransferAnswer(TransferOutcome.NotTaken, null, _view.Member.Term);
-    }
+    public Task<TransferAnswer> TransferLeadershipAsync(NodeId? to) => Log.TransferLeadershipAsync(to);
 
     /// <summary>
     /// Changes the cluster's membership. The leader makes the change, whichever node that is. The request waits while no leader is known or
@@ -58,7 +50,7 @@ public sealed partial class ClusterNode
 
         return change is ConfigurationChange.Remove removal
             ? RemoveAsync(removal, cancellationToken)
-            : ChangeAsync(change, cancellationToken);
+            : Log.ChangeAsync(change, cancellationToken);
     }
 
     /// <summary>
@@ -71,7 +63,7 @@ public sealed partial class ClusterNode
         for (var attempt = 1; ; attempt++)
         {
             id ??= Members.Find(change.Name)?.Id;
-            var answer = await PrepareAndRemoveAsync(change with { Among = _view.CommittedMembers }, id, cancellationToken);
+            var answer = await PrepareAndRemoveAsync(change with { Among = View.CommittedMembers }, id, cancellationToken);
             if (answer.Refusal != ChangeRefusal.MembersChanged || attempt == Configuration.MaxMembers)
             {
                 return answer;
@@ -108,15 +100,7 @@ public sealed partial class ClusterNode
         // Copying can take so long that a repair has given the name to a new member.
         return id is not null && Members.Find(change.Name) is { } member && member.Id != id
             ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.NoSuchMember, $"{change.Name} was replaced meanwhile", Members)
-            : await ChangeAsync(change, cancellationToken);
-    }
-
-    private Task<MembershipAnswer> ChangeAsync(ConfigurationChange change, CancellationToken cancellationToken)
-    {
-        var request = new ChangeRequest(change);
-        _requests.Watch(request);
-        _member.Tell(request, ActorRefs.NoSender);
-        return cancellationToken.CanBeCanceled ? request.Task.WaitAsync(cancellationToken) : request.Task;
+            : await Log.ChangeAsync(change, cancellationToken);
     }
 
     /// <summary>
@@ -126,7 +110,7 @@ public sealed partial class ClusterNode
     public async Task StepAsideAsync()
     {
         Volatile.Write(ref _asideUntilMs, Environment.TickCount64 + StaysAsideMs);
-        if (_view.Member.Leader == Name && _view.Member.Configuration.Voters.Count > 1)
+        if (View.Member.Leader == Name && View.Member.Configuration.Voters.Count > 1)
         {
             await TransferLeadershipAsync(null);
         }

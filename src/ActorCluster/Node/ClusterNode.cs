@@ -25,14 +25,8 @@ namespace ActorCluster;
 /// </summary>
 public sealed partial class ClusterNode : IReplica, IFormatAgreement
 {
-    private readonly NodeView _view;
     private readonly NodeFault _fault;
-    private readonly InFlightRequests _requests;
-    private readonly UpgradeGate _upgrades;
-    private readonly FormatAgreement _agreement;
-    private readonly NodeCapacity _capacity;
     private readonly NodeFeatures _features;
-    private readonly IActorRef _member;
     private readonly RefusalLog _refusals;
     private readonly ulong _clusterIdFromNames;
 
@@ -66,106 +60,61 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         Settings = settings;
         System = system;
         _clusterIdFromNames = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
-        _view = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
+        _fault = new NodeFault(system);
+        Log = new ReplicatedLog(new LogHost(settings, system, _fault, peers, random, snapshots)
+        {
+            Lookup = lookup,
+            HasOwnFolder = claim is not null,
+            Wake = wake,
+            HeapProblem = () => Checkup?.Heap?.Problem,
+            FormatOf = LogFormatOfAsync,
+            WithAgreement = ProjectionsOfMembers,
+        });
         var clock = ClusterClock.Of(system.Scheduler);
-        var stall = new ApplyStall(_view, () => _ = StepAsideAsync());
+        var stall = new ApplyStall(View, () => _ = StepAsideAsync());
         Checkup = new NodeCheckup(settings, system.Log)
         {
-            OtherWarnings = () => [.. clock.Warnings(_view.Machine.UnixMs), .. features.Check(), .. stall.Check()],
+            OtherWarnings = () => [.. clock.Warnings(View.Machine.UnixMs), .. features.Check(), .. stall.Check()],
         };
         Gate = new AccessGate(this);
-        _fault = new NodeFault(system);
-        Leases = new KeyLeases(this, _view.LeaseDeadlines, new SchedulerTime(system.Scheduler));
+        Leases = new KeyLeases(this, View.LeaseDeadlines, new SchedulerTime(system.Scheduler));
         Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
         Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
-        _requests = new InFlightRequests(settings, _view, system.Scheduler, wake);
-        _upgrades = new UpgradeGate(OtherMembersAsync, LogFormatOfAsync, _requests.ExecuteAsync) { AgreedFormat = () => AgreedFormat };
-
-        // Nodes without a folder to claim share one process, and so one release.
-        Func<NodeId, Task<int?>> formatOf = claim is null ? _ => Task.FromResult<int?>(LogFormat.Known) : LogFormatOfAsync;
-        _agreement = new FormatAgreement(() => AgreedFormat >= LogFormat.Known, OtherMembersAsync, formatOf, RecordAgreementAsync);
-        Func<Query?, CancellationToken, Task<ReadAnswer>> read =
-            (query, token) => _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
-        var formats = new FormatAdmission(_agreement, _upgrades.ExecuteAsync);
-        var deletions = new DeletionLimit(HeapLimit.Bytes, _view, read, formats.ExecuteAsync);
-        var operations = new TxnLimit(settings.Requests.MaxOperations, deletions.ExecuteAsync);
-        _capacity = new NodeCapacity(settings, _view, read, operations.ExecuteAsync) { HeapProblem = () => Checkup.Heap?.Problem };
-        system.RegisterOnTermination(() => _requests.Close(Failures.Stopped()));
-        var stopping = new CancellationTokenSource();
-        system.RegisterOnTermination(stopping.Cancel);
-        Metrics = new NodeMetrics(this, _view, _requests, features);
+        Metrics = new NodeMetrics(this, View, Log.Requests, features);
         system.RegisterOnTermination(Metrics.Dispose);
-        var bootstrap = new BootstrapParts(settings, _fault, peers.Resolve, lookup, stopping.Token)
-        {
-            ShowObstacle = text => _view.BootstrapObstacle = text,
-        };
-        var start = ProcessStart.Draw(random);
-        var parts = new MemberParts(
-            settings,
-            _view,
-            _fault,
-            _requests,
-            random,
-            isReread => Journal(
-                (dataId, member) => Props.Create(() => new BootstrapActor(bootstrap, dataId, member)),
-                start,
-                settings,
-                _fault,
-                isReread,
-                _view.Writes),
-            files => StateMachine(_view, _requests, _fault, settings.Snapshot, files),
-            snapshots,
-            peers.Resolve,
-            peers.Watcher)
-        {
-            Lookup = lookup is null ? null : asked => lookup(asked, stopping.Token),
-            Mark = claim is null ? null : new AppliedMark(settings.DataDirectory, _view, system.Log),
-        };
-        Peers = parts.Peers;
         _features.Start(system, this);
         var refusals = _refusals = new RefusalLog(Akka.Event.Logging.GetLogger(system, typeof(RefusalLog)));
         (Topics, Sagas) = (new Topics(TopicService, refusals) { Values = Values }, new SagaClient(SagaService, refusals));
         (Registers, ReadModels) = (new NodeRegisters(RegisterService, refusals), new ReadModelQueries(QueryService, refusals));
-        _features.StartRegisters(system, _view, _fault, parts.Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
-        _member = system.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
-        WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, parts.Mark!);
-        WhenServing = WaitUntilServingAsync();
-
-        // These Props expressions use only parameters as arguments. Akka.NET compiles any other argument on every call, which adds several
-        // milliseconds to a node's start.
-        static Props Journal(
-            Func<Guid, IActorRef, Props> bootstrapProps,
-            ProcessStart start,
-            NodeSettings settings,
-            NodeFault fault,
-            bool isReread,
-            DurationHistogram writes) =>
-            Props.Create(() => new JournalActor(bootstrapProps, start, settings, fault, isReread, writes));
-
-        static Props StateMachine(NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) =>
-            Props.Create(() => new StateMachineActor(view, requests, fault, settings, files));
+        _features.StartRegisters(system, View, _fault, Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
+        Log.Start();
+        WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, Log.Mark!);
+        WhenServing = Log.WaitUntilServingAsync();
     }
 
+    /// <summary>This node's replica of the cluster's log.</summary>
+    internal ReplicatedLog Log { get; }
+
     /// <summary>How many commands of this node's clients were sent again to a new leader because the previous leader was lost.</summary>
-    internal int ResentCommands => _requests.ResentCommands;
+    internal int ResentCommands => Log.Requests.ResentCommands;
 
     /// <summary>The latest log format that this node can apply.</summary>
     internal static int KnownLogFormat => LogFormat.Known;
 
     /// <summary>The state that this node's actors publish.</summary>
-    internal NodeView View => _view;
+    internal NodeView View => Log.View;
 
     /// <summary>Converts the application's values.</summary>
     internal Client.ValueSerializer Values => _features.Values;
 
     /// <summary>Why sagas that start themselves several times must stop doing so; null if they may continue.</summary>
-    internal string? SagasProblem => _capacity.SagasProblem;
+    internal string? SagasProblem => Log.Admission.Capacity.SagasProblem;
 
     /// <summary>This node for the sagas' own commands, whose starts are complete.</summary>
-    internal IReplica ForSagas => new VerbatimReplica(this);
+    internal IReplica ForSagas => Log;
 
     /// <summary>The addresses of the other members.</summary>
-    internal PeerDirectory Peers { get; }
+    internal PeerDirectory Peers => Log.Peers;
 
     internal TopicService TopicService => _features.Topics;
 
@@ -175,7 +124,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     internal QueryService QueryService => _features.ReadModels;
 
-    internal int RequestsInFlight => _requests.Count;
+    internal int RequestsInFlight => Log.Requests.Count;
 
     /// <summary>Leases of keys.</summary>
     internal KeyLeases Leases { get; }
@@ -192,7 +141,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     /// <summary>Monitors the node's folder, disk and certificates.</summary>
     internal NodeCheckup Checkup { get; }
 
-    internal KeyRoom KeyRoom => _capacity.KeyRoom;
+    internal KeyRoom KeyRoom => Log.Admission.Capacity.KeyRoom;
 
     /// <summary>The node's metrics.</summary>
     internal NodeMetrics Metrics { get; }
@@ -243,10 +192,10 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     /// The cluster's ID in etcd's API, taken from the journal. If the journal has no ID or is not read yet, the ID is a stable hash of the
     /// cluster's name and its members' names.
     /// </summary>
-    public ulong ClusterId => _view.ClusterId is not 0 and var recorded ? recorded : _clusterIdFromNames;
+    public ulong ClusterId => View.ClusterId is not 0 and var recorded ? recorded : _clusterIdFromNames;
 
     /// <summary>The cluster's ID from the journal; 0 if the journal has no ID or is not read yet.</summary>
-    public ulong FoundedClusterId => _view.ClusterId;
+    public ulong FoundedClusterId => View.ClusterId;
 
     /// <summary>
     /// Completes once this node has confirmed a linearizable read. Faults with <see cref="ReadUnavailableException"/> if the node stops
@@ -271,26 +220,35 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         SubmitAsync(command, cancellationToken);
 
     /// <summary>Executes a command for a protocol, which passes a refusal on to its caller instead of logging it.</summary>
-    internal Task<Answer> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-        SagaService.StartsInCommands.TryExecute(command, cancellationToken) ?? _capacity.ExecuteAsync(command, cancellationToken);
+    internal Task<Answer> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+    {
+        if (!Log.Admission.TryParse(command, out var parsed, out var refusal))
+        {
+            return Task.FromResult(refusal);
+        }
+
+        var started = parsed.Has(Machine.Wire.Operation.StartSagaFieldNumber)
+            ? SagaService.StartsInCommands.TryExecute(parsed.Bytes, cancellationToken)
+            : null;
+        return started ?? Log.Admission.ExecuteAsync(parsed, cancellationToken);
+    }
 
     /// <inheritdoc />
-    public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
-        ? Task.FromException<ReadAnswer>(new ArgumentException(error, nameof(level)))
-        : _requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
+    public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+        Log.ReadAsync(query, level, cancellationToken);
 
     /// <summary>Like <see cref="ExecuteAsync"/>, but also works while the keys exceed their quota.</summary>
     internal Task<Answer> ExecuteBeyondQuotaAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-        _upgrades.ExecuteAsync(command, cancellationToken);
+        Log.Admission.ExecuteBeyondQuotaAsync(command, cancellationToken);
 
     /// <summary>Completes when <see cref="View"/> shows everything that a read at this level would see.</summary>
     internal Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
-        _requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
+        Log.CatchUpAsync(level, cancellationToken);
 
     /// <summary>Catches up with the cluster. A node that has lost its leader catches up only with its local state.</summary>
     internal Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) =>
         CatchUpAsync(
-            _view.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
+            View.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
 
     /// <summary>Returns this node's current status, without waiting for an actor or another member.</summary>
     public Task<NodeStatus> StatusAsync(CancellationToken cancellationToken) =>
@@ -298,7 +256,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     internal NodeStatus Status()
     {
-        var status = _view.Status(System.Scheduler.HighResMonotonicClock);
+        var status = View.Status(System.Scheduler.HighResMonotonicClock);
 
         // Warnings are shown without a login, and a cause can quote data.
         var withCauses = Gate.ShowsCauses;
@@ -313,22 +271,9 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         {
             Warnings =
             [
-                .. status.Warnings, .. checkupWarnings, .. _capacity.Warnings(), .. featureWarnings, .. Breakers.Warnings(withCauses),
+                .. status.Warnings, .. checkupWarnings, .. Log.Admission.Capacity.Warnings(), .. featureWarnings,
+                .. Breakers.Warnings(withCauses),
             ],
         };
-    }
-
-    private sealed class VerbatimReplica(ClusterNode node) : IReplica, IFormatAgreement
-    {
-        public NodeId Name => node.Name;
-
-        public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) =>
-            node._agreement.AgreeOnFormatAsync(cancellationToken);
-
-        public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
-            node._capacity.ExecuteAsync(command, cancellationToken);
-
-        public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
-            node.ReadAsync(query, level, cancellationToken);
     }
 }

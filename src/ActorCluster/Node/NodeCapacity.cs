@@ -1,10 +1,10 @@
 using ActorCluster.Core;
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
+using ActorCluster.StateMachine;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
@@ -23,10 +23,8 @@ internal sealed class NodeCapacity(
     NodeSettings settings,
     NodeView view,
     Func<Query?, CancellationToken, Task<ReadAnswer>> read,
-    Func<ReadOnlyMemory<byte>, CancellationToken, Task<Answer>> execute)
+    Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
-    /// <summary>The smallest encoded operation: three tags with their lengths, and a one-letter name.</summary>
-    private const int SmallestOperationBytes = 7;
     private const int HeapBytesPerSaga = 8 << 10;
 
     private readonly Lock _gate = new();
@@ -63,62 +61,48 @@ internal sealed class NodeCapacity(
         new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
             .Prepend(view.KeySpace.Warning(KeyRoom)).OfType<string>();
 
-    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation)
     {
-        // Skip decoding the command if all limits are far away. An operation adds at most one topic, group or saga each, and the
+        // Skip the checks if all limits are far away. An operation adds at most one topic, group or saga each, and the
         // margin allows one addition for every other command in flight.
         var (full, counts) = (KeysProblem, view.Counts);
-        var maxGrowth = (long)(bytes.Length / SmallestOperationBytes) + settings.Requests.MaxWaiting;
+        var maxGrowth = (long)command.Operations.Length + settings.Requests.MaxWaiting;
         var isNear = _topics.IsExceeded(counts, maxGrowth) || _groups.IsExceeded(counts, maxGrowth) || _sagas.IsExceeded(counts, maxGrowth);
         var heap = HeapProblem();
-        if ((full is null && heap is null && !isNear) || !CommandCodec.TryDecode(bytes, out var command, out _))
+        if (full is null && heap is null && !isNear)
         {
-            return execute(bytes, cancellation);
+            return execute(command, cancellation);
         }
 
-        if (heap is not null && command.Operations[0] is not AdvanceSaga && command.Operations.Any(each => each is Publish or StartSaga))
+        var continuesSaga = command.Operations[0].Cost.ContinuesSaga;
+        if (heap is not null && !continuesSaga && command.Operations.Any(each => each.Cost.NeedsHeap))
         {
             return Task.FromResult(Failures.Of(Code.NoSpace, heap));
         }
 
-        if (full is not null && command.Operations.Any(KeySpace.IsNeededBy))
+        if (full is not null && command.Operations.Any(each => each.Cost.NeedsKeySpace))
         {
-            return ConfirmKeysAsync(bytes, full, cancellation);
+            return ConfirmKeysAsync(command, full, cancellation);
         }
 
         // A running saga must be able to finish, including its children and its events.
-        return command.Operations[0] is AdvanceSaga
-            ? execute(bytes, cancellation)
-            : TryExecute(bytes, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(bytes, command, cancellation);
+        return continuesSaga
+            ? execute(command, cancellation)
+            : TryExecute(command, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(command, cancellation);
     }
 
-    private static IEnumerable<string> SagasOf(Command command) =>
-        command.Operations.OfType<StartSaga>().Select(start => start.Id).Distinct();
-
-    private static string? TopicCreatedBy(Operation operation) => operation switch
-    {
-        Publish publish => publish.Topic,
-        ConfigureTopic or ConfigureGroup => ((TopicChange)operation).Topic,
-        _ => null,
-    };
-
-    private static (string Topic, string Group)? GroupCreatedBy(Operation operation) => operation switch
-    {
-        FetchGroup fetch => (fetch.Topic, fetch.Group),
-        ConfigureGroup configure => (configure.Topic, configure.Group),
-        ReceiveEvents { CreateAt: not null } receive => (receive.Topic, receive.Group),
-        _ => null,
-    };
+    private static IEnumerable<string> SagasOf(ParsedCommand command) =>
+        command.Operations.Select(each => each.Cost.Saga).OfType<string>().Distinct();
 
     /// <summary>
     /// Submits the command if it fits together with the commands in flight, and reserves its room until it is answered. Returns null if the
     /// command does not fit.
     /// </summary>
-    private Task<Answer>? TryExecute(ReadOnlyMemory<byte> bytes, Growth growth, CancellationToken cancellation)
+    private Task<Answer>? TryExecute(ParsedCommand command, Growth growth, CancellationToken cancellation)
     {
         if (growth == default)
         {
-            return execute(bytes, cancellation);
+            return execute(command, cancellation);
         }
 
         var claim = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -139,7 +123,7 @@ internal sealed class NodeCapacity(
         {
             try
             {
-                return await execute(bytes, cancellation);
+                return await execute(command, cancellation);
             }
             finally
             {
@@ -158,7 +142,7 @@ internal sealed class NodeCapacity(
     /// Checks the command against the cluster's current state before refusing it. This node may lag behind a deletion, a saga start may be
     /// a retry, and a command in flight may fail or create the same thing.
     /// </summary>
-    private async Task<Answer> ConfirmAsync(ReadOnlyMemory<byte> bytes, Command command, CancellationToken cancellation)
+    private async Task<Answer> ConfirmAsync(ParsedCommand command, CancellationToken cancellation)
     {
         while (true)
         {
@@ -180,7 +164,7 @@ internal sealed class NodeCapacity(
                 return Failures.Of(Code.NoSpace, problem);
             }
 
-            if (TryExecute(bytes, growth, cancellation) is { } answer)
+            if (TryExecute(command, growth, cancellation) is { } answer)
             {
                 return await answer;
             }
@@ -188,7 +172,7 @@ internal sealed class NodeCapacity(
     }
 
     /// <summary>Catches up before refusing the command, because a command at another node may just have freed space.</summary>
-    private async Task<Answer> ConfirmKeysAsync(ReadOnlyMemory<byte> bytes, string problem, CancellationToken cancellation)
+    private async Task<Answer> ConfirmKeysAsync(ParsedCommand command, string problem, CancellationToken cancellation)
     {
         try
         {
@@ -199,7 +183,7 @@ internal sealed class NodeCapacity(
             return Failures.Of(Code.NoSpace, problem);
         }
 
-        return KeysProblem is { } current ? Failures.Of(Code.NoSpace, current) : await ExecuteAsync(bytes, cancellation);
+        return KeysProblem is { } current ? Failures.Of(Code.NoSpace, current) : await ExecuteAsync(command, cancellation);
     }
 
     private Task WhenClaimsEnd()
@@ -210,15 +194,16 @@ internal sealed class NodeCapacity(
         }
     }
 
-    private Growth GrowthBy(Command command, int newSagas)
+    private Growth GrowthBy(ParsedCommand command, int newSagas)
     {
         if (view.Counts is not { } counts)
         {
             return default;
         }
 
-        var topics = command.Operations.Select(TopicCreatedBy).Where(topic => topic is not null && !counts.HasTopic(topic));
-        var groups = command.Operations.Select(GroupCreatedBy).Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
+        var topics = command.Operations.Select(each => each.Cost.Topic).Where(topic => topic is not null && !counts.HasTopic(topic));
+        var groups = command.Operations.Select(operation => operation.Cost.Group)
+            .Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
         return new Growth(topics.Distinct().Count(), groups.Distinct().Count(), newSagas);
     }
 

@@ -132,8 +132,8 @@ internal static class SalvagedState
             case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
                 state.Apply(entry.Id, command, maxAnswerBytes: 0, out _);
                 break;
-            case EntryKind.Command when LogFormat.NeededBy(entry.Payload) > LogFormat.Known:
-                throw new FormatException($"entry {entry.Id} needs a later release of this program");
+            case EntryKind.Command when CommandCodec.WhyNotSkipped(entry.Payload) is { } unknown:
+                throw new FormatException($"entry {entry.Id} needs a later release of this program ({unknown})");
             case EntryKind.Configuration:
                 state.ApplyConfiguration(entry.Id, Configuration.Decode(entry.Payload.Span));
                 break;

@@ -90,7 +90,10 @@ internal sealed class InFlightRequests
     }
 
     /// <summary>Accepts a client's command. Refuses it at once if it is too large or too many commands wait.</summary>
-    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+    /// <param name="command">The encoded command.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the command.</param>
+    /// <param name="isStrict">Whether this node knows all of the command. A member that does not will then stop at the entry.</param>
+    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken, bool isStrict = false)
     {
         if (Refusal(command.Length) is { } refusal)
         {
@@ -98,7 +101,7 @@ internal sealed class InFlightRequests
         }
 
         var number = _numbers.Take(1);
-        var bytes = CommandBytes.Named(command, new RequestName(_origin, number));
+        var bytes = CommandBytes.Named(command, new RequestName(_origin, number), isStrict);
         var pending = new PendingCommand(number, bytes, command.Length, _scheduler.HighResMonotonicClock);
         _commands[number] = pending;
         pending.CancelWith(cancellationToken, Forget);

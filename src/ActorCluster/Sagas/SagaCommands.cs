@@ -45,11 +45,8 @@ internal static class SagaCommands
         LogFormat.OvertakenKind,
         new Wire.AdvanceSaga { Id = saga.Id, Step = done.Step, Attempt = done.Attempt, Seen = saga.History.Count, Note = note });
 
-    public static AdvanceSaga ReadOvertaken(ReadOnlyMemory<byte> bytes)
-    {
-        var wire = Wire.AdvanceSaga.Parser.ParseFrom(bytes.Span);
-        return new(wire.Id, wire.Step, wire.Attempt, Compensating: true, new StepOutcome.Overtaken(wire.Note)) { Seen = wire.Seen };
-    }
+    public static AdvanceSaga ReadOvertaken(Wire.AdvanceSaga wire) =>
+        new(wire.Id, wire.Step, wire.Attempt, Compensating: true, new StepOutcome.Overtaken(wire.Note)) { Seen = wire.Seen };
 
     public static Operation Delete(string id, long endedBeforeUnixMs = 0) =>
         new() { DeleteSaga = new Wire.DeleteSaga { Id = id, EndedBeforeUnixMs = endedBeforeUnixMs } };

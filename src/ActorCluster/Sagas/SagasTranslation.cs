@@ -127,10 +127,6 @@ public static class SagasTranslation
     internal static StartSaga ToCore(Wire.StartWithBaseline wire) =>
         ToCore(wire.Start ?? throw new FormatException("a baseline without a saga")) with { Baseline = wire.Baseline.Memory };
 
-    internal static SignalSaga ToCore(Wire.SignalSaga wire) => new(wire.Id, wire.Name, wire.Data.Memory);
-
-    internal static DeleteSaga ToCore(Wire.DeleteSaga wire) => new(wire.Id, wire.EndedBeforeUnixMs);
-
     private static SagaPlan ToCore(Wire.SagaPlan wire) => new()
     {
         Version = wire.Version,

@@ -15,13 +15,11 @@ internal sealed class StartsInCommands(SagaRegistry registry, SagaStarter starte
     {
         try
         {
-            return CommandBytes.Has(command, Operation.StartSagaFieldNumber)
-                ? TryExecute(Command.Parser.ParseFrom(command.Span), cancellationToken)
-                : null;
+            return TryExecute(Command.Parser.ParseFrom(command.Span), cancellationToken);
         }
         catch (Exception cause) when (cause is FormatException or InvalidProtocolBufferException)
         {
-            return null; // It is refused like any other bytes that are no command.
+            return null; // Its transactions are nested too deeply to be rewritten.
         }
     }
 

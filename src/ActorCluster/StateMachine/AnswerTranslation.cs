@@ -1,12 +1,8 @@
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Core.Sagas;
-using ActorCluster.Events;
-using ActorCluster.Kv;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Sagas;
+using ActorCluster.Modules;
 
 namespace ActorCluster.Machine;
 
@@ -29,30 +25,9 @@ public static class AnswerTranslation
 
         for (var i = 0; i < result.Results.Count; i++)
         {
-            answer.Results.Add(ToWire(result.Results[i]));
+            answer.Results.Add(OperationCatalog.Encode(result.Results[i]));
         }
 
         return answer;
     }
-
-    private static Wire.OperationResult ToWire(Core.OperationResult result) => result switch
-    {
-        PutResult put => new() { Put = KvTranslation.ToWire(put) },
-        DeleteRangeResult deleted => new() { DeleteRange = KvTranslation.ToWire(deleted) },
-        TxnResult txn => new() { Txn = KvTranslation.ToWire(txn) },
-        LeaseResult leases => new() { Leases = LeaseTranslation.ToWire(leases.Leases) },
-        AlarmResult alarm => new() { AlarmWasRaised = alarm.WasRaised },
-        Core.Auth.AuthChanged changed => new() { AuthRevision = changed.Revision },
-        Core.ActorStores.ActorsChanged changed => new() { Actors = ActorStores.ActorTranslation.ToWire(changed) },
-        FormatAgreed => new(),
-        CompactResult => new() { Compact = new Kv.Wire.CompactionResponse() },
-        Core.Events.Published published => new() { Published = EventsTranslation.ToWire(published) },
-        TopicChanged changed => new() { TopicChanged = TopicChangeTranslation.ToWire(changed) },
-        Received received => new() { Received = TopicChangeTranslation.ToWire(received) },
-        Core.Events.Fetched fetched => new() { Fetched = EventsTranslation.ToWire(fetched) },
-        Core.Events.Acknowledged acknowledged => new() { Acknowledged = EventsTranslation.ToWire(acknowledged) },
-        Core.Sagas.SagaStarted started => new() { SagaStarted = SagasTranslation.ToWire(started) },
-        Core.Sagas.SagaAdvanced advanced => new() { SagaAdvanced = SagasTranslation.ToWire(advanced) },
-        _ => throw new ArgumentOutOfRangeException(nameof(result), result, "a result that has no wire form"),
-    };
 }

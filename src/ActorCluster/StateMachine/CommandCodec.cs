@@ -1,13 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
-using ActorCluster.ActorStores;
-using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
-using ActorCluster.Events;
-using ActorCluster.Kv;
-using ActorCluster.Sagas;
+using ActorCluster.Modules;
 using ActorCluster.StateMachine;
-using Google.Protobuf;
 
 namespace ActorCluster.Machine;
 
@@ -19,6 +14,8 @@ public static class CommandCodec
 {
     /// <summary>The error message for a client that proposed bytes that are not a command.</summary>
     internal const string NotACommand = "the bytes are not a command of a version that this node knows; nothing was applied";
+
+    private const int LastReservedKind = 1999;
 
     /// <summary>Returns false if the bytes are not a command of this version. The result is the same on every node.</summary>
     /// <param name="bytes">Wire bytes of machine.proto's Command.</param>
@@ -32,95 +29,59 @@ public static class CommandCodec
             (command, error) = (Decode(bytes), null);
             return true;
         }
-        catch (Exception cause) when (cause is FormatException or InvalidProtocolBufferException)
+        catch (Exception cause) when (CommandReader.IsMalformed(cause))
         {
             (command, error) = (null, cause.Message);
             return false;
         }
     }
 
+    /// <summary>
+    /// Why a node must stop at an entry that it cannot decode: other members have applied it. Null for a client's mistake that an earlier
+    /// release let into the log, which every member skips.
+    /// </summary>
+    internal static string? WhyNotSkipped(ReadOnlyMemory<byte> entry) =>
+        (CommandBytes.IsStrict(entry.Span) || HasLaterKind(entry)) && !TryDecode(entry, out _, out var error) ? error : null;
+
     private static Command Decode(ReadOnlyMemory<byte> bytes)
     {
-        long at = 0;
-        var request = default(RequestName);
-        Operation? only = null;
+        var reader = new CommandReader(bytes, CommandBytes.IsStrict(bytes.Span));
+        var first = reader.First().Value;
         List<Operation>? all = null;
-        for (var reader = new WireReader(bytes); reader.Next();)
+        while (reader.Next(out var next))
         {
-            switch (reader.Field)
+            (all ??= [first]).Add(next.Value);
+        }
+
+        return reader.Unknown is { } unknown
+            ? throw new FormatException(unknown)
+            : new Command(reader.AtUnixMs, all ?? (IReadOnlyList<Operation>)[first], reader.Request);
+    }
+
+    private static bool HasLaterKind(ReadOnlyMemory<byte> entry)
+    {
+        try
+        {
+            var found = false;
+            for (var fields = new WireReader(entry); fields.Next();)
             {
-                case Wire.Command.AtUnixMsFieldNumber:
-                    at = reader.Varint();
-                    break;
-                case Wire.Command.OperationsFieldNumber:
-                    var operation = DecodeOperation(reader.Bytes());
-                    if (only is null)
-                    {
-                        only = operation;
-                    }
-                    else
-                    {
-                        (all ??= [only]).Add(operation);
-                    }
+                if (fields.Field != Wire.Command.OperationsFieldNumber)
+                {
+                    fields.Skip();
+                    continue;
+                }
 
-                    break;
-                case Wire.Command.OriginFieldNumber:
-                    request = request with { Origin = reader.Fixed64() };
-                    break;
-                case Wire.Command.RequestFieldNumber:
-                    request = request with { Number = reader.Varint() };
-                    break;
-                default:
-                    throw new FormatException($"a command has no field {reader.Field}");
+                for (var kinds = new WireReader(fields.Bytes()); kinds.Next(); kinds.Skip())
+                {
+                    found |= kinds.Field is >= LogFormat.LongTxnKind and <= LastReservedKind && OperationCatalog.Find(kinds.Field) is null;
+                }
             }
+
+            return found;
         }
-
-        return only is null
-            ? throw new FormatException("a command without operations")
-            : new Command(at, all ?? (IReadOnlyList<Operation>)[only], request);
-    }
-
-    private static Operation DecodeOperation(ReadOnlyMemory<byte> bytes)
-    {
-        Operation? operation = null;
-        for (var reader = new WireReader(bytes); reader.Next();)
+        catch (FormatException)
         {
-            operation = DecodeKind(reader.Field, reader.Bytes());
+            return false; // No release applies bytes that are not protobuf.
         }
-
-        return operation ?? throw new FormatException("an operation without a kind");
     }
-
-    private static Operation DecodeKind(int kind, ReadOnlyMemory<byte> bytes) => kind switch
-    {
-        Wire.Operation.PutFieldNumber => KvTranslation.DecodePut(bytes),
-        Wire.Operation.DeleteRangeFieldNumber => KvTranslation.ToCore(Kv.Wire.DeleteRangeRequest.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.TxnFieldNumber => KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)),
-        LogFormat.AgreementKind => new AgreeOnFormat(LogFormat.CheckedOutcomes),
-        LogFormat.RequireKeysKind => new RequireKeys(KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)).Compares),
-        LogFormat.QualifiedChangeKind => TopicChangeTranslation.ReadQualified(bytes),
-        LogFormat.ProjectionsKind => EventKinds.ReadProjections(bytes),
-        LogFormat.LongTxnKind =>
-            KvTranslation.ToCore(Kv.Wire.TxnRequest.Parser.ParseFrom(bytes.Span)) with { MaxOperations = int.MaxValue },
-        Wire.Operation.LeasesFieldNumber => LeaseTranslation.ToCore(Kv.Wire.ChangeLeases.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.AlarmFieldNumber => KvTranslation.ToCore(Kv.Wire.AlarmRequest.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.AuthFieldNumber => AuthTranslation.ToCore(Auth.Wire.ChangeAuth.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.ActorsFieldNumber => ActorTranslation.ToCore(ActorStores.Wire.Changes.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.CompactFieldNumber => KvTranslation.ToCore(Kv.Wire.CompactionRequest.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.PublishFieldNumber => EventsTranslation.ToCore(Events.Wire.Publish.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.TopicChangeFieldNumber => TopicChangeTranslation.ToCore(Events.Wire.TopicChange.Parser.ParseFrom(bytes.Span)),
-        LogFormat.ShortScanKind or LogFormat.RevisedReceiveKind
-            when DecodeKind(Wire.Operation.TopicChangeFieldNumber, bytes) is Core.Events.ReceiveEvents receive =>
-            receive with { IsScanShort = true, StandsIn = kind == LogFormat.RevisedReceiveKind },
-        Wire.Operation.FetchFieldNumber => EventsTranslation.ToCore(Events.Wire.FetchGroup.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.AcknowledgeFieldNumber => EventsTranslation.ToCore(Events.Wire.AcknowledgeGroup.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.StartSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.StartSaga.Parser.ParseFrom(bytes.Span)),
-        LogFormat.OvertakenKind => SagaCommands.ReadOvertaken(bytes),
-        LogFormat.StartWithBaselineKind => SagasTranslation.ToCore(Sagas.Wire.StartWithBaseline.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.SignalSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.SignalSaga.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.DeleteSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.DeleteSaga.Parser.ParseFrom(bytes.Span)),
-        Wire.Operation.AdvanceSagaFieldNumber => SagasTranslation.ToCore(Sagas.Wire.AdvanceSaga.Parser.ParseFrom(bytes.Span))
-            ?? throw new FormatException("a saga's step without an outcome"),
-        _ => throw new FormatException($"an operation has no kind {kind}"),
-    };
 }

@@ -64,7 +64,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
     private Task ProposeEndAsync(KeyLease lease)
     {
         var expire = new Operation { Leases = new ChangeLeases { Expire = LeaseTranslation.ToWire([lease]) } };
-        return requests.ExecuteAsync(CommandBytes.Of(scheduler.Now, expire), CancellationToken.None);
+        return requests.ExecuteAsync(CommandBytes.Of(scheduler.Now, expire), CancellationToken.None, isStrict: true);
     }
 
     private void Change(Action<TimeSpan> change)

@@ -209,10 +209,10 @@ internal sealed class StateMachineActor(
                 }
 
                 break;
-            case EntryKind.Command when LogFormat.NeededBy(entry.Payload) > LogFormat.Known:
+            case EntryKind.Command when CommandCodec.WhyNotSkipped(entry.Payload) is { } unknown:
                 // The other members have applied this entry. This node applies and answers nothing more until it has stopped.
                 _hasState = false;
-                fault.Report($"entry {entry.Id} needs a later release: upgrade this node", null, NodeFailureKind.NotAdmitted);
+                fault.Report($"entry {entry.Id} needs a later release: upgrade this node ({unknown})", null, NodeFailureKind.NotAdmitted);
                 break;
             case EntryKind.Command:
                 // Bytes that are not a command change nothing, on every node alike.

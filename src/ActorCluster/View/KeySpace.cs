@@ -1,4 +1,3 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster;
@@ -22,10 +21,6 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
 
     private string Remedy =>
         IsCompactionWaiting ? "a compaction frees its room when the backup or snapshot that is under way ends" : "delete keys and compact";
-
-    /// <summary>Whether an operation may need more room.</summary>
-    public static bool IsNeededBy(Operation operation) =>
-        operation is GrantLease || (operation is KvOperation ofKeys && KvRules.PutsOf(ofKeys).Any());
 
     public bool Exceeds(KeyRoom room) => CountedBytes > room.Bytes;
 

@@ -35,6 +35,7 @@ public sealed class DirectionTests
         ["Settings"],
         ["View", "Journal", "Backups", "Breakers"],
         ["Replication", "Kv", "Events", "Sagas", "ReadModels", "Auth", "Shared"],
+        ["Modules"],
         ["StateMachine", "Registers"],
         ["Compatibility"],
         ["Node", "Offline"],

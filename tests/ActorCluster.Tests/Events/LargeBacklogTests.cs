@@ -23,7 +23,9 @@ public sealed class LargeBacklogTests : TestKit
         var settings = new EventSettings(TimeSpan.FromMinutes(10), MaxFetchEvents: 100, MaxFetchBytes: 1000);
         var topics = new Topics(new(replica, new Signals(), settings, TimeProvider.System));
         var gate = new UpgradeGate(
-            () => Task.FromResult<IEnumerable<NodeId>>([new("n2")]), _ => Task.FromResult(formatOfPeer), replica.ExecuteAsync);
+            () => Task.FromResult<IEnumerable<NodeId>>([new("n2")]),
+            _ => Task.FromResult(formatOfPeer),
+            (command, token) => replica.ExecuteAsync(command.Bytes, token));
         topics.Calls.RevisedReceives = new MemberConsent(() => gate.HasConsentAsync(LogFormat.RevisedReceives), TimeProvider.System);
         var data = new byte[1_000_000];
         foreach (var key in Enumerable.Repeat("held", megabytes).Append("free"))

@@ -52,7 +52,7 @@ public sealed class DeletionLimitTests
     {
         var delete = new RequestOp { RequestDeleteRange = new() { Key = ByteString.CopyFrom(1), RangeEnd = ByteString.CopyFrom(2) } };
         var txn = new Machine.Wire.Operation { Txn = new() { Success = { delete }, Failure = { delete } } };
-        return limit.ExecuteAsync(CommandBytes.Of(DateTimeOffset.UnixEpoch, txn), default);
+        return limit.ExecuteAsync(Admitted.Of(CommandBytes.Of(DateTimeOffset.UnixEpoch, txn)), default);
     }
 
     private void Use(int percent) => _view.KeySpace = new(Heap / 100 * percent, []);

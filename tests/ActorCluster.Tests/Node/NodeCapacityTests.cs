@@ -93,7 +93,7 @@ public sealed class NodeCapacityTests
         var capacity = new NodeCapacity(
             settings with { Keys = settings.Keys with { QuotaBytes = 1 } }, view, CatchUpAsync, (_, _) => Task.FromResult(new Answer()));
 
-        Assert.Null((await capacity.ExecuteAsync(Replication.Given.Command("k", "v"), default)).Failure);
+        Assert.Null((await capacity.ExecuteAsync(Admitted.Of(Replication.Given.Command("k", "v")), default)).Failure);
 
         Task<ReadAnswer> CatchUpAsync(Core.Query? query, CancellationToken cancellation)
         {

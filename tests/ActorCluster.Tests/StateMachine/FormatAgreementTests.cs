@@ -65,7 +65,7 @@ public sealed class FormatAgreementTests
     }
 
     private Task<Answer> SendAsync(Operation operation) =>
-        new FormatAdmission(_agreement, (_, _) => WriteAsync("command")).ExecuteAsync(CommandBytes.Of(operation), default);
+        new FormatAdmission(_agreement, (_, _) => WriteAsync("command")).ExecuteAsync(Admitted.Of(CommandBytes.Of(operation)), default);
 
     private Task<Answer> WriteAsync(string entry)
     {

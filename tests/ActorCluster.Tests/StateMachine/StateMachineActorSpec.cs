@@ -59,6 +59,18 @@ public sealed class StateMachineActorSpec : TestKit
     }
 
     [Fact]
+    public async Task An_unknown_nested_field_stops_the_node_only_if_its_writer_knew_the_field()
+    {
+        var put = CommandBytes.Put(Convert.FromHexString("0A016B7801"));
+        Entry EntryAt(int index, bool isStrict) => new(Id(2, index), EntryKind.Command, CommandBytes.Named(put, new(1, index), isStrict));
+        _machine.Tell(new MachineMessage.Apply([EntryAt(1, isStrict: false)]));
+        _machine.Tell(new MachineMessage.Apply([EntryAt(2, isStrict: true), Put(2, 3)]));
+
+        Assert.Equal((Id(2, 1), 2), (_view.Machine.Applied, _view.Machine.Revision));
+        await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
     public void A_command_that_is_not_there_once_a_later_term_is_waits_for_the_next_leader()
     {
         var answer = Execute("a");

@@ -13,9 +13,10 @@ public sealed class UpgradeGateTests
     internal static readonly byte[] OfLaterRelease = Convert.FromHexString("1203FA7C00");
 
     /// <summary>One empty operation of <see cref="LogFormat.LongTxnKind"/>.</summary>
-    private static readonly byte[] LongTxn = Convert.FromHexString("1203E25D00");
+    private static readonly ParsedCommand LongTxn = Admitted.Of(Convert.FromHexString("1203E25D00"));
 
-    private static readonly ReadOnlyMemory<byte> New = CommandBytes.Of(new Operation { Put = new() }, new Operation { Actors = new() });
+    private static readonly ParsedCommand New =
+        Admitted.Of(CommandBytes.Of(new Operation { Put = new() }, new Operation { Actors = new() }));
 
     private readonly UpgradeGate _gate;
     private int? _formatOfPeer = LogFormat.First;
@@ -31,7 +32,7 @@ public sealed class UpgradeGateTests
     public async Task A_new_kind_of_command_is_refused_while_an_older_member_runs()
     {
         Assert.Contains("n2: upgrade", (await _gate.ExecuteAsync(New, default)).Failure.Message);
-        Assert.Equal(1, (await _gate.ExecuteAsync(CommandBytes.Put([]), default)).Index);
+        Assert.Equal(1, (await _gate.ExecuteAsync(Admitted.Of(CommandBytes.Put([])), default)).Index);
         _formatOfPeer = null;
         Assert.NotNull((await _gate.ExecuteAsync(New, default)).Failure);
         _formatOfPeer = LogFormat.Known;
@@ -58,13 +59,13 @@ public sealed class UpgradeGateTests
     }
 
     [Fact]
-    public async Task A_command_that_would_stop_every_node_never_enters_the_log()
+    public void A_command_that_would_stop_every_node_never_enters_the_log()
     {
-        Assert.Equal(Failure.Types.Code.Invalid, (await _gate.ExecuteAsync(OfLaterRelease, default)).Failure.Code);
+        Assert.False(ParsedCommand.TryParse(OfLaterRelease, out _, out var refusal));
+        Assert.Equal(Failure.Types.Code.Invalid, refusal.Failure.Code);
 
         // The name that the log appends would complete this last field.
         byte[] cutOff = [.. OfLaterRelease, 0x2A, 0x09];
-        Assert.Equal(Failure.Types.Code.Invalid, (await _gate.ExecuteAsync(cutOff, default)).Failure.Code);
-        Assert.Equal(0, _executed);
+        Assert.False(ParsedCommand.TryParse(cutOff, out _, out _));
     }
 }

@@ -137,7 +137,7 @@ public sealed class InitialStateTests(SagaHost host)
 
         public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {
-            Formats.Add(LogFormat.NeededBy(command)!.Value);
+            Formats.Add(Admitted.Of(command).Format);
             return node.ExecuteAsync(command, cancellationToken);
         }
 

@@ -60,9 +60,6 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
         }
     }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_upgrades")]
-    private static extern ref UpgradeGate UpgradesOf(ClusterNode node);
-
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern void OpenFor(UpgradeGate gate, int format);
 
@@ -118,7 +115,7 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
     {
         // All nodes are of one release. Asking them for it would leave the seeded thread.
         var topics = node.Running!.Topics;
-        OpenFor(UpgradesOf(node.Running), LogFormat.Known);
+        OpenFor(node.Running.Log.Admission.Upgrades, LogFormat.Known);
         topics.Calls.RevisedReceives = new MemberConsent(() => Task.FromResult(bug != SeededGroupBug.NoMemberStandsIn), topics.Calls.Time);
         foreach (var group in Groups)
         {

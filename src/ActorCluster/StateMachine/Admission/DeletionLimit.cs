@@ -1,6 +1,5 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Machine;
 using ActorCluster.Machine;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -19,7 +18,7 @@ internal sealed class DeletionLimit(
     long heapBytes,
     NodeView view,
     Func<Query?, CancellationToken, Task<ReadAnswer>> read,
-    Func<ReadOnlyMemory<byte>, CancellationToken, Task<Answer>> execute)
+    Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
     private const int BytesOfDeletion = 160;
 
@@ -29,20 +28,17 @@ internal sealed class DeletionLimit(
     /// <summary>Each deletion must see what the one before it has taken.</summary>
     private readonly SemaphoreSlim _turn = new(1);
 
-    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) =>
-        view.KeySpace.IsLargeFor(heapBytes) && CommandCodec.TryDecode(bytes, out var command, out _) && command.Operations.Any(DeletesRange)
-            ? CheckAsync(bytes, command, cancellation)
-            : execute(bytes, cancellation);
+    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation) =>
+        view.KeySpace.IsLargeFor(heapBytes) && command.Operations.Any(each => each.Cost.DeletesRange)
+            ? CheckAsync(command, cancellation)
+            : execute(command, cancellation);
 
-    private static bool DeletesRange(Operation operation) =>
-        operation is DeleteRange { Keys.IsSingle: false } || (operation is Txn txn && txn.Success.Concat(txn.Failure).Any(DeletesRange));
-
-    private async Task<Answer> CheckAsync(ReadOnlyMemory<byte> bytes, Command command, CancellationToken cancellation)
+    private async Task<Answer> CheckAsync(ParsedCommand command, CancellationToken cancellation)
     {
         try
         {
-            var keys = await CountAsync(command.Operations, cancellation);
-            return keys <= FewKeys ? await execute(bytes, cancellation) : await ExecuteInTurnAsync(bytes, keys, cancellation);
+            var keys = await CountAsync(command.Operations.Select(each => each.Value), cancellation);
+            return keys <= FewKeys ? await execute(command, cancellation) : await ExecuteInTurnAsync(command, keys, cancellation);
         }
         catch (ReadUnavailableException alone)
         {
@@ -50,7 +46,7 @@ internal sealed class DeletionLimit(
         }
     }
 
-    private async Task<Answer> ExecuteInTurnAsync(ReadOnlyMemory<byte> bytes, long keys, CancellationToken cancellation)
+    private async Task<Answer> ExecuteInTurnAsync(ParsedCommand command, long keys, CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation);
         try
@@ -58,7 +54,7 @@ internal sealed class DeletionLimit(
             await read(null, cancellation);
             var most = Math.Max(((heapBytes / 2) - view.KeySpace.Bytes) / BytesOfDeletion, FewKeys);
             return keys <= most
-                ? await execute(bytes, CancellationToken.None) // A caller who gives up must not free the turn.
+                ? await execute(command, CancellationToken.None) // A caller who gives up must not free the turn.
                 : Failures.Invalid(
                     $"there is no memory to delete {keys} keys at once: delete at most {most}, compact, and then go on with the next ones");
         }

@@ -14,7 +14,7 @@ namespace ActorCluster.StateMachine;
 internal sealed class UpgradeGate(
     Func<Task<IEnumerable<NodeId>>> others,
     Func<NodeId, Task<int?>> formatOf,
-    Func<ReadOnlyMemory<byte>, CancellationToken, Task<Answer>> execute)
+    Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
     private readonly Lock _gate = new();
     private Dictionary<NodeId, int?> _lastFormats = [];
@@ -24,12 +24,8 @@ internal sealed class UpgradeGate(
     /// <summary>The format that the log records as known to all members.</summary>
     public Func<int> AgreedFormat { get; init; } = () => 0;
 
-    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken token) => LogFormat.NeededBy(command) switch
-    {
-        null or > LogFormat.Known => Task.FromResult(Failures.Invalid(CommandCodec.NotACommand)),
-        { } needed when needed > _openFor && needed > AgreedFormat() => AskFirstAsync(command, needed, token),
-        _ => execute(command, token),
-    };
+    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>
+        command.Format > _openFor && command.Format > AgreedFormat() ? AskFirstAsync(command, token) : execute(command, token);
 
     /// <summary>
     /// Whether every member has answered that it can apply a format. A node needs this before it uses the format on its own initiative: a
@@ -53,12 +49,12 @@ internal sealed class UpgradeGate(
         return true;
     }
 
-    private async Task<Answer> AskFirstAsync(ReadOnlyMemory<byte> command, int needed, CancellationToken token)
+    private async Task<Answer> AskFirstAsync(ParsedCommand command, CancellationToken token)
     {
         try
         {
             var formats = await FormatsAsync().WaitAsync(token);
-            var older = formats.Where(member => member.Value < needed).Select(member => member.Key).ToList();
+            var older = formats.Where(member => member.Value < command.Format).Select(member => member.Key).ToList();
             if (older.Count > 0)
             {
                 var reason = $"this needs a later release at {string.Join(", ", older)}: upgrade first";
@@ -70,7 +66,7 @@ internal sealed class UpgradeGate(
             return Failures.Of(Failure.Types.Code.Unavailable, alone.Message);
         }
 
-        OpenFor(needed);
+        OpenFor(command.Format);
         return await execute(command, token);
     }
 

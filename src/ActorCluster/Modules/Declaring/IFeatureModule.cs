@@ -1,0 +1,12 @@
+using ActorCluster.Core;
+
+namespace ActorCluster.Modules.Declaring;
+
+/// <summary>A feature's operations in the log, and their results.</summary>
+internal interface IFeatureModule
+{
+    IEnumerable<OperationKind> Kinds { get; }
+
+    /// <summary>Returns null for a result of another feature.</summary>
+    Machine.Wire.OperationResult? Encode(OperationResult result);
+}

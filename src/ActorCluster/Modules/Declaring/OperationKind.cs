@@ -1,0 +1,112 @@
+using ActorCluster.Auth;
+using ActorCluster.Core;
+using ActorCluster.Machine;
+using Google.Protobuf;
+
+namespace ActorCluster.Modules.Declaring;
+
+/// <summary>Declares one kind of operation in the log. The store of the decoded operation's feature applies it.</summary>
+/// <param name="number">The field number in machine.proto's Operation.</param>
+internal abstract class OperationKind(int number)
+{
+    public int Number => number;
+
+    /// <summary>The first <see cref="LogFormat"/> that has this kind.</summary>
+    public int Format { get; init; } = LogFormat.First;
+
+    /// <summary>The content's schema; null if no .proto file has it.</summary>
+    public abstract MessageParser? Parser { get; }
+
+    /// <param name="content">The operation's bytes.</param>
+    /// <param name="isStrict">Whether to look for fields and enum values that this release does not know.</param>
+    /// <param name="unknown">The first such part; null if none was found.</param>
+    /// <exception cref="FormatException">The operation is incomplete or malformed.</exception>
+    /// <exception cref="InvalidProtocolBufferException">The bytes are not protobuf.</exception>
+    public abstract Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown);
+
+    public abstract OperationCost CostOf(Operation operation);
+
+    /// <summary>Whether the latest format changes the operation's rules, so that the members should first agree on that format.</summary>
+    public abstract bool IsRevised(Operation operation, bool isAlone);
+
+    /// <exception cref="AccessRefusedException">The caller may not send the operation.</exception>
+    public abstract ValueTask AuthorizeAsync(Caller caller, IMessage content);
+}
+
+/// <summary>A kind whose content is a message of a .proto file.</summary>
+internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, TOperation> toCore) : OperationKind(number)
+    where TWire : IMessage<TWire>, new()
+    where TOperation : Operation
+{
+    private readonly MessageParser<TWire> _parser = new(() => new TWire());
+    private WireSchema? _schema;
+
+    public delegate TOperation Decoder(ReadOnlyMemory<byte> content, out string? unknown);
+
+    public override MessageParser Parser => _parser;
+
+    /// <summary>Replaces the generated parser on a hot path.</summary>
+    public Decoder? FastDecoder { get; init; }
+
+    /// <summary>Names an unknown value in a field that is an enum for the rules, but a number in the schema.</summary>
+    public Func<TOperation, string?>? UnknownValue { get; init; }
+
+    /// <summary>Checks a caller's permissions. If null, only root may send the operation.</summary>
+    public Func<Caller, TWire, ValueTask>? Permission { get; init; }
+
+    /// <summary>If null, a full node still admits the operation.</summary>
+    public Func<TOperation, OperationCost>? Cost { get; init; }
+
+    /// <inheritdoc cref="OperationKind.IsRevised"/>
+    public Func<TOperation, bool, bool>? Revised { get; init; }
+
+    public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
+    {
+        if (FastDecoder is { } decode)
+        {
+            var decoded = decode(content, out var skipped);
+            unknown = isStrict ? skipped : null;
+            return decoded;
+        }
+
+        var wire = _parser.ParseFrom(content.Span);
+        var operation = toCore(wire);
+        unknown = isStrict ? (_schema ??= WireSchema.Of(wire.Descriptor)).FindUnknown(content) ?? UnknownValue?.Invoke(operation) : null;
+        return operation;
+    }
+
+    public override OperationCost CostOf(Operation operation) => Cost?.Invoke((TOperation)operation) ?? default;
+
+    public override bool IsRevised(Operation operation, bool isAlone) => Revised?.Invoke((TOperation)operation, isAlone) ?? false;
+
+    public override ValueTask AuthorizeAsync(Caller caller, IMessage content)
+    {
+        caller.RequireRoot(unless: Permission is not null);
+        return Permission?.Invoke(caller, (TWire)content) ?? default;
+    }
+}
+
+/// <summary>A kind that only nodes write, with a codec of its own. The decoder must throw on anything that it does not know.</summary>
+internal sealed class HandCodedKind<TOperation>(int number, Func<ReadOnlyMemory<byte>, TOperation> decode) : OperationKind(number)
+    where TOperation : Operation
+{
+    public override MessageParser? Parser => null;
+
+    public Func<TOperation, OperationCost>? Cost { get; init; }
+
+    public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
+    {
+        unknown = null;
+        return decode(content);
+    }
+
+    public override OperationCost CostOf(Operation operation) => Cost?.Invoke((TOperation)operation) ?? default;
+
+    public override bool IsRevised(Operation operation, bool isAlone) => false;
+
+    public override ValueTask AuthorizeAsync(Caller caller, IMessage content)
+    {
+        caller.RequireRoot();
+        return default;
+    }
+}

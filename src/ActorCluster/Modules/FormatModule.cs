@@ -1,0 +1,25 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Machine;
+using ActorCluster.Machine;
+using ActorCluster.Modules.Declaring;
+using Proto = ActorCluster.Events.Wire;
+
+namespace ActorCluster.Modules;
+
+/// <summary>The members' agreement on a log format.</summary>
+internal sealed class FormatModule : IFeatureModule
+{
+    public IEnumerable<OperationKind> Kinds =>
+    [
+        new OperationKind<Proto.Nothing, AgreeOnFormat>(LogFormat.AgreementKind, _ => new(LogFormat.CheckedOutcomes))
+        {
+            Format = LogFormat.CheckedOutcomes,
+        },
+    ];
+
+    public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
+    {
+        FormatAgreed => new(),
+        _ => null,
+    };
+}

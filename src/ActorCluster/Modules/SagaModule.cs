@@ -1,0 +1,60 @@
+using ActorCluster.Auth;
+using ActorCluster.Core;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Machine;
+using ActorCluster.Modules.Declaring;
+using ActorCluster.Sagas;
+using static ActorCluster.Modules.NamedPermissions;
+using Field = ActorCluster.Machine.Wire.Operation;
+using Proto = ActorCluster.Sagas.Wire;
+
+namespace ActorCluster.Modules;
+
+/// <summary>Sagas.</summary>
+internal sealed class SagaModule : IFeatureModule
+{
+    public IEnumerable<OperationKind> Kinds =>
+    [
+        new OperationKind<Proto.StartSaga, StartSaga>(Field.StartSagaFieldNumber, SagasTranslation.ToCore)
+        {
+            Permission = CheckStartAsync,
+            Cost = CostOf,
+        },
+        new OperationKind<Proto.StartWithBaseline, StartSaga>(LogFormat.StartWithBaselineKind, SagasTranslation.ToCore)
+        {
+            Format = LogFormat.CheckedOutcomes,
+            Cost = CostOf,
+        },
+        new OperationKind<Proto.AdvanceSaga, AdvanceSaga>(
+            Field.AdvanceSagaFieldNumber,
+            wire => SagasTranslation.ToCore(wire) ?? throw new FormatException("a saga's step without an outcome"))
+        {
+            Cost = _ => new() { ContinuesSaga = true },
+            UnknownValue = advance =>
+                advance.Outcome is StepOutcome.Waiting wait && !Enum.IsDefined(wait.For) ? $"Waiting.kind has no value {wait.For}" : null,
+        },
+        new OperationKind<Proto.AdvanceSaga, AdvanceSaga>(LogFormat.OvertakenKind, SagaCommands.ReadOvertaken)
+        {
+            Format = LogFormat.CheckedOutcomes,
+            Cost = _ => new() { ContinuesSaga = true },
+        },
+        new OperationKind<Proto.SignalSaga, SignalSaga>(Field.SignalSagaFieldNumber, wire => new(wire.Id, wire.Name, wire.Data.Memory)),
+        new OperationKind<Proto.DeleteSaga, DeleteSaga>(Field.DeleteSagaFieldNumber, wire => new(wire.Id, wire.EndedBeforeUnixMs)),
+    ];
+
+    public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
+    {
+        SagaStarted started => new() { SagaStarted = SagasTranslation.ToWire(started) },
+        SagaAdvanced advanced => new() { SagaAdvanced = SagasTranslation.ToWire(advanced) },
+        _ => null,
+    };
+
+    private static OperationCost CostOf(StartSaga start) => new() { NeedsHeap = true, Saga = start.Id };
+
+    /// <summary>Steps act in the cluster's name, so only root may supply them.</summary>
+    private static ValueTask CheckStartAsync(Caller caller, Proto.StartSaga start)
+    {
+        caller.RequireRoot(unless: start is { DefinitionJson.IsEmpty: true, Steps.Count: 0 });
+        return CheckWriteAsync(caller, SagasOf(start.Definition));
+    }
+}

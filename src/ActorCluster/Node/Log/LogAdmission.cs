@@ -1,0 +1,77 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Core;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+using ActorCluster.StateMachine;
+
+namespace ActorCluster;
+
+/// <summary>Checks commands before the log: capacity, transaction length, deletions, format agreement, members' releases.</summary>
+internal sealed class LogAdmission
+{
+    private readonly LogHost _host;
+    private readonly NodeView _view;
+    private readonly InFlightRequests _requests;
+
+    public LogAdmission(LogHost host, NodeView view, InFlightRequests requests)
+    {
+        (_host, _view, _requests) = (host, view, requests);
+        Func<NodeId, Task<int?>> formatOf = host.HasOwnFolder ? host.FormatOf : _ => Task.FromResult<int?>(LogFormat.Known);
+        Agreement = new FormatAgreement(() => AgreedFormat >= LogFormat.Known, OtherMembersAsync, formatOf, RecordAgreementAsync);
+        Upgrades = new UpgradeGate(OtherMembersAsync, host.FormatOf, AppendAsync) { AgreedFormat = () => AgreedFormat };
+        var formats = new FormatAdmission(Agreement, Upgrades.ExecuteAsync);
+        var deletions = new DeletionLimit(HeapLimit.Bytes, view, ReadAsync, formats.ExecuteAsync);
+        var operations = new TxnLimit(host.Settings.Requests.MaxOperations, deletions.ExecuteAsync);
+        Capacity = new NodeCapacity(host.Settings, view, ReadAsync, operations.ExecuteAsync) { HeapProblem = host.HeapProblem };
+    }
+
+    public NodeCapacity Capacity { get; }
+
+    public FormatAgreement Agreement { get; }
+
+    public UpgradeGate Upgrades { get; }
+
+    public IEnumerable<NodeId> OtherMembers =>
+        _view.Member.Configuration.Members.Select(member => member.Name).Where(name => name != _host.Settings.Name);
+
+    private int AgreedFormat => _view.Counts?.AgreedFormat ?? 0;
+
+    /// <summary>Refuses an oversized command before decoding takes memory for it.</summary>
+    public bool TryParse(
+        ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal)
+    {
+        if (bytes.Length > _host.Settings.Requests.MaxBytes)
+        {
+            (command, refusal) = (null, Failures.TooLarge(bytes.Length, _host.Settings.Requests.MaxBytes));
+            return false;
+        }
+
+        return ParsedCommand.TryParse(bytes, out command, out refusal);
+    }
+
+    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) => Capacity.ExecuteAsync(command, token);
+
+    public Task<Answer> ExecuteBeyondQuotaAsync(ReadOnlyMemory<byte> bytes, CancellationToken token) =>
+        TryParse(bytes, out var command, out var refusal) ? Upgrades.ExecuteAsync(command, token) : Task.FromResult(refusal);
+
+    private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token) =>
+        _requests.ExecuteAsync(command.Bytes, token, isStrict: true);
+
+    private Task<ReadAnswer> ReadAsync(Query? query, CancellationToken token) =>
+        _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
+
+    private Task<Answer> RecordAgreementAsync()
+    {
+        var agreement = LogFormat.OperationOf(LogFormat.AgreementKind, new Events.Wire.Nothing());
+        var bytes = CommandBytes.Of(_host.System.Scheduler.Now, [agreement, .. _host.WithAgreement()]);
+        return _requests.ExecuteAsync(bytes, CancellationToken.None, isStrict: true);
+    }
+
+    private async Task<IEnumerable<NodeId>> OtherMembersAsync()
+    {
+        await ReadAsync(null, CancellationToken.None);
+        return OtherMembers;
+    }
+}

@@ -1,0 +1,30 @@
+using ActorCluster.Core;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+using ActorCluster.Snapshots;
+using Akka.Actor;
+
+namespace ActorCluster;
+
+/// <summary>The services that a node provides to a <see cref="ReplicatedLog"/>.</summary>
+internal sealed record LogHost(
+    NodeSettings Settings, ActorSystem System, NodeFault Fault, PeerAccess Peers, Random Random, ISnapshotFolder Snapshots)
+{
+    /// <summary>Asks an existing cluster for its members; null if this program cannot ask.</summary>
+    public MemberLookup? Lookup { get; init; }
+
+    /// <summary>False for simulated nodes, which share one process, and so one release.</summary>
+    public bool HasOwnFolder { get; init; }
+
+    /// <summary>Tells the role's actor that requests are waiting. If null, the actor is told at once.</summary>
+    public Action<IActorRef>? Wake { get; init; }
+
+    /// <inheritdoc cref="NodeCapacity.HeapProblem"/>
+    public required Func<string?> HeapProblem { get; init; }
+
+    /// <summary>Asks a member for its latest log format; null if it does not answer.</summary>
+    public required Func<NodeId, Task<int?>> FormatOf { get; init; }
+
+    /// <summary>Returns the operations that share an entry with the agreement on a format.</summary>
+    public required Func<Machine.Wire.Operation[]> WithAgreement { get; init; }
+}

@@ -1,0 +1,169 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+using ActorCluster.Snapshots;
+using ActorCluster.StateMachine;
+using ActorCluster.Telemetry;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorCluster;
+
+/// <summary>A node's replica of one Raft log: admission, pending requests, the member's actors and their state. Thread-safe.</summary>
+internal sealed class ReplicatedLog : IReplica, IFormatAgreement
+{
+    private readonly LogHost _host;
+    private readonly MemberParts _parts;
+    private IActorRef _member = ActorRefs.Nobody;
+
+    /// <summary>Accepts requests at once. They wait until <see cref="Start"/>.</summary>
+    public ReplicatedLog(LogHost host)
+    {
+        _host = host;
+        var (settings, system, fault, peers, random, snapshots) = host;
+        var lookup = host.Lookup;
+        View = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
+        Requests = new InFlightRequests(settings, View, system.Scheduler, host.Wake);
+        Admission = new LogAdmission(host, View, Requests);
+        system.RegisterOnTermination(() => Requests.Close(Failures.Stopped()));
+        var stopping = new CancellationTokenSource();
+        system.RegisterOnTermination(stopping.Cancel);
+        var bootstrap = new BootstrapParts(settings, fault, peers.Resolve, lookup, stopping.Token)
+        {
+            ShowObstacle = text => View.BootstrapObstacle = text,
+        };
+        var start = ProcessStart.Draw(random);
+        _parts = new MemberParts(
+            settings,
+            View,
+            fault,
+            Requests,
+            random,
+            isReread => Journal(
+                (dataId, member) => Props.Create(() => new BootstrapActor(bootstrap, dataId, member)),
+                start,
+                settings,
+                fault,
+                isReread,
+                View.Writes),
+            files => StateMachine(View, Requests, fault, settings.Snapshot, files),
+            snapshots,
+            peers.Resolve,
+            peers.Watcher)
+        {
+            Lookup = lookup is null ? null : asked => lookup(asked, stopping.Token),
+            Mark = host.HasOwnFolder ? new AppliedMark(settings.DataDirectory, View, system.Log) : null,
+        };
+
+        // These Props expressions use only parameters as arguments. Akka.NET compiles any other argument on every call, which adds several
+        // milliseconds to a node's start.
+        static Props Journal(
+            Func<Guid, IActorRef, Props> bootstrapProps,
+            ProcessStart start,
+            NodeSettings settings,
+            NodeFault fault,
+            bool isReread,
+            DurationHistogram writes) =>
+            Props.Create(() => new JournalActor(bootstrapProps, start, settings, fault, isReread, writes));
+
+        static Props StateMachine(NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) =>
+            Props.Create(() => new StateMachineActor(view, requests, fault, settings, files));
+    }
+
+    public NodeId Name => _host.Settings.Name;
+
+    public NodeView View { get; }
+
+    public InFlightRequests Requests { get; }
+
+    public LogAdmission Admission { get; }
+
+    public PeerDirectory Peers => _parts.Peers;
+
+    public AppliedMark? Mark => _parts.Mark;
+
+    private ActorSystem System => _host.System;
+
+    /// <summary>Starts the actors. Subscribe to their notifications first.</summary>
+    public void Start()
+    {
+        var parts = _parts;
+        _member = System.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
+    }
+
+    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
+        Admission.TryParse(command, out var parsed, out var refusal)
+            ? Admission.ExecuteAsync(parsed, cancellationToken)
+            : Task.FromResult(refusal);
+
+    public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
+        ? Task.FromException<ReadAnswer>(new ArgumentException(error, nameof(level)))
+        : Requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
+
+    public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
+        Requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
+
+    public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) =>
+        Admission.Agreement.AgreeOnFormatAsync(cancellationToken);
+
+    public async Task<TransferAnswer> TransferLeadershipAsync(NodeId? to)
+    {
+        var request = new TransferRequest(to);
+        _member.Tell(request, ActorRefs.NoSender);
+        return await Task.WhenAny(request.Task, System.WhenTerminated) == request.Task
+            ? await request.Task
+            : new TransferAnswer(TransferOutcome.NotTaken, null, View.Member.Term);
+    }
+
+    public Task<MembershipAnswer> ChangeAsync(ConfigurationChange change, CancellationToken cancellationToken)
+    {
+        var request = new ChangeRequest(change);
+        Requests.Watch(request);
+        _member.Tell(request, ActorRefs.NoSender);
+        return cancellationToken.CanBeCanceled ? request.Task.WaitAsync(cancellationToken) : request.Task;
+    }
+
+    /// <summary>Learns the members' releases from the start on, until the log records that all know the latest format.</summary>
+    public async Task SurveyFormatsAsync(Task whenServing)
+    {
+        await Task.WhenAny(whenServing, System.WhenTerminated);
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        var hasWarned = false;
+        while (!Admission.Agreement.IsAgreed && !System.WhenTerminated.IsCompleted)
+        {
+            await Admission.Agreement.SurveyAsync(Admission.OtherMembers);
+            if (!hasWarned && Admission.Agreement.Blockers is { Count: > 0 } blockers)
+            {
+                hasWarned = true;
+                System.Log.Warning(
+                    "Events and sagas follow the rules of the earlier release until these members answer with this one: {0}.",
+                    string.Join(", ", blockers));
+            }
+
+            await timer.WaitForNextTickAsync();
+        }
+    }
+
+    public async Task WaitUntilServingAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
+                return;
+            }
+            catch (ReadUnavailableException) when (!System.WhenTerminated.IsCompleted && _host.Fault.Failure is null)
+            {
+                // No majority yet: the other members may still be starting. The next read waits for one again.
+            }
+            catch (ReadUnavailableException) when (_host.Fault.Failure is { } failure)
+            {
+                throw new ReadUnavailableException($"{Name} stopped before it served: {failure.What}");
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Core.Kv;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using Google.Protobuf;
+
+namespace ActorCluster.StateMachine;
+
+/// <summary>
+/// A command on its way to the log, decoded once for all admission checks. This node knows every field and value in its bytes, so a client
+/// cannot write an entry that stops a node of this release, or to which a later release gives another meaning.
+/// </summary>
+internal sealed class ParsedCommand
+{
+    private readonly long _atUnixMs;
+    private readonly string? _unknown;
+
+    private ParsedCommand(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CommandReader(bytes, isStrict: true);
+        var first = reader.First();
+        List<ParsedOperation>? all = null;
+        Format = first.Kind.Format;
+        while (reader.Next(out var next))
+        {
+            (all ??= [first]).Add(next);
+            Format = Math.Max(Format, next.Kind.Format);
+        }
+
+        Operations = all?.ToArray() ?? [first];
+        (Bytes, _atUnixMs, _unknown) = (bytes, reader.AtUnixMs, reader.Unknown);
+    }
+
+    public ReadOnlyMemory<byte> Bytes { get; }
+
+    /// <summary>At least one operation.</summary>
+    public ParsedOperation[] Operations { get; }
+
+    /// <summary>The lowest <see cref="LogFormat"/> that has all the operations.</summary>
+    public int Format { get; }
+
+    /// <summary>Drops unknown fields, as protobuf clients expect. Refuses unknown kinds and enum values, and malformed bytes.</summary>
+    public static bool TryParse(
+        ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal)
+    {
+        try
+        {
+            var parsed = new ParsedCommand(bytes);
+            parsed = parsed._unknown is null ? parsed : parsed.Rewrite(each => (each.Kind.Number, KnownFieldsOf(each)));
+            if (parsed._unknown is { } unknown)
+            {
+                (command, refusal) = (null, parsed.RefusalByKeyRules() ?? Failures.Invalid(unknown));
+                return false;
+            }
+
+            (command, refusal) = (parsed, null);
+            return true;
+        }
+        catch (Exception cause) when (CommandReader.IsMalformed(cause))
+        {
+            (command, refusal) = (null, Failures.Invalid(CommandCodec.NotACommand));
+            return false;
+        }
+    }
+
+    public bool Has(int kind)
+    {
+        foreach (var operation in Operations)
+        {
+            if (operation.Kind.Number == kind)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Gives operations other kinds, which must have the same schemas.</summary>
+    public ParsedCommand WithKinds(Func<ParsedOperation, int> kindOf) => Rewrite(each => (kindOf(each), each.Content));
+
+    private static ReadOnlyMemory<byte> KnownFieldsOf(ParsedOperation operation) => operation.Kind.Parser is { } parser
+        ? parser.WithDiscardUnknownFields(true).ParseFrom(operation.Content.Span).ToByteArray()
+        : operation.Content;
+
+    private ParsedCommand Rewrite(Func<ParsedOperation, (int, ReadOnlyMemory<byte>)> encode) =>
+        new(CommandBytes.Join(_atUnixMs, Operations.Select(encode)));
+
+    /// <summary>Clients of etcd recognize errors, such as an invalid sort option, by their text.</summary>
+    private Answer? RefusalByKeyRules() =>
+        Operations[0].Value is Txn txn && KvRules.Check(txn with { MaxOperations = int.MaxValue }) is { } rejection
+            ? new Answer { Failure = Failures.Of(rejection) }
+            : null;
+}

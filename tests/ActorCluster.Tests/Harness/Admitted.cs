@@ -1,0 +1,13 @@
+using ActorCluster.StateMachine;
+using Xunit;
+
+namespace ActorCluster.Tests;
+
+internal static class Admitted
+{
+    public static ParsedCommand Of(ReadOnlyMemory<byte> bytes)
+    {
+        Assert.True(ParsedCommand.TryParse(bytes, out var command, out var refusal), refusal?.Failure.Message);
+        return command;
+    }
+}
