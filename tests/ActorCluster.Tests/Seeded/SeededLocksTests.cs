@@ -121,7 +121,7 @@ public sealed class SeededLocksTests
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("guarded"), Value = ByteString.CopyFromUtf8($"{own.CreateRevision}") };
         var holds = new Compare { Key = own.Key, Target = Compare.Types.CompareTarget.Create, CreateRevision = own.CreateRevision };
         var txn = new Operation { Txn = new TxnRequest { Compare = { holds }, Success = { new RequestOp { RequestPut = put } } } };
-        var answer = await node.ExecuteAsync(CommandBytes.Of(node.System.Scheduler.Now, txn), CancellationToken.None);
+        var answer = await node.SubmitAsync(CommandBytes.Of(node.System.Scheduler.Now, txn), CancellationToken.None);
         if (answer.EnsureSuccess().Results[0].Txn.Succeeded)
         {
             _written.Add(answer.Revision);

@@ -59,7 +59,7 @@ internal sealed class SeededPublisher(SeededCluster cluster, SeededTopic topic, 
         };
         var command = new Command { AtUnixMs = node.Running!.System.Scheduler.Now.ToUnixTimeMilliseconds(), Operations = { new Operation { Put = put }, new Operation { Publish = publish } } };
         var floor = cluster.Checks.Observed;
-        var answer = await _loop.Within(node.Running!.ExecuteAsync(command.ToByteArray(), CancellationToken.None), Patience);
+        var answer = await _loop.Within(node.Running!.SubmitAsync(command.ToByteArray(), CancellationToken.None), Patience);
         if (answer is { Failure: null })
         {
             cluster.Checks.Acknowledged(write, answer, floor);
