@@ -14,6 +14,9 @@ internal sealed class ConsumerLog(ILogger log, string topic, string group)
     public void Canceled(ReceivedEvent received) =>
         log.LogWarning("Consumer {Group} of {Topic} waits for its canceled handler at offset {Offset}", group, topic, received.Offset);
 
+    public void Returned(ReceivedEvent received) =>
+        log.LogDebug("Consumer {Group} of {Topic} stops and returns offset {Offset} to its group", group, topic, received.Offset);
+
     public void DeadLetter(ReceivedEvent received, Exception cause) =>
         log.LogError(cause, "Consumer {Group} of {Topic} made offset {Offset} a dead letter", group, topic, received.Offset);
 

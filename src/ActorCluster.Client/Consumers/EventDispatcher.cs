@@ -17,7 +17,9 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
 
     public async Task DispatchAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken abort)
     {
-        var loop = new HandlerLoop<ReceivedEvent>((_, token) => HandleAsync(received, earlierOfKey, token), log.AttemptFailed)
+        var handling = Task.CompletedTask;
+        var loop = new HandlerLoop<ReceivedEvent>(
+            (_, token) => handling = HandleAsync(received, earlierOfKey, token, abort), log.AttemptFailed)
         {
             ExtendFor = definition.Options.HandlerTimeout,
             Time = time,
@@ -26,13 +28,17 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         {
             await loop.RunOneAsync(received, abort).ConfigureAwait(false);
         }
+        catch (OperationCanceledException) when (abort.IsCancellationRequested && !handling.IsCompletedSuccessfully)
+        {
+            log.Returned(received);
+        }
         catch (Exception cause)
         {
             log.NotSettled(received, cause);
         }
     }
 
-    private async Task HandleAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken cancellation)
+    private async Task HandleAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken cancellation, CancellationToken abort)
     {
         await earlierOfKey.WaitAsync(cancellation).ConfigureAwait(false);
         using var call = (time as SkippingTime)?.BeginCall(Member);
@@ -41,7 +47,7 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         {
             if (definition.Methods.Bind(definition.Topic, received) is { } handle)
             {
-                await CallAsync(received, handle, cancellation).ConfigureAwait(false);
+                await CallAsync(received, handle, cancellation, abort).ConfigureAwait(false);
             }
             else if (!definition.Options.SkipOtherTypes)
             {
@@ -62,12 +68,18 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         }
     }
 
-    private async Task CallAsync(ReceivedEvent received, Func<object, CancellationToken, Task> handle, CancellationToken cancellation)
+    private async Task CallAsync(
+        ReceivedEvent received, Func<object, CancellationToken, Task> handle, CancellationToken cancellation, CancellationToken abort)
     {
         var registration = cancellation.Register(() =>
         {
             Interlocked.Increment(ref _canceled);
-            log.Canceled(received);
+
+            // A stop reports only the handlers that outlast it.
+            if (!abort.IsCancellationRequested)
+            {
+                log.Canceled(received);
+            }
         });
         try
         {

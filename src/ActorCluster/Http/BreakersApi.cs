@@ -48,5 +48,5 @@ internal sealed class BreakersApi(ClusterNode node)
     }
 
     /// <summary>ASP.NET leaves the slash of a name as it came.</summary>
-    private static string NameOf(HttpContext context) => ((string)context.Request.RouteValues["name"]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+    private static string NameOf(HttpContext context) => context.NameInPath("name");
 }

@@ -11,9 +11,9 @@ internal static class EventRequests
 
     private const long LongestWaitMs = 60_000;
 
-    public static string Topic(this HttpContext context) => (string)context.Request.RouteValues["topic"]!;
+    public static string Topic(this HttpContext context) => context.NameInPath("topic");
 
-    public static string Group(this HttpContext context) => (string)context.Request.RouteValues["group"]!;
+    public static string Group(this HttpContext context) => context.NameInPath("group");
 
     public static TimeSpan WaitOf(this HttpContext context, long waitMs) =>
         AskedWait.Note(context, TimeSpan.FromMilliseconds(Math.Clamp(waitMs, 0, LongestWaitMs)));

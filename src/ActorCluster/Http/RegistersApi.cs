@@ -37,7 +37,7 @@ internal sealed class RegistersApi(ClusterNode node)
         await WriteAsync(context, key, answer, isWrite: true);
     }
 
-    private static string KeyOf(HttpContext context) => (string)context.Request.RouteValues["key"]!;
+    private static string KeyOf(HttpContext context) => context.NameInPath("key");
 
     private static long? VersionOf(HttpContext context)
     {

@@ -243,7 +243,7 @@ internal sealed class SagasApi(ClusterNode node)
         await schema.CopyToAsync(context.Response.Body, context.RequestAborted);
     }
 
-    private static string IdOf(HttpContext context) => (string)context.Request.RouteValues["id"]!;
+    private static string IdOf(HttpContext context) => context.NameInPath("id");
 
     private static async Task MovedAsync(HttpContext context, Answer answer, params IEnumerable<string> warnings)
     {

@@ -127,7 +127,7 @@ internal sealed class SharedApi(ClusterNode node)
             within.Length == 0 ? null : ReadHeaders.Duration(within) ?? throw new BadRequestException($"within={within}: it must be a time such as 500ms or 2s"));
     }
 
-    private static string NameOf(HttpContext context) => (string)context.Request.RouteValues["name"]!;
+    private static string NameOf(HttpContext context) => context.NameInPath("name");
 
     private static object ProofOf<T>(SharedAnswer<T> answer) => new
     {

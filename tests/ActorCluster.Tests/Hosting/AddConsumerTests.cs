@@ -112,6 +112,7 @@ public sealed class AddConsumerTests
         var group = (await node.Cluster.Topics.ListGroupsAsync("t"))[0];
         Assert.Equal(["1"], _seen);
         Assert.Equal((finishes ? 1 : 0, null), (group.Position, group.Failing));
+        Assert.DoesNotContain(_log.Lines, line => line.StartsWith("Warning: Consumer"));
     }
 
     [Fact]

@@ -21,7 +21,6 @@ internal sealed class CapturedValue
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
-            // Getters throw too, such as that of IPAddress.ScopeId.
             _failure = ExceptionDispatchInfo.Capture(cause);
         }
     }

@@ -46,7 +46,7 @@ internal static class MemberSetters
     /// </summary>
     public static void GuardComputed(JsonTypeInfo contract)
     {
-        var hidden = TypeFields.Hidden(contract);
+        var hidden = TypeFields.Hidden(contract).Where(field => !TypeFields.IsOpen(field)).ToList();
         foreach (var property in contract.Properties)
         {
             if (property is not { Get: not null, AttributeProvider: MemberInfo member } || TypeFields.IsRead(property)

@@ -15,7 +15,17 @@ internal static class PlainTypes
         typeof(IEnumerable<>), typeof(Dictionary<,>), typeof(IDictionary<,>), typeof(IReadOnlyDictionary<,>),
     ];
 
-    public static bool Includes(JsonTypeInfo contract) => Includes(contract.Type, contract.Options, []);
+    /// <param name="contract">The type's contract.</param>
+    /// <param name="withComparers">Whether comparers count too, which no type that may hold a set or a dictionary promises.</param>
+    public static bool Includes(JsonTypeInfo contract, bool withComparers = false)
+    {
+        HashSet<Type> seen = [];
+        return Includes(contract.Type, contract.Options, seen) && !(withComparers && seen.Any(MayHaveComparer));
+
+        bool MayHaveComparer(Type type) => contract.Options.GetTypeInfo(type).KeyType is not null
+            || (type.IsGenericType && type.GetGenericTypeDefinition() is var kind
+                && (kind == typeof(ICollection<>) || kind == typeof(IReadOnlyCollection<>) || kind == typeof(IEnumerable<>)));
+    }
 
     private static bool Includes(Type type, JsonSerializerOptions options, HashSet<Type> seen)
     {

@@ -50,8 +50,13 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
     private static ValueLoss? First(IEnumerable<ValueLoss?> losses) => losses.FirstOrDefault(loss => loss is not null);
 
     /// <summary>A query or an iterator is not run a second time, because it may give other items.</summary>
-    private static List<object?>? ItemsOf(object value) =>
-        value is IEnumerable items and not (IEnumerator or IQueryable or string) ? [.. items.Cast<object?>()] : null;
+    private static List<object?>? ItemsOf(object value) => value switch
+    {
+        // A default ImmutableArray or ArraySegment throws when it is enumerated.
+        ValueType when TypeFields.IsOfFramework(value.GetType()) && value.Equals(TypeFields.DefaultOf(value.GetType())) => [],
+        IEnumerable items and not (IEnumerator or IQueryable or string) => [.. items.Cast<object?>()],
+        _ => null,
+    };
 
     private static bool IsUnordered(object items) => items is IDictionary || items.GetType().GetInterfaces().Append(items.GetType()).Any(
         each => each.IsGenericType && each.GetGenericTypeDefinition() is var kind
@@ -78,7 +83,7 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
         var members = contract.Properties.Where(property => property.Get is not null).ToList();
         var lost = (isCollection ? BesideItems(contract.Type) : TypeFields.Hidden(contract)).FirstOrDefault(field =>
             !members.Exists(member => TypeFields.Exposes(member.AttributeProvider, field))
-            && !Equals(field.GetValue(value), TypeFields.DefaultOf(field.FieldType)));
+            && TypeFields.HoldsData(field, value, copy: null) && !Equals(field.GetValue(value), TypeFields.DefaultOf(field.FieldType)));
         return lost is not null ? s_hidden.Under($".{TypeFields.NameOf(lost)}")
             : isCollection ? First((ItemsOf(value) ?? []).Select((item, index) => Alone(item)?.Under($"[{index}]")))
             : First(members.Where(member => member.CustomConverter is null)
@@ -168,7 +173,8 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
     }
 
     private ValueLoss? CompareFields(object value, object copy, IEnumerable<FieldInfo> fields) =>
-        fields.FirstOrDefault(field => Compare(field.GetValue(value), field.GetValue(copy), null) is not null) is { } lost
+        fields.FirstOrDefault(field => TypeFields.HoldsData(field, value, copy)
+            && Compare(field.GetValue(value), field.GetValue(copy), null) is not null) is { } lost
             ? s_hidden.Under($".{TypeFields.NameOf(lost)}")
             : null;
 
@@ -187,6 +193,11 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
         if (items.Count != copies.Count)
         {
             return new("", $"its {items.Count} items would come back as {copies.Count}");
+        }
+
+        if (mustBeReadable && CollectionComparers.IsLost(value, copy))
+        {
+            return new("", "its comparer would be lost; let the type set it, as in Tags { get; init; } = new(Tags, comparer)");
         }
 
         var loss = Pairwise(items, copies);

@@ -24,7 +24,7 @@ internal static class TypeFields
     /// <summary>All fields, including those of base classes.</summary>
     public static IEnumerable<FieldInfo> All(Type? type) => type is null ? [] : type.GetFields(Declared).Concat(All(type.BaseType));
 
-    /// <summary>The fields that are part of the value: no locks, services, delegates or ignored members.</summary>
+    /// <summary>The fields that may be part of the value: no locks, delegates or ignored members. See <see cref="IsOpen"/>.</summary>
     public static FieldInfo[] Data(Type type) => s_data.GetOrAdd(type, static type => [.. All(type).Where(IsData)]);
 
     /// <summary>The data fields that no member of the JSON is known to fill. The contract must have all its setters.</summary>
@@ -89,6 +89,37 @@ internal static class TypeFields
         return property.Module == field.Module && code.AsSpan().IndexOf(token) >= 0;
     }
 
+    /// <summary>Whether only its content tells if a field holds data or a service.</summary>
+    public static bool IsOpen(FieldInfo field) => field.FieldType is var type && (type == typeof(object)
+        || (type.IsAbstract && !IsCollection(type)
+            && (field.IsInitOnly || !(IsRecord(type) || type.IsDefined(typeof(JsonDerivedTypeAttribute))))));
+
+    /// <summary>Whether one of the <see cref="Data"/> fields holds data, in an object or in its copy.</summary>
+    public static bool HoldsData(FieldInfo field, object owner, object? copy)
+    {
+        if (!IsOpen(field))
+        {
+            return true;
+        }
+
+        // In a field that has changed from one of the application's classes to another, the class is the data.
+        var (held, initial) = (field.GetValue(owner)?.GetType(), copy is null ? null : field.GetValue(copy)?.GetType());
+        return IsValue(held) || IsValue(initial) || (!field.IsInitOnly && held != initial && IsOwn(held) && IsOwn(initial));
+
+        bool IsValue(Type? type) => type is not null && !IsService(type)
+            && (type.IsValueType || type.IsAssignableTo(typeof(IEnumerable)) || type.IsAssignableTo(typeof(IFormattable))
+                || (IsOwn(type) && (IsRecord(type) || Data(type).Any(IsContent))));
+
+        // Nothing can be called on an object, so it is no service. A service has private fields too, but rarely shows them.
+        bool IsContent(FieldInfo inner) => field.FieldType == typeof(object) || inner.IsPublic
+            || inner.DeclaringType!.GetProperties().Any(property => Backs(inner, property));
+
+        static bool IsOwn(Type? type) => type is { Assembly.IsDynamic: false } && !IsService(type) && !IsOfFramework(type)
+            && !type.IsAssignableTo(typeof(TimeProvider)) && type.Namespace?.StartsWith("Microsoft.", StringComparison.Ordinal) != true;
+    }
+
+    private static bool IsRecord(Type type) => type.GetMember("<Clone>$").Length > 0;
+
     private static bool Backs(FieldInfo field, MemberInfo member) => field.Name == member.Name
         || (NameOf(field) is ['m', '_', .. var rest] ? rest : NameOf(field).TrimStart('_'))
             .Equals(member.Name, StringComparison.OrdinalIgnoreCase);
@@ -99,17 +130,12 @@ internal static class TypeFields
         && contract.Type.GetProperties().FirstOrDefault(each => each.GetMethod is { IsPublic: true } && Backs(field, each)) is { } member
         && !contract.Properties.Any(property => NameOf(property) == member.Name);
 
-    private static bool IsData(FieldInfo field)
-    {
-        var type = field.FieldType;
+    private static bool IsService(Type type) =>
+        type.IsPointer || type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(IDisposable))
+        || type.Namespace is "System.Threading" or "System.Diagnostics" or "System.Text.RegularExpressions"
+        || type == typeof(Random) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>));
 
-        // An abstract type is taken for a service, unless it is declared as a family of values and the field can change.
-        var isVariant = !field.IsInitOnly && (type.GetMember("<Clone>$").Length > 0 || type.IsDefined(typeof(JsonDerivedTypeAttribute)));
-        var isService = type == typeof(object) || type.IsPointer || (type.IsAbstract && !IsCollection(type) && !isVariant)
-            || type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(IDisposable))
-            || type.Namespace is "System.Threading" or "System.Diagnostics" or "System.Text.RegularExpressions"
-            || type == typeof(Random) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>));
-        return !isService && !IsIgnored(field) && !field.IsDefined(typeof(NonSerializedAttribute))
-            && !field.DeclaringType!.GetProperties(Declared).Any(property => IsIgnored(property) && Exposes(property, field));
-    }
+    private static bool IsData(FieldInfo field) => !IsService(field.FieldType) && !(IsOpen(field) && IsOfFramework(field.DeclaringType!))
+        && !IsIgnored(field) && !field.IsDefined(typeof(NonSerializedAttribute))
+        && !field.DeclaringType!.GetProperties(Declared).Any(property => IsIgnored(property) && Exposes(property, field));
 }

@@ -163,7 +163,8 @@ internal static class ValueContracts
     /// <summary>A proxy stands for its base class. An abstract type that shows all data loses nothing, and reading it fails.</summary>
     private static string? SubclassProblem(Type actual, JsonTypeInfo declared)
     {
-        var lost = TypeFields.Data(actual).Where(field => !field.DeclaringType!.IsAssignableFrom(declared.Type))
+        var lost = TypeFields.Data(actual)
+            .Where(field => !TypeFields.IsOpen(field) && !field.DeclaringType!.IsAssignableFrom(declared.Type))
             .Select(field => TypeFields.NameOf(field).TrimStart('_'))
             .Except(declared.Properties.Select(TypeFields.NameOf), StringComparer.OrdinalIgnoreCase).ToList();
         var members = lost.Count == 0 ? "" : $", without {string.Join(", ", lost)}";

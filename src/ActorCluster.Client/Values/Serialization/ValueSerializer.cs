@@ -19,7 +19,7 @@ internal sealed class ValueSerializer
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, ValueSerializer> s_byOptions = [];
 
-    private readonly ConcurrentDictionary<Type, (JsonTypeInfo Contract, bool IsPlain)> _types = new();
+    private readonly ConcurrentDictionary<Type, (JsonTypeInfo Contract, bool IsPlain, bool IsPlainState)> _types = new();
     private readonly JsonSerializerOptions _given;
     private readonly JsonSerializerOptions _options;
     private readonly JsonSerializerOptions _forSimilarNames;
@@ -114,6 +114,11 @@ internal sealed class ValueSerializer
         {
             throw new JsonException($"{type.Name} cannot be stored: {cause.Message}", cause);
         }
+        catch (Exception cause) when (cause is not (JsonException or OutOfMemoryException or OperationCanceledException))
+        {
+            var options = _types.TryGetValue(type, out var known) ? known.Contract.Options : _options;
+            throw Refusal(type, WriteFailures.PathIn(value, options), $"writing it throws {cause.GetType().Name}: {cause.Message}", cause);
+        }
     }
 
     /// <exception cref="JsonException">The JSON does not fit the type.</exception>
@@ -165,20 +170,22 @@ internal sealed class ValueSerializer
 
     private void Verify(object value, Type type, Bytes json, bool mustBeReadable)
     {
+        var (contract, isPlainValue, isPlainState) = Examined(type);
+        var isPlain = mustBeReadable ? isPlainState : isPlainValue;
+
         // The writer replaces half of a surrogate pair with this escape.
-        var (contract, isPlain) = Examined(type);
         if ((!isPlain || json.Span.IndexOf(@"\uFFFD"u8) >= 0) && new RoundTrip(this, mustBeReadable).Of(value, contract, json) is { } loss)
         {
             throw Refusal(type, $"${loss.Path}", loss.Reason);
         }
     }
 
-    private (JsonTypeInfo Contract, bool IsPlain) Examined(Type type)
+    private (JsonTypeInfo Contract, bool IsPlain, bool IsPlainState) Examined(Type type)
     {
         if (!_types.TryGetValue(type, out var known))
         {
             var contract = Resolve(type, _options);
-            _types[type] = known = (contract, PlainTypes.Includes(contract));
+            _types[type] = known = (contract, PlainTypes.Includes(contract), PlainTypes.Includes(contract, withComparers: true));
         }
 
         return known;

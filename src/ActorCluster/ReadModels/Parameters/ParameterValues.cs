@@ -7,7 +7,7 @@ namespace ActorCluster.ReadModels;
 /// <summary>Gives a query's parameters one form, whether they arrive as JSON or as objects from the node's own process.</summary>
 internal static class ParameterValues
 {
-    /// <summary>A list or an object becomes its JSON text.</summary>
+    /// <summary>A list or an object becomes its JSON text, or a <see cref="WrappedValue"/>.</summary>
     public static object? Of(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Null => null,
@@ -17,7 +17,7 @@ internal static class ParameterValues
         JsonValueKind.Number when value.TryGetDecimal(out var exact) && SqliteDatabase.Nearest(exact) == value.GetDouble() =>
             new ExactNumber(exact),
         JsonValueKind.Number => value.GetDouble(),
-        _ => value.GetRawText(),
+        _ => (object?)WrappedValue.Of(value) ?? value.GetRawText(),
     };
 
     /// <summary>The value that a client's JSON would give. Values that SQL has itself stay as they are.</summary>
@@ -27,7 +27,7 @@ internal static class ParameterValues
         try
         {
             return value is null or DBNull or string or byte[] or Memory<byte> or ReadOnlyMemory<byte> or ExactNumber or Enum
-                || value.GetType().IsPrimitive
+                or WrappedValue || value.GetType().IsPrimitive
                     ? value
                     : Of(JsonElement.Parse(SqlValues.Of(values).Write(value).Span));
         }
@@ -36,6 +36,16 @@ internal static class ParameterValues
             throw new QueryRefusedException($"the parameter {name} cannot be sent: {cause.Message}");
         }
     }
+
+    /// <summary>The value of a number of any type; null for other values, and for numbers that no decimal holds.</summary>
+    public static decimal? NumberOf(object? value) => value switch
+    {
+        ExactNumber exact => exact.Value,
+        sbyte or byte or short or ushort or int or uint or long or ulong or Enum => Convert.ToDecimal(value, CultureInfo.InvariantCulture),
+        double or float when double.IsFinite(Convert.ToDouble(value, CultureInfo.InvariantCulture))
+            && Of(JsonSerializer.SerializeToElement(value)) is not double and var sent => NumberOf(sent),
+        _ => null,
+    };
 
     public static bool IsGuid(string text) => text.Length == 36 && Guid.TryParseExact(text, "D", out _);
 

@@ -9,6 +9,10 @@ namespace ActorCluster.ReadModels;
 /// <param name="Operator">As if the column were on the left: <c>=</c>, <c>&lt;</c> and so on.</param>
 internal sealed record ColumnComparison(int First, int Last, int Column, string Operator)
 {
+    public bool IsOrdering => Operator is "<" or "<=" or ">" or ">=";
+
+    public bool IsInequality => Operator is "!=" or "<>";
+
     /// <summary>A wider condition for a parameter whose spellings all lie between two texts; null if there is none.</summary>
     public string? RangeOf(string column, string lowest, string highest) => Operator switch
     {
@@ -33,6 +37,9 @@ internal sealed partial class SqlTokens
     private readonly Match[] _tokens;
     private readonly (string? Before, string? Instead, string? After)[] _additions;
 
+    /// <summary>Saves each item of a long list the walk to its start.</summary>
+    private (int Item, int First) _lastListed;
+
     public SqlTokens(string sql)
     {
         (_sql, _tokens) = (sql, [.. Token().Matches(sql).Where(token => !token.Groups["comment"].Success)]);
@@ -48,6 +55,18 @@ internal sealed partial class SqlTokens
 
     /// <summary>The name of a column, without its table and quotes.</summary>
     public string NameAt(int index) => _tokens[index].Groups["name"].Value.Trim('"', '`', '[', ']');
+
+    /// <summary>The names that a column's qualifier may stand for: itself, and what it is an alias of.</summary>
+    public IEnumerable<string> TablesAt(int index)
+    {
+        if (_tokens[index].Groups["name"].Captures is not [.., var table, _])
+        {
+            return [];
+        }
+
+        return Enumerable.Range(0, Count).Where(at => this[at].Equals(table.Value, StringComparison.OrdinalIgnoreCase))
+            .SelectMany(at => new[] { at, at - (Word(at - 1) == "as" ? 2 : 1) }).Where(IsColumn).Select(NameAt);
+    }
 
     public void Replace(int index, string text) => _additions[index].Instead = text;
 
@@ -81,12 +100,14 @@ internal sealed partial class SqlTokens
             return null;
         }
 
-        while (this[at - 1] == "," && this[at - 2] != ")")
+        var first = at;
+        while (this[first - 1] == "," && this[first - 2] != ")")
         {
-            at -= 2;
+            first = first == _lastListed.Item ? _lastListed.First : first - 2;
         }
 
-        return OwnerOf(at - 1);
+        _lastListed = (at, first);
+        return OwnerOf(first - 1);
     }
 
     /// <summary>If a parameter is the list in <c>x IN (SELECT value FROM json_each(…))</c>, the index of the last token of x.</summary>

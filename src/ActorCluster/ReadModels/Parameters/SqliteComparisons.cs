@@ -6,19 +6,23 @@ using static ActorCluster.ReadModels.ParameterValues;
 namespace ActorCluster.ReadModels;
 
 /// <summary>
-/// Makes SQLite compare GUIDs, times and decimals by value. It keeps them as text in many forms: its driver writes
+/// Makes SQLite compare GUIDs, times, durations and numbers by value. It keeps them as text in many forms: its driver writes
 /// <c>2030-01-02 12:00:00+00:00</c> and upper-case GUIDs, while JSON has a T, any offset and lower case. So such a parameter gets a
 /// collation. An index cannot serve that collation, and a plain comparison with a column gets a wider condition that it can:
 /// <c>due > $p</c> becomes <c>(due > $p COLLATE time0 AND due >= '2030-01-01')</c>.
 /// </summary>
 /// <param name="sql">A statement that SQLite has accepted.</param>
 /// <param name="collations">Those of the statement's connection.</param>
-/// <param name="typesOf">The declared types, in upper case, of the columns with a name that the statement reads.</param>
-internal sealed class SqliteComparisons(string sql, TextCollations collations, Func<string, IEnumerable<string>> typesOf)
+/// <param name="typesOf">The declared types, in upper case, of the columns that a name and its possible tables may mean.</param>
+internal sealed class SqliteComparisons(
+    string sql, TextCollations collations, Func<string, IEnumerable<string>, IEnumerable<string>> typesOf)
 {
+    private const int MaxDecimalPlaces = 28;
+
     private readonly SqlTokens _tokens = new(sql);
     private readonly List<(ColumnComparison Around, string Condition)> _ranges = [];
     private readonly HashSet<int> _collated = [];
+    private readonly Dictionary<int, string[]> _types = [];
 
     /// <param name="values">By their names in the statement, as <see cref="ParameterValues"/> gives them.</param>
     public string Rewrite(IReadOnlyDictionary<string, object?> values)
@@ -35,9 +39,9 @@ internal sealed class SqliteComparisons(string sql, TextCollations collations, F
             {
                 RewriteText(at, text);
             }
-            else if (value is ExactNumber number)
+            else if (NumberOf(value) is { } number)
             {
-                RewriteDecimal(at, number.Value);
+                RewriteNumber(at, number, isInteger: value is not ExactNumber && decimal.IsInteger(number));
             }
         }
 
@@ -69,6 +73,14 @@ internal sealed class SqliteComparisons(string sql, TextCollations collations, F
             Collate(_tokens.ListOwnerAt(at) ?? at, collations.Times(assumed));
             AddRange(at, $"'{DayOf(ticks - TimeSpan.TicksPerDay)}'", $"'{DayOf(ticks + TimeSpan.TicksPerDay)}~'");
         }
+        else if (text.AsSpan().Count(':') == 2 && TextCollations.DurationOf(text) is not null)
+        {
+            // A duration has one spelling, so equality needs no collation and keeps its index.
+            if (_tokens.ComparisonAt(at) is not { IsOrdering: false } && _tokens.ListOwnerAt(at) is null)
+            {
+                Collate(at, collations.Durations());
+            }
+        }
         else if (_tokens.JsonListOwnerAt(at) is { } owner)
         {
             if (IsGuid(FirstItemOf(text)))
@@ -79,9 +91,14 @@ internal sealed class SqliteComparisons(string sql, TextCollations collations, F
             {
                 Collate(owner, collations.Times(TimeSpan.Zero));
             }
+            else if (!text.Contains('"') && text.Any(char.IsAsciiDigit) && MayHoldText(owner))
+            {
+                _tokens.Surround(at - 4, at - 4, "CAST(", " AS TEXT)");
+                CompareAsDecimal(owner);
+            }
         }
         else if (_tokens.ComparisonAt(at) is { Operator: "=" or "==" } equal && Base64.IsValid(text)
-            && typesOf(_tokens.NameAt(equal.Column)).Contains("BLOB"))
+            && TypesAt(equal.Column).Contains("BLOB"))
         {
             // JSON has bytes in base64.
             var bytes = Convert.ToHexString(Convert.FromBase64String(text));
@@ -112,16 +129,43 @@ internal sealed class SqliteComparisons(string sql, TextCollations collations, F
         }
     }
 
-    /// <summary>A decimal is bound as a number. Only a column that keeps decimals as text needs more: all digits, as text.</summary>
-    private void RewriteDecimal(int at, decimal number)
+    /// <summary>A number is bound as one. Only a column that keeps decimals as text needs more: all digits, as text.</summary>
+    private void RewriteNumber(int at, decimal number, bool isInteger)
     {
-        if ((_tokens.ComparisonAt(at)?.Column ?? _tokens.ListOwnerAt(at)) is not { } column || !_tokens.IsColumn(column)
-            || !typesOf(_tokens.NameAt(column)).Any(type => type is "" or "ANY" || type.Contains("TEXT") || type.Contains("CHAR")))
+        var comparison = _tokens.ComparisonAt(at);
+        if ((comparison?.Column ?? _tokens.ListOwnerAt(at)) is not { } column || !MayHoldText(column))
         {
             return;
         }
 
-        _tokens.Surround(at, at, $" coalesce('{number.ToString(CultureInfo.InvariantCulture)}', ", ")");
+        var digits = number.ToString(CultureInfo.InvariantCulture);
+        if (!isInteger || comparison is { IsOrdering: true })
+        {
+            _tokens.Surround(at, at, $" coalesce('{digits}', ", ")");
+            CompareAsDecimal(column);
+            return;
+        }
+
+        // An integer is often a key. Listing its spellings keeps the index, and keeps the key '007' apart from 7.
+        var spellings = string.Join(", ", Enumerable.Range(1, MaxDecimalPlaces).Select(zeros => $"'{digits}.{new string('0', zeros)}'"));
+        if (comparison is null)
+        {
+            _tokens.Surround(at, at, "", $", {spellings}");
+            return;
+        }
+
+        var isSpelled = $"({_tokens[column]} IN ({spellings}) AND {_tokens[column]} IS NOT NULL)";
+        _tokens.Surround(comparison.First, comparison.Last, "(", $" {(comparison.IsInequality ? "AND NOT" : "OR")} {isSpelled})");
+    }
+
+    private string[] TypesAt(int column) =>
+        _types.GetValueOrDefault(column) ?? (_types[column] = [.. typesOf(_tokens.NameAt(column), _tokens.TablesAt(column))]);
+
+    private bool MayHoldText(int column) =>
+        _tokens.IsColumn(column) && TypesAt(column).Any(type => type is "" or "ANY" || type.Contains("TEXT") || type.Contains("CHAR"));
+
+    private void CompareAsDecimal(int column)
+    {
         if (_collated.Add(column))
         {
             _tokens.Surround(column, column, " CAST(", $" AS TEXT) COLLATE {collations.Decimals()} ");

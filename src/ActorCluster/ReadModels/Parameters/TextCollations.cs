@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>Collations that compare the times and decimals that SQLite keeps as text by their values. Each is a total order.</summary>
+/// <summary>Collations that compare the times, durations and decimals that SQLite keeps as text by value. Each is a total order.</summary>
 internal sealed class TextCollations(SqliteConnection connection)
 {
     private readonly HashSet<string> _created = [];
@@ -37,12 +37,22 @@ internal sealed class TextCollations(SqliteConnection connection)
     }
 
     /// <returns>The name of the collation. As in SQLite itself, numbers come before other texts.</returns>
-    public string Decimals() => Create("decimals", (left, right) => (NumberOf(left), NumberOf(right)) switch
-    {
-        ({ } one, { } other) => one.CompareTo(other),
-        (null, null) => string.CompareOrdinal(left, right),
-        (var one, _) => one is null ? 1 : -1,
-    });
+    public string Decimals() => Create("decimals", By(NumberOf));
+
+    /// <returns>The name of the collation.</returns>
+    public string Durations() => Create("durations", By(DurationOf));
+
+    /// <summary>Reads a <see cref="TimeSpan"/> as JSON and the driver write it; null for any other text.</summary>
+    public static TimeSpan? DurationOf(string text) =>
+        text.Contains(':') && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var duration) ? duration : null;
+
+    private static Comparison<string> By<T>(Func<string, T?> parse)
+        where T : struct, IComparable<T> => (left, right) => (parse(left), parse(right)) switch
+        {
+            ({ } one, { } other) => one.CompareTo(other),
+            (null, null) => string.CompareOrdinal(left, right),
+            (var one, _) => one is null ? 1 : -1,
+        };
 
     private static long Clamp(long ticks) => Math.Clamp(ticks, 0, DateTime.MaxValue.Ticks);
 

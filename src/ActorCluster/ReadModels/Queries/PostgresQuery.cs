@@ -128,6 +128,7 @@ internal sealed class PostgresQuery(NpgsqlDataSource source, string schema, SqlR
             ParameterOf(time.ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFzzz", CultureInfo.InvariantCulture)),
         string text => new() { Value = ColumnType.WithoutZero(text), NpgsqlDbType = NpgsqlDbType.Unknown },
         ExactNumber number => ParameterOf(number.Value),
+        WrappedValue wrapped => ParameterOf(wrapped.Json),
         bool flag => ParameterOf(flag ? "1" : "0"),
         _ => new() { Value = PostgresDatabase.Bindable(value) },
     };

@@ -120,7 +120,8 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         // A column without an alias is named after its expression, which may be rewritten.
         var count = raw.sqlite3_column_count(statement);
         _columns = [.. Enumerable.Range(0, count).Select(i => raw.sqlite3_column_name(statement, i).utf8_to_string())];
-        if (_values.Values.Any(value => value is string or ExactNumber))
+        _checked = WrappedValue.Unwrap(_checked, _values);
+        if (_values.Count > 0)
         {
             _checked = new SqliteComparisons(_checked, new TextCollations(Connection), TypesOf).Rewrite(_values);
         }
@@ -147,7 +148,14 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
             .Select(table => table.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
     }
 
-    private IEnumerable<string> TypesOf(string name)
+    private IEnumerable<string> TypesOf(string name, IEnumerable<string> tables)
+    {
+        var declared = DeclarationsOf(name).ToList();
+        var meant = declared.FindAll(each => tables.Contains(each.Table, StringComparer.OrdinalIgnoreCase));
+        return (meant.Count > 0 ? meant : declared).Select(each => each.Type);
+    }
+
+    private IEnumerable<(string Table, string Type)> DeclarationsOf(string name)
     {
         foreach (var (table, column) in _read.Where(each => name.Equals(each.Column, StringComparison.OrdinalIgnoreCase)))
         {
@@ -155,7 +163,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
             var code = raw.sqlite3_table_column_metadata(Connection.Handle!, null, table, column, out var type, out _, out _, out _, out _);
             if (code == raw.SQLITE_OK)
             {
-                yield return type?.ToUpperInvariant() ?? "";
+                yield return (table, type?.ToUpperInvariant() ?? "");
             }
         }
     }
@@ -198,6 +206,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
         // A double would round a whole number of more than 53 bits.
         ExactNumber(var whole) when decimal.IsInteger(whole) && Math.Abs(whole) is > (1L << 53) and <= long.MaxValue => (long)whole,
         ExactNumber number => SqliteDatabase.Nearest(number.Value),
+        WrappedValue wrapped => wrapped.Json,
         ulong number when number > long.MaxValue => throw new QueryRefusedException($"SQLite has no whole number as large as {number}"),
         _ => value ?? DBNull.Value,
     };

@@ -104,6 +104,7 @@ public sealed class TopicsContractTests(ContractCluster fixture) : ContractSuite
             await AssertRefusedAsync(ErrorCodes.Invalid, () => topics.PublishAsync(invalid, Placed(1)));
         }
 
+        Assert.Contains("'a/b'", (await Assert.ThrowsAnyAsync<ActorClusterException>(() => topics.PublishAsync("a/b", Placed(1)))).Message);
         await AssertRefusedAsync(ErrorCodes.TooLarge, () => topics.PublishAsync(Name, NewEvent.Of("", "", new string('x', 2_000_000))));
         await AssertRefusedAsync(ErrorCodes.Conflict, () => topics.PublishAllAsync([new(Name, [Placed(1)]), new("b", [Placed(2)], 5)]));
         Assert.False(await topics.PutAndPublishAsync(Name, "v", version: 3, [new(Name, [Placed(1)])]));

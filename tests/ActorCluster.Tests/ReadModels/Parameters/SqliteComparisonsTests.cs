@@ -22,6 +22,9 @@ public sealed class SqliteComparisonsTests : IDisposable
             create table bills (n integer, id text unique, due text unique, total numeric, price text, hash blob);
             insert into bills values (1, $id, $due, $total, $total, x'01'), (2, '{s_id}', '2030-01-03T04:00:00+05:00', 100, '100', null),
                 (3, '{Guid.Empty}', '2030-01-02 21:00:00', 9, '9.0', x'02');
+            alter table bills add span text;
+            update bills set span = iif(n = 3, '7.00:00:00', '30.00:00:00');
+            create table lines (price integer unique);
             """;
         command.Parameters.AddRange(new SqliteParameter[] { new("$id", s_id), new("$due", s_due), new("$total", 100m) });
         command.ExecuteNonQuery();
@@ -46,6 +49,15 @@ public sealed class SqliteComparisonsTests : IDisposable
             ("total > $p", 9m, "12"), ("1 group by n having sum(total) > $p", 9m, "12"), ("price > $p", 9m, "12"),
             ("price = $p", 100m, "12"), ("price in ($p)", 9.00m, "3"), ("price < $p", 9.00000000000000000001m, "3"),
             ("hash = $p", new byte[] { 2 }, "3"), ("n = $p", DayOfWeek.Tuesday, "2"),
+            ("price < $p", 10, "3"), ("price < $p", 10.5, "3"), ("$p < bills.price", 10f, "12"), ("price = $p", 100, "12"),
+            ("price <> $p", 9L, "12"), ("price not in ($p)", 100, "3"), ("price between 1 and $p", (byte)20, "3"),
+            ("price in (select value from json_each($p))", new[] { 100 }, "12"),
+            ("span < $p", TimeSpan.FromDays(10), "3"), ("span > $p", TimeSpan.FromHours(23), "123"),
+            ("span = $p", TimeSpan.FromDays(7), "3"), ("span between $p and $p", TimeSpan.FromDays(30), "12"),
+            ("id = $p", new Id<Guid>(s_id), "12"), ("id <> $p", new Id<Guid>(s_id), "3"), ("id in ($p)", new Id<Guid>(s_id), "12"),
+            ("id in (select value from json_each($p))", new[] { new Id<Guid>(s_id) }, "12"), ("n > $p", new Id<int>(2), "3"),
+            ("n = $p ->> 'value'", new Id<int>(2), "2"), ("json_object('value', n) in ($p)", new Id<int>(2), "2"),
+            ("n = $p", """{"value":2}""", ""),
         ];
         return Assert.AllAsync(cases, async each =>
         {
@@ -66,6 +78,13 @@ public sealed class SqliteComparisonsTests : IDisposable
         Assert.Equal(["due > $p"], (await QueryAsync("select due > $p from bills", s_due)).Columns);
     }
 
+    [Theory]
+    [InlineData("lines where price > $p")]
+    [InlineData("bills where id = $p")]
+    [InlineData("lines l cross join bills b on b.id = 'a' where l.price > $p")]
+    public async Task Indexes_serve_integers(string source) =>
+        Assert.DoesNotContain((await QueryAsync($"explain query plan select * from {source}", 7)).Rows, row => $"{row[3]}"[..4] == "SCAN");
+
     private async Task<ActorCluster.ReadModels.QueryTable> QueryAsync(string sql, object? value)
     {
         var (table, rejection) = await new ReadModelQueries(_file, TimeSpan.FromSeconds(30))
@@ -73,4 +92,6 @@ public sealed class SqliteComparisonsTests : IDisposable
         Assert.Null(rejection);
         return table!;
     }
+
+    private readonly record struct Id<T>(T Value);
 }
