@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.ReadModels;
 using Xunit;
@@ -62,6 +63,28 @@ public sealed class QueryTests(PostgresServer server)
             $"select id from m where name in (select value from {each}($names)) and id + 0 > $min",
             values: new() { ["names"] = """["a", "c"]""", ["min"] = new ExactNumber(1.5m) });
         Assert.Equal("2", SteppedNode.Text(table.Rows));
+    }
+
+    [Theory, BothDatabases]
+    public async Task Durations_and_typed_IDs_match_a_text_column_by_value(string database)
+    {
+        using var bench = server.Bench(database);
+        bench.Publish("7.00:00:00", "1");
+        bench.Publish("30.00:00:00", "2");
+        var node = bench.Start(Model);
+        await node.SettleAsync();
+        (string Condition, object Value, string Row)[] cases =
+        [
+            ("name < $p", TimeSpan.FromDays(10), "1"), ("name = $p", new { Value = "7.00:00:00" }, "1"),
+            ("name <> $p", new { Value = "7.00:00:00" }, "2"), ("name in ($p)", new { Value = "30.00:00:00" }, "2"),
+            ("name = $p or id = 2", new { Value = "it's \\" }, "2"),
+        ];
+        foreach (var (condition, value, row) in cases)
+        {
+            var sent = ParameterValues.Of(JsonSerializer.SerializeToElement(value));
+            var table = await node.QueryAsync($"select id from m where {condition}", values: new() { ["p"] = sent });
+            Assert.Equal(row, SteppedNode.Text(table.Rows));
+        }
     }
 
     [Fact]

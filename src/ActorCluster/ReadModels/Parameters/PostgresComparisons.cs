@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ActorCluster.ReadModels;
 
 /// <summary>
@@ -6,7 +8,8 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 internal static class PostgresComparisons
 {
-    public static bool MayApplyTo(SqlRequest request) => request.Parameters.Values.Any(value => LiteralOf(value) is not null);
+    public static bool MayApplyTo(SqlRequest request) =>
+        request.Parameters.Values.Any(value => value is WrappedValue || (LiteralOf(value) ?? DurationOf(value)) is not null);
 
     /// <param name="textColumns">The names of the columns of type text.</param>
     public static string Rewrite(SqlRequest request, IReadOnlySet<string> textColumns)
@@ -17,13 +20,27 @@ internal static class PostgresComparisons
         {
             var comparison = tokens.ComparisonAt(at);
             if (tokens[at] is not ['$' or '@' or ':', _, ..] || (comparison?.Column ?? tokens.ListOwnerAt(at)) is not { } index
-                || !tokens.IsColumn(index) || !textColumns.Contains(tokens.NameAt(index))
-                || LiteralOf(request.ValueOf(tokens[at])) is not { } literal)
+                || !tokens.IsColumn(index) || !textColumns.Contains(tokens.NameAt(index)))
             {
                 continue;
             }
 
-            var column = tokens[index];
+            var (column, value) = (tokens[index], request.ValueOf(tokens[at]));
+            if (value is WrappedValue { IsList: false } wrapped)
+            {
+                Unwrap(tokens, at, wrapped);
+            }
+            else if (DurationOf(value) is { } duration && comparison is { IsOrdering: true })
+            {
+                tokens.Replace(at, IntervalOf($"'{duration}'"));
+                tokens.Replace(index, IntervalOf(column));
+            }
+
+            if (LiteralOf(value) is not { } literal)
+            {
+                continue;
+            }
+
             tokens.Replace(at, $" '{literal}' ");
             if (TextCollations.UtcTicksOf(literal, default) is { } ticks)
             {
@@ -46,6 +63,33 @@ internal static class PostgresComparisons
         ranges.ForEach(range => tokens.Surround(range.Around.First, range.Around.Last, "(", $" AND {range.Condition})"));
         return tokens.ToString();
     }
+
+    /// <summary>Lets a typed ID match the value inside it, as well as its JSON.</summary>
+    private static void Unwrap(SqlTokens tokens, int at, WrappedValue wrapped)
+    {
+        var text = Convert.ToString(ParameterValues.NumberOf(wrapped.Inner) ?? wrapped.Inner, CultureInfo.InvariantCulture)!;
+        var spellings = ParameterValues.IsGuid(text) ? SpellingsOf(text)
+            : $"'{ColumnType.WithoutZero(text).Replace("'", "''", StringComparison.Ordinal)}'";
+        if (tokens.ComparisonAt(at) is not { } comparison)
+        {
+            tokens.Surround(at, at, "", $", {spellings}");
+            return;
+        }
+
+        if (comparison.IsOrdering)
+        {
+            throw new QueryRefusedException($"the parameter {tokens[at]} is an object, which has no order: pass the value inside it");
+        }
+
+        var matches = $"{tokens[comparison.Column]}::text IN ({spellings})";
+        tokens.Surround(comparison.First, comparison.Last, "(", $" {(comparison.IsInequality ? "AND NOT" : "OR")} {matches})");
+    }
+
+    private static string? DurationOf(object? value) =>
+        (value is string text && text.AsSpan().Count(':') == 2 ? TextCollations.DurationOf(text) : value as TimeSpan?)?.ToString("c");
+
+    /// <summary>.NET writes <c>-7.01:00:00</c> for <c>-7 days -01:00:00</c>.</summary>
+    private static string IntervalOf(string text) => $@" regexp_replace({text}::text, '^(-?)([0-9]+)[.]', '\1\2 days \1')::interval ";
 
     private static string SpellingsOf(string id) => $"'{id.ToUpperInvariant()}', '{id.ToLowerInvariant()}'";
 
