@@ -36,6 +36,7 @@ internal sealed class GuardedTestCase : XunitTestCase
         catch (TimeoutException)
         {
             var (hung, seconds) = (new XunitTest(_test, _test.DisplayName), (decimal)timeout.TotalSeconds);
+            bus.QueueMessage(new TestStarting(hung));
             bus.QueueMessage(new TestFailed(hung, seconds, "", new TimeoutException($"The test did not end within {seconds} s.")));
             bus.QueueMessage(new TestFinished(hung, seconds, ""));
             bus.QueueMessage(new TestCaseFinished(_test, seconds, testsRun: 1, testsFailed: 1, testsSkipped: 0));

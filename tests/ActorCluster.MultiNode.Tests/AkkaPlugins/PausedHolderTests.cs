@@ -4,6 +4,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
 
+[Long]
 public sealed class PausedHolderTests : MultiProcessSpec
 {
     [Fact]

@@ -54,10 +54,11 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     public static async Task<FaultCluster> StartAsync(
         NamespaceNetwork? network = null, string settings = "", int spares = 0, Func<int, IReadOnlyList<string>>? prefix = null)
     {
-        var cluster = await LayOutAsync(network, settings, spares, prefix);
-        foreach (var node in cluster.Nodes) node.Start();
-        await cluster.WhenServingAsync();
-        return cluster;
+        return await ClusterStart.InTurnAsync(() => LayOutAsync(network, settings, spares, prefix), async cluster =>
+        {
+            foreach (var node in cluster.Nodes) node.Start();
+            await cluster.WhenServingAsync();
+        });
     }
 
     /// <summary>The same, without starting anybody.</summary>

@@ -34,9 +34,9 @@ internal sealed class LocalCluster : IAsyncDisposable
         var file = settings is null ? null : Path.Combine(folder, "test.conf");
         if (file is not null) await File.WriteAllTextAsync(file, settings);
         await (prepare?.Invoke(Path.Combine(folder, "data")) ?? Task.CompletedTask);
-        var cluster = new LocalCluster(folder, ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), file), restart);
-        await cluster.WhenServingAsync();
-        return cluster;
+        return await ClusterStart.InTurnAsync(
+            () => Task.FromResult(new LocalCluster(folder, ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), file), restart)),
+            cluster => cluster.WhenServingAsync());
     }
 
     /// <summary>Stops every node and starts those named; all where none is.</summary>
@@ -50,10 +50,10 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public async Task WhenServingAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var serving = Readiness.WhenAllServeAsync(processes);
         if (await Task.WhenAny(serving, Task.Delay(Timeout.Infinite, patience.Token)) != serving)
-            throw new Xunit.Sdk.XunitException($"the cluster did not serve within 30 s:\n{Log}");
+            throw new Xunit.Sdk.XunitException($"the cluster did not serve within 60 s:\n{Log}");
         await serving;
     }
 

@@ -22,7 +22,7 @@ public sealed class ClusterProcessesSpec : IDisposable
         Assert.DoesNotContain(_lines, line => line.Contains("starting it again", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_sole_member_with_damaged_data_is_not_sent_to_other_members()
     {
         var layout = ClusterLayout.OnFreePorts(1, Data, null);

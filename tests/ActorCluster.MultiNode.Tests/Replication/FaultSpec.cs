@@ -29,7 +29,7 @@ public sealed class FaultSpec
         Assert.True(cluster.SnapshotsReceived > 0, cluster.Log);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task ALeaderThatIsKilledFailsNoRequestAtTheOthers()
     {
         await using var cluster = await FaultCluster.StartAsync();

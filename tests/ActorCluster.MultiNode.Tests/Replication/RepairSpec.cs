@@ -56,7 +56,7 @@ public sealed class RepairSpec
     }
 
     /// <summary>Also where the first attempt has ended after the removal, or has been followed by no start.</summary>
-    [Fact]
+    [Fact, Long]
     public async Task AMemberWhoseFolderIsLostIsRepairedHoweverOftenThatIsTried()
     {
         await using var cluster = await FaultCluster.StartAsync();

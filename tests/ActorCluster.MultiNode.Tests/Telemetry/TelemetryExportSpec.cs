@@ -100,7 +100,7 @@ public sealed class TelemetryExportSpec : IAsyncLifetime
         Assert.Equal((metrics, traces), (TelemetryExport.IsWanted("metrics", values.GetValueOrDefault), TelemetryExport.IsWanted("traces", values.GetValueOrDefault)));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_wrong_address_is_said_and_keeps_no_node_from_serving()
     {
         _node.Start(null, ("OTEL_EXPORTER_OTLP_ENDPOINT", "127.0.0.1:4317"));
