@@ -43,7 +43,7 @@ public sealed class FoldPropertyTests(PostgresServer server)
     public async Task A_table_equals_the_fold_of_its_source_whatever_fails(string database)
     {
         var seeds = int.TryParse(Environment.GetEnvironmentVariable("READ_MODEL_SEEDS"), out var many) ? many
-            : database == "sqlite" ? 4 : 1;
+            : database == "sqlite" ? Tier.Pick(1, 4) : 1;
         for (var seed = 1; seed <= seeds; seed++)
         {
             using var bench = server.Bench(database);

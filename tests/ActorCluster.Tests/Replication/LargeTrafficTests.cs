@@ -49,7 +49,7 @@ public sealed class LargeTrafficTests
         Assert.Null((await leader.Registers.SetAsync("r0", new byte[1])).Failure);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task Large_registers_move_after_a_change_of_members()
     {
         await using var cluster = await LocalCluster.StartAsync(SmallFrames);

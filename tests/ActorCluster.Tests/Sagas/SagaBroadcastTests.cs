@@ -15,7 +15,7 @@ public class SagaBroadcastTests
 
     private IReadOnlyList<SagaState> Sagas => ((SagasQueryResult)_state.Ask(new SagasQuery(null, int.MaxValue)).Result!).Sagas;
 
-    [Theory]
+    [Theory, Long]
     [InlineData(64, 1 << 20)]
     [InlineData(65_537, 1 << 10)]
     public void Sagas_share_the_data_of_an_event_within_the_limit(int listeners, int bytes)

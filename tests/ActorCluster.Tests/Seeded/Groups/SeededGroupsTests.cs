@@ -14,7 +14,7 @@ public sealed class SeededGroupsTests
     public void Shared_groups_keep_their_invariants_under_faults(SeededScenario scenario, int seed) =>
         Run(scenario, seed, SeededGroupBug.None);
 
-    [Theory]
+    [Theory, Long]
     [InlineData(SeededGroupBug.MemberSkipsTheWork, SeededGroupChecks.AtLeastOnce)]
     [InlineData(SeededGroupBug.MemberWorksBackwards, SeededGroupChecks.KeyOrder)]
     [InlineData(SeededGroupBug.OffsetsAreShifted, SeededGroupChecks.OffsetsStay)]

@@ -21,9 +21,9 @@ internal sealed class SeededConsumers(SeededCluster cluster, SeededTopic topic)
     /// <summary>Starts both in the node's process.</summary>
     public void Begin(SeededNode node)
     {
-        var (process, topics) = (node.Process!, node.Running!.Topics);
+        var (process, topics) = (node.Process!, node.Running!.TopicService);
         _loop.Post(process, new ActionRunnable(async () => await ConsumeAsync(node.Name.Name, topics)));
-        _loop.Post(process, new ActionRunnable(async () => await SubscribeAsync(node.Name.Name, topics)));
+        _loop.Post(process, new ActionRunnable(async () => await SubscribeAsync(node.Name.Name, node.Running!.Topics)));
     }
 
     private async Task SubscribeAsync(string node, Topics topics)
@@ -37,7 +37,7 @@ internal sealed class SeededConsumers(SeededCluster cluster, SeededTopic topic)
         }
     }
 
-    private async Task ConsumeAsync(string member, Topics topics)
+    private async Task ConsumeAsync(string member, TopicService topics)
     {
         while (true)
         {
@@ -51,7 +51,7 @@ internal sealed class SeededConsumers(SeededCluster cluster, SeededTopic topic)
         }
     }
 
-    private async Task WorkAsync(string member, Topics topics, IReadOnlyList<ActorCluster.Events.Wire.Event> events)
+    private async Task WorkAsync(string member, TopicService topics, IReadOnlyList<ActorCluster.Events.Wire.Event> events)
     {
         _loop.Trace.Say(member, $"works on {events[0].Offset} to {events[^1].Offset}");
         var isEarly = cluster.Profile.Bug == SeededBug.AcknowledgesBeforeTheWork;
@@ -76,7 +76,7 @@ internal sealed class SeededConsumers(SeededCluster cluster, SeededTopic topic)
     }
 
     /// <summary>False where the group's next events are to be fetched again, whether it is acknowledged or not.</summary>
-    private async Task<bool> AcknowledgeAsync(string member, Topics topics, Offset offset)
+    private async Task<bool> AcknowledgeAsync(string member, TopicService topics, Offset offset)
     {
         var answer = await topics.AcknowledgeAsync(SeededTopic.Name, SeededTopic.Group, member, offset);
         _loop.Trace.Say(member, $"acknowledges {offset}: {answer.Failure?.Message}");

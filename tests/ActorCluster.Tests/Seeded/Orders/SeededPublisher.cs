@@ -42,7 +42,8 @@ internal sealed class SeededPublisher(SeededCluster cluster, SeededTopic topic, 
                 var key = $"c{_loop.Random.Next(SeededOrders.Clients)}-{_loop.Random.Next(1, 9)}";
                 var answer = _loop.Random.Next(3) == 0
                     ? await WriteAndPublishAsync(node, new CommandKey(FirstWriter + number, sequence), key, text)
-                    : await _loop.Within(node.Running!.Topics.PublishAsync(SeededTopic.Name, [new NewEvent(SeededTopic.PublishedType, key, Encoding.UTF8.GetBytes(text))]), Patience);
+                    : await _loop.Within(node.Running!.TopicService.PublishAsync(
+                        ActorCluster.Events.EventsTranslation.ToWire(new ActorCluster.Core.Events.Publish(SeededTopic.Name, [new NewEvent(SeededTopic.PublishedType, key, Encoding.UTF8.GetBytes(text))])), CancellationToken.None), Patience);
                 Answered(node, text, answer);
                 IsBusy = false;
             }
