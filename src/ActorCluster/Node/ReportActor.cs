@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
+using ActorCluster.Runtime;
 using ActorCluster.Sagas.Calls;
 using ActorCluster.Telemetry;
 using Akka.Actor;
@@ -56,17 +57,10 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             return null;
         }
 
-        try
-        {
-            var bytes = JsonSerializer.SerializeToUtf8Bytes(question);
-            var answer = await node.System.ActorSelection(member == node.Name ? $"/user/{Name}" : $"{address}/user/{Name}")
-                .Ask<byte[]>(bytes, question.Move == BreakerMove.None ? ReportWithin : MoveWithin, cancellation);
-            return JsonSerializer.Deserialize<MemberReport>(answer);
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
+        var path = member == node.Name ? $"/user/{Name}" : $"{address}/user/{Name}";
+        var timeout = question.Move == BreakerMove.None ? ReportWithin : MoveWithin;
+        var reply = ScheduledAsk.SendAsync(node.System, path, JsonSerializer.SerializeToUtf8Bytes(question), timeout);
+        return await reply.WaitAsync(cancellation) is { } report ? JsonSerializer.Deserialize<MemberReport>(report) : null;
     }
 
     protected override void OnReceive(object message)
