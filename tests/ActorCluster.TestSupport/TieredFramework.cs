@@ -31,6 +31,10 @@ public sealed class TieredFramework(IMessageSink diagnostics) : XunitTestFramewo
         protected override void RunTestCases(IEnumerable<IXunitTestCase> tests, IMessageSink sink, ITestFrameworkExecutionOptions options)
         {
             ForeignProgram.HideUndeclared();
+
+            // Child processes live for seconds, so they optimize only their hottest methods.
+            Environment.SetEnvironmentVariable("DOTNET_TieredPGO", "0");
+            Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "0x1000");
             var watchdog = new FixtureWatchdog();
             DisposalTracker.Add(watchdog);
             base.RunTestCases([.. tests.Select(test => new GuardedTestCase(test, watchdog, DiagnosticMessageSink))], sink, options);

@@ -5,6 +5,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Events;
 
 /// <summary>Topics and groups over HTTP, and what happens to a consumer that was down.</summary>
+[Long]
 public sealed class EventsSpec(SharedCluster shared) : IClassFixture<SharedCluster>
 {
     private static int made;

@@ -15,7 +15,7 @@ public sealed class RegistersSpec
         var load = new RegisterLoad("kill");
         using var stop = new CancellationTokenSource();
         var clients = Enumerable.Range(0, 6).Select(number => load.RunAsync(number, From(cluster, number), 3, stop.Token)).ToList();
-        foreach (var name in cluster.Nodes.Select(node => node.Name).ToList())
+        foreach (var name in cluster.Nodes.Select(node => node.Name).Take(Tier.Pick(1, 3)).ToList())
         {
             await SomeMoreAsync(load);
             await LocalCluster.KillAsync(cluster.Nodes.Single(node => node.Name == name));

@@ -6,7 +6,7 @@ namespace ActorCluster.MultiNode.Tests.Replication;
 /// <summary>Members that come and go, in processes of their own: with this program's commands and with etcd's own client.</summary>
 public sealed class MembershipSpec
 {
-    [Fact]
+    [Fact, Long]
     public async Task AMemberIsAddedCatchesUpVotesIsRemovedAndComesBackAsNew()
     {
         await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings);
@@ -52,7 +52,7 @@ public sealed class MembershipSpec
         Assert.Contains("has a vote already", (await ToolAsync(1, "member", "promote", "n4", "--endpoints", all)).Error);
     }
 
-    [Fact, Long]
+    [Fact]
     public async Task ALeaderThatIsRemovedAnswersAndStops()
     {
         await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings);

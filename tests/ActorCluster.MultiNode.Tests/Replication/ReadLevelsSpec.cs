@@ -9,14 +9,15 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>Every level of read at every node, over gRPC, HTTP and the command line; and without a majority.</summary>
-public sealed class ReadLevelsSpec
+[Collection(nameof(SteadyCluster))]
+public sealed class ReadLevelsSpec(SteadyCluster shared)
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
     [Fact]
     public async Task Every_node_serves_every_level_and_says_what_the_answer_rests_on()
     {
-        await using var cluster = await LocalCluster.StartAsync(SteadyCluster.Settings);
+        var cluster = shared.Cluster;
         using var client = cluster.Client();
         var leader = (await cluster.LeaderAsync()).Name;
         var put = await client.PutAsync(new PutRequest { Key = Key, Value = ByteString.CopyFromUtf8("1") }, CancellationToken.None);

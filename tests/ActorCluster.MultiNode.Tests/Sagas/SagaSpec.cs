@@ -113,7 +113,7 @@ public sealed class SagaSpec(SharedCluster shared) : IClassFixture<SharedCluster
         Assert.Contains("m:1 is completed", (await RunAsync("cancel", "m:1")).Error.Replace("'", "", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task ALeaderThatDiesInACompensationIsFollowedByOneThatUndoesTheRestInOrder()
     {
         using var client = shared.Cluster.Client();

@@ -21,7 +21,7 @@ public sealed class TelemetryExportSpec : IAsyncLifetime
 
     public Task DisposeAsync() => _node.DisposeAsync().AsTask();
 
-    [Theory]
+    [Theory, Long]
     [InlineData("grpc", "OTEL_EXPORTER_OTLP_ENDPOINT", "", "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export")]
     [InlineData("http/protobuf", "OTEL_EXPORTER_OTLP_ENDPOINT", "", "/v1/metrics")]
     [InlineData("http/protobuf", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", "/own/path", "/own/path")]

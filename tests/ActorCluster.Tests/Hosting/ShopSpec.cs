@@ -102,6 +102,7 @@ public sealed class ShopSpec : IAsyncLifetime
         var start = new ProcessStartInfo("dotnet", [program]) { WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["ASPNETCORE_URLS"] = _http.BaseAddress!.ToString();
         start.Environment["ASPNETCORE_CONTENTROOT"] = Path.GetDirectoryName(program);
+        start.Environment["ActorCluster__DataDirectory"] = Path.Combine(_folder, "data");
         start.Environment["ActorCluster__Members__shop__Client"] = $"127.0.0.1:{_ports[1]}";
         start.Environment["ActorCluster__Members__shop__Http"] = $"127.0.0.1:{_ports[2]}";
         start.Environment["ActorCluster__Members__shop__Remoting"] = $"127.0.0.1:{_ports[3]}";

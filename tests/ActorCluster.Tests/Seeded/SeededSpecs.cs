@@ -9,7 +9,7 @@ namespace ActorCluster.Tests.Seeded;
 /// </summary>
 public sealed class SeededSpecs(ITestOutputHelper output)
 {
-    private static readonly int Seeds = Tier.Pick(2, 50);
+    private static readonly int Seeds = Tier.Pick(1, 50);
 
     [Theory]
     [InlineData(SeededScenario.Elections)]

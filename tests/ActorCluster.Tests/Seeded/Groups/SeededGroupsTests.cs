@@ -25,7 +25,7 @@ public sealed class SeededGroupsTests
     public void A_planted_bug_breaks_its_invariant(SeededGroupBug bug, string invariant) =>
         Assert.Contains(invariant, Assert.Throws<SeededFailure>(() => Run(SeededScenario.Partitions, 1, bug)).Message);
 
-    [Fact]
+    [Fact, Long]
     public void A_seed_replays_its_run() =>
         Assert.Equal(Run(SeededScenario.Everything, 1, SeededGroupBug.None), Run(SeededScenario.Everything, 1, SeededGroupBug.None));
 
