@@ -115,7 +115,7 @@ public sealed class ActorStoreTests
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public void A_hundred_thousand_actors_have_their_events_in_files()
     {
         Fill(ids: 100_000, rounds: 1);

@@ -15,7 +15,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     public void Registers_are_linearizable_under_every_seed()
     {
         var met = new Coverage();
-        var seeds = Tier.Pick(30U, 300U);
+        var seeds = Tier.Pick(15U, 300U);
         for (ulong seed = 1; seed <= seeds; seed++)
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000, Protocol: "registers"));

@@ -5,7 +5,8 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Client;
 
 /// <summary>The client library with three nodes, one of which is killed.</summary>
-public sealed class ClientLibrarySpec(SharedCluster shared) : IClassFixture<SharedCluster>
+[Collection(nameof(SharedCluster))]
+public sealed class ClientLibrarySpec(SharedCluster shared)
 {
     private const int Before = 20;
     private const int Events = 60;

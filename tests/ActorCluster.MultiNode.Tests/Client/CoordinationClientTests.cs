@@ -5,7 +5,8 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Client;
 
 /// <summary>Watches, leases and locks through our own client library and command line.</summary>
-public sealed class CoordinationClientTests(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+[Collection(nameof(SharedCluster))]
+public sealed class CoordinationClientTests(SharedCluster shared) : IDisposable
 {
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(60));
 

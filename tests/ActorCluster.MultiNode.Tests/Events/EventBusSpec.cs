@@ -13,7 +13,8 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Events;
 
 /// <summary>Publishers, members and web hooks, while processes die.</summary>
-public sealed class EventBusSpec(SharedCluster shared) : IClassFixture<SharedCluster>, IDisposable
+[Collection(nameof(SharedCluster))]
+public sealed class EventBusSpec(SharedCluster shared) : IDisposable
 {
     private readonly ActorClusterClient _client = new(EndpointsOf(shared), TimeSpan.FromMinutes(1));
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));

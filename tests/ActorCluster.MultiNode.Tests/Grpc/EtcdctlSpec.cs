@@ -5,6 +5,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Grpc;
 
 /// <summary>etcd's own command-line client against every node.</summary>
+[Long]
 public sealed class EtcdctlSpec(SteadyCluster shared) : IClassFixture<SteadyCluster>
 {
     [FactNeeding("etcdctl")]

@@ -59,10 +59,12 @@ public sealed class LostFilesTests
     public async Task A_snapshot_whose_event_file_is_gone_is_not_taken_for_whole()
     {
         await using var node = await ServedNode.AloneAsync(Often);
-        Array.ForEach(await PublishUntilAsync(node, "*.events"), File.Delete);
+        await PublishUntilAsync(node, "*.events");
 
         await Eventually.HoldsAsync("it warns", async () =>
         {
+            // A file that is lost before its first snapshot is complete is simply written again.
+            Array.ForEach(Directory.GetFiles(DataDirectory.SnapshotsFolder(node.Node.Settings), "*.events"), File.Delete);
             await node.Node.Keys.PutAsync("k", "v");
             return node.Node.Status().Warnings.Any(text => text.Contains("snapshot could not be written", StringComparison.Ordinal));
         });

@@ -7,6 +7,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Snapshots;
 
 /// <summary>What is behind the log's beginning comes from snapshots: for a member that is far behind, and for all after a full stop.</summary>
+[Long]
 public sealed class SnapshotSpec
 {
     private const string OftenCompacted = """

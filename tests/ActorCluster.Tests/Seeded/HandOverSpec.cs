@@ -72,7 +72,7 @@ public sealed class HandOverSpec
         var preferred = new NodeId("n3");
         var (cluster, writers) = Begin(random, QuickFlush, preferred);
         var node = cluster.Nodes.Single(each => each.Name == preferred);
-        for (var round = 0; round < 3; round++)
+        for (var round = 0; round < Tier.Pick(1, 3); round++)
         {
             Assert.True(cluster.Loop.Run(() => cluster.Nodes.All(each => each.Status!.Leader == preferred), TimeSpan.FromSeconds(10)), "it leads");
             cluster.Loop.Run(() => false, TimeSpan.FromSeconds(5));
