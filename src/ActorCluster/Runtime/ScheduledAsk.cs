@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace ActorCluster.Runtime;
 
 /// <summary>Waits for one reply. Unlike Akka.NET's <c>Ask</c> it times out by the scheduler, so that seeded runs control it.</summary>
-internal sealed class ScheduledAsk(TaskCompletionSource<byte[]?> reply, TimeSpan timeout) : UntypedActor
+internal static class ScheduledAsk
 {
     /// <summary>The reply; null after the timeout, or if the actor system stops first.</summary>
     public static Task<byte[]?> SendAsync(ActorSystem system, string path, byte[] request, TimeSpan timeout)
@@ -11,7 +11,7 @@ internal sealed class ScheduledAsk(TaskCompletionSource<byte[]?> reply, TimeSpan
         var reply = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            system.ActorSelection(path).Tell(request, system.ActorOf(Props.Create<ScheduledAsk>(reply, timeout)));
+            system.ActorSelection(path).Tell(request, system.ActorOf(Props.Create<Waiter>(reply, timeout)));
         }
         catch (InvalidOperationException)
         {
@@ -21,13 +21,16 @@ internal sealed class ScheduledAsk(TaskCompletionSource<byte[]?> reply, TimeSpan
         return reply.Task;
     }
 
-    protected override void PreStart() => Context.SetReceiveTimeout(timeout);
-
-    protected override void OnReceive(object message)
+    private sealed class Waiter(TaskCompletionSource<byte[]?> reply, TimeSpan timeout) : UntypedActor
     {
-        reply.TrySetResult(message as byte[]);
-        Context.Stop(Self);
-    }
+        protected override void PreStart() => Context.SetReceiveTimeout(timeout);
 
-    protected override void PostStop() => reply.TrySetResult(null);
+        protected override void OnReceive(object message)
+        {
+            reply.TrySetResult(message as byte[]);
+            Context.Stop(Self);
+        }
+
+        protected override void PostStop() => reply.TrySetResult(null);
+    }
 }
