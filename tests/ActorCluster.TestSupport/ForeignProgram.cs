@@ -45,7 +45,7 @@ public static class ForeignProgram
         var needed = program switch
         {
             "ss" => "ip",
-            "umount" => "mount",
+            "umount" or "cp" => "mount",
             "node" => "etcd3",
             "initdb" or "runuser" => "postgres",
             _ => program,

@@ -66,7 +66,7 @@ public sealed partial class PackedClone : IDisposable
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["PATH"] = ForeignProgram.FullPath;
-        start.Environment["DOTNET_TieredPGO"] = "0";
+        start.Environment.Remove("DOTNET_TC_CallCountThreshold"); // Compilers run long enough to gain by optimizing.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         return Process.Start(start)!;
     }
