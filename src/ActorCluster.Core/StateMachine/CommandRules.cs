@@ -3,6 +3,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;
 
@@ -49,6 +50,7 @@ public static class CommandRules
 
     private static string? SubjectOf(Operation operation) => operation switch
     {
+        RuleOperation rule => rule.Subject,
         AuthOperation => "users and roles",
         SagaOperation saga => $"saga '{saga.Id}'",
         FetchGroup fetch => $"group '{fetch.Group}' of topic '{fetch.Topic}'",

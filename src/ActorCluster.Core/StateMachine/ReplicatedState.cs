@@ -4,6 +4,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;
 
@@ -26,24 +27,36 @@ public sealed class ReplicatedState
 
     /// <summary>Creates the empty state, with no entry applied.</summary>
     public ReplicatedState()
+        : this(new MemoryStore())
     {
-        (_kv, _events, _sagas) = (new KvStore(), new EventStore(), new SagaStore());
+    }
+
+    /// <summary>Creates the empty state on an empty store.</summary>
+    internal ReplicatedState(IStore store)
+    {
+        _kv = new KvStore();
+        _events = new EventStore();
+        _sagas = new SagaStore();
         _actors = new ActorState(_events.Archive);
         Counts = new StateCounts(_events, _sagas);
+        Context = CreateContext(store);
     }
 
     /// <summary>Creates a state from the parts that a <see cref="StateLoader"/> has read.</summary>
-    internal ReplicatedState(StateHead head, KvStore kv, EventStore events, SagaStore sagas, ActorState? actors = null)
+    internal ReplicatedState(IStore store, StateHead head, KvStore kv, EventStore events, SagaStore sagas, ActorState? actors = null)
     {
-        (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         (_kv, _events, _sagas) = (kv, events, sagas);
         _actors = actors ?? new ActorState(events.Archive);
         Counts = new StateCounts(events, sagas);
+        Context = CreateContext(store);
+        (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         events.Projections.SetMembers(Configuration);
     }
 
+    internal RuleContext Context { get; }
+
     /// <summary>The last entry applied.</summary>
-    public EntryId Applied { get; private set; } = EntryId.Zero;
+    public EntryId Applied { get => Context.Entry; private set => Context.Entry = value; }
 
     /// <summary>The last configuration applied; <see cref="Configuration.None"/> before the first.</summary>
     public Configuration Configuration { get; private set; } = Configuration.None;
@@ -64,7 +77,7 @@ public sealed class ReplicatedState
     public int StuckSagas => _sagas.Stuck;
 
     /// <summary>The clock: the latest time stamped on any command applied, in milliseconds since 1970 (UTC).</summary>
-    public long NowUnixMs { get; private set; }
+    public long NowUnixMs { get => Context.NowUnixMs; private set => Context.NowUnixMs = value; }
 
     /// <summary>Whether a saga exists, and is running or compensating.</summary>
     public bool IsSagaUnderWay(string id) => _sagas.IsUnderWay(id);
@@ -106,7 +119,13 @@ public sealed class ReplicatedState
     /// <summary>As <see cref="BeginSnapshot()"/>, but the stream refers to the archive's files instead of copying their events.</summary>
     public StateCursor BeginSnapshotBeside(IReadOnlyList<IEventFile> eventFiles) => BeginSnapshot(StateFormat.BlockSize, eventFiles);
 
-    internal StateCursor BeginSnapshot(int blockSize, IReadOnlyList<IEventFile>? eventFiles = null)
+    /// <summary>Ends a batch of entries. Afterwards the store has all rows.</summary>
+    internal void Commit() => Context.Store.Commit(Applied.Index.Value);
+
+    /// <param name="blockSize">The size at which a block ends.</param>
+    /// <param name="eventFiles">The files that the stream refers to; null if it copies their events.</param>
+    /// <param name="isCheckpoint">Whether the stream leaves out the store's rows, because it is loaded over a copy of the store.</param>
+    internal StateCursor BeginSnapshot(int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false)
     {
         var traces = new TraceRecords();
 
@@ -122,7 +141,8 @@ public sealed class ReplicatedState
             (StateFormat.Block.Leases, new LeaseCursor(_kv.Leases, _kv.Alarms)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
             (StateFormat.Block.Actors, new ActorCursor(_actors, _events.Archive, eventFiles)),
-            (StateFormat.Block.Format, new FormatCursor(_events.Format)))
+            (StateFormat.Block.Format, new FormatCursor(_events.Format)),
+            (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store)))
         {
             ChangeOrder = _kv.ChangeOrder,
         };
@@ -179,6 +199,8 @@ public sealed class ReplicatedState
     {
         switch (query)
         {
+            case RuleQuery rule:
+                return rule.Ask(Context);
             case RangeQuery range:
                 var (read, refused) = _kv.Read(range.Read);
                 return (read is null ? null : new RangeQueryResult(read), refused);
@@ -213,6 +235,16 @@ public sealed class ReplicatedState
     /// <summary>The changes to notify readers of, relative to an earlier or empty state.</summary>
     public Changes ChangesSince(ReplicatedState earlier) =>
         new([.. _events.AdvancedSince(earlier._events)], [.. _sagas.ChangedSince(earlier._sagas)]);
+
+    private RuleContext CreateContext(IStore store)
+    {
+        var context = new RuleContext(store);
+        context.Add(_kv);
+        context.Add(_events);
+        context.Add(_sagas);
+        context.Add(_actors);
+        return context;
+    }
 
     private (Operation[] Prepared, Rejection? Rejection) Prepare(IReadOnlyList<Operation> operations)
     {
@@ -300,6 +332,8 @@ public sealed class ReplicatedState
                 return _sagas.Check(sagas, Applied.Term);
             case ChangeActors actors:
                 return Names.Check("store", actors.Store);
+            case RuleOperation rule:
+                return rule.Check(Context);
             case AgreeOnFormat or RequireKeys:
                 return null;
             default:
@@ -340,6 +374,9 @@ public sealed class ReplicatedState
                     break;
                 case ChangeActors actors:
                     results[i] = _actors.Apply(actors);
+                    break;
+                case RuleOperation rule:
+                    results[i] = rule.Apply(Context);
                     break;
                 case RepeatedStart(var id):
                     results[i] = new SagaStarted(id);

@@ -15,14 +15,24 @@ public sealed class StateCursor : IDisposable
     private readonly StateHead _head;
     private readonly int _blockSize;
     private readonly TraceRecords _traces;
-    private readonly Queue<(Block Kind, IRecordSource Source)> _parts;
+    private readonly Queue<(Block Kind, IRecordSource Source)> _parts = [];
     private long _blocks;
     private bool _isEnded;
 
-    internal StateCursor(StateHead head, int blockSize, TraceRecords traces, params IEnumerable<(Block Kind, IRecordSource Source)> parts)
+    internal StateCursor(StateHead head, int blockSize, TraceRecords traces, params IEnumerable<(Block Kind, IRecordSource? Source)> parts)
     {
         (_head, _blockSize, _traces) = (head, blockSize, traces);
-        _parts = new(parts.Where(part => !part.Source.IsUnused));
+        foreach (var (kind, source) in parts)
+        {
+            if (source is { IsUnused: false })
+            {
+                _parts.Enqueue((kind, source));
+            }
+            else
+            {
+                source?.Dispose();
+            }
+        }
     }
 
     /// <summary>The last entry applied to the serialized state.</summary>

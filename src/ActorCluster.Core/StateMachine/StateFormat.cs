@@ -14,6 +14,7 @@ namespace ActorCluster.Core.Machine;
 /// 8 Auth    records in the format of <see cref="Auth.AuthCursor"/>
 /// 14 Actors records in the format of <see cref="ActorStores.ActorCursor"/>
 /// 15 Format the log format of <see cref="AgreeOnFormat"/>
+/// 16 Rows   records in the format of <see cref="Storage.PortableRows"/>
 /// 5 End     the last block: number-of-preceding-blocks addition…
 /// addition := kind-octet content
 /// 1 Traces  records in the format of <see cref="TraceRecords"/>
@@ -52,6 +53,7 @@ internal static class StateFormat
         Auth = 8,
         Actors = 14,
         Format = 15,
+        Rows = 16,
     }
 
     internal enum Addition : byte

@@ -5,6 +5,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Storage;
 using static ActorCluster.Core.Machine.StateFormat;
 
 namespace ActorCluster.Core.Machine;
@@ -19,6 +20,7 @@ namespace ActorCluster.Core.Machine;
 /// </summary>
 public sealed class StateLoader
 {
+    private readonly IStore _store;
     private readonly LeaseTable _leases = new();
     private readonly List<KeyAlarm> _alarms = [];
     private readonly KeyTree.Builder _keys = new();
@@ -33,6 +35,18 @@ public sealed class StateLoader
     private long _blocks;
     private ReadOnlyMemory<byte> _changeOrder;
     private Phase _phase = Phase.Preamble;
+
+    /// <summary>Creates a loader for a state in memory.</summary>
+    public StateLoader()
+        : this(new MemoryStore())
+    {
+    }
+
+    /// <param name="store">An empty store; for a checkpoint's stream, the checkpoint's store.</param>
+    internal StateLoader(IStore store)
+    {
+        _store = store;
+    }
 
     private enum Phase
     {
@@ -173,6 +187,9 @@ public sealed class StateLoader
             case Block.Format:
                 _events.Format = FormatCursor.Read(ref reader);
                 break;
+            case Block.Rows:
+                PortableRows.Read(ref reader, _store);
+                break;
             case Block.Keys:
                 KvCursor.Read(ref reader, _keys, ref _lastKey);
                 break;
@@ -209,6 +226,6 @@ public sealed class StateLoader
 
         Needed = 0;
         var kv = new KvStore(_head!.Revision, _head.Compacted, _keys.Build(), _leases, _alarms, new ChangeOrder(_changeOrder));
-        State = new ReplicatedState(_head, kv, _events, _sagas, _actors?.State) { Auth = _auth };
+        State = new ReplicatedState(_store, _head, kv, _events, _sagas, _actors?.State) { Auth = _auth };
     }
 }

@@ -6,6 +6,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Settings;
 using Google.Protobuf;
+using Member = ActorCluster.Kv.Wire.Member;
 using static ActorCluster.Core.Raft.ConfigurationChange;
 
 namespace ActorCluster.Grpc;

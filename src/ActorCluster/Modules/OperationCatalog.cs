@@ -31,6 +31,11 @@ internal static class OperationCatalog
 
     public static OperationResult Encode(Core.OperationResult result)
     {
+        if (result is Core.Storage.LocalResult local)
+        {
+            return new() { Local = local };
+        }
+
         foreach (var module in All)
         {
             if (module.Encode(result) is { } encoded)

@@ -5,6 +5,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Settings;
 using Akka.Event;
+using Member = ActorCluster.Kv.Wire.Member;
 
 namespace ActorCluster;
 

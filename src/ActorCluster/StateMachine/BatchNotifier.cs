@@ -28,6 +28,11 @@ internal sealed class BatchNotifier(EventStream stream)
 
     public void Publish(ReplicatedState state)
     {
+        foreach (var notice in state.Context.TakeNotices())
+        {
+            stream.Publish(notice);
+        }
+
         if (_topics.Count == 0 && _sagas.Count == 0)
         {
             return;

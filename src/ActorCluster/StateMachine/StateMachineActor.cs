@@ -1,4 +1,5 @@
 using ActorCluster.Auth;
+using ActorCluster.Contracts;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
@@ -149,6 +150,7 @@ internal sealed class StateMachineActor(
         }
 
         SayWhatIsApplied();
+        Context.System.EventStream.Publish(new StateReplaced());
     }
 
     private void Apply(IReadOnlyList<Entry> entries, bool isReplay)
@@ -163,6 +165,7 @@ internal sealed class StateMachineActor(
             }
         }
 
+        _state.Commit();
         view.Applies.Record(_clock.HighResMonotonicClock - began);
         SayWhatIsApplied();
         _pump.Applied(entries, _state, isReplay);

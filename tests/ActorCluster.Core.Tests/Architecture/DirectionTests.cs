@@ -12,6 +12,7 @@ public sealed class DirectionTests
     [
         [SourceFolders.Top],
         ["Raft", "Shared"],
+        ["Storage"],
         ["Events", "Paxos"],
         ["Kv", "Sagas", "ActorStores"],
         ["Auth", "Linearizability"],
@@ -55,7 +56,7 @@ public sealed class DirectionTests
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Core")));
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Client")));
         Assert.Equal(["ActorCluster.Client", "ActorCluster.Core"], Repository.ReferencesOf(Project("ActorCluster")).Order());
-        Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Server")));
+        Assert.Equal(["ActorCluster", "ActorCluster.Kafka"], Repository.ReferencesOf(Project("ActorCluster.Server")).Order());
     }
 
     [Fact]

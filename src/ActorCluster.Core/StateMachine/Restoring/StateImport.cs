@@ -3,6 +3,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine.Restoring;
 
@@ -78,7 +79,7 @@ public sealed class StateImport(Revision compacted)
 
         var head = new StateHead(Applied, 0, Configuration.None, Newest, compacted);
         var store = new KvStore(Newest, compacted, kept.Build(), _leases, [], _order);
-        return new ReplicatedState(head, store, new EventStore(), new SagaStore()) { Auth = auth };
+        return new ReplicatedState(new MemoryStore(), head, store, new EventStore(), new SagaStore()) { Auth = auth };
     }
 
     private bool CanFollow(KeyValue? previous, KeyValue change) => (change.IsDeletion, IsCompacted: change.ModRevision <= compacted) switch

@@ -16,6 +16,8 @@ namespace ActorCluster.Tests.Seeded;
 /// </summary>
 internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
 {
+    private const string Topic = SeededGroupChecks.Topic;
+
     private const string Billing = "billing";
     private const string Mail = "mail";
     private const string Silent = "silent";

@@ -1,0 +1,49 @@
+namespace ActorCluster.Core.Storage;
+
+/// <summary>Tables of rows, each ordered by the bytes of its keys.</summary>
+internal interface IStoreReader
+{
+    /// <summary>Returns null if the row does not exist. The caller may keep the array, but must not change it.</summary>
+    byte[]? Get(Table table, ReadOnlySpan<byte> key);
+
+    /// <summary>Reads the rows as they are at this call. Later writes do not affect the cursor.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="from">The lowest key, inclusive.</param>
+    /// <param name="to">The highest key, exclusive; empty for the end of the table.</param>
+    /// <param name="isDescending">Whether to begin at the highest key.</param>
+    IStoreCursor Scan(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool isDescending = false);
+}
+
+/// <summary>
+/// The store under all modules. Only the applying thread uses it, and reads see all earlier writes. There is no rollback: rules check
+/// first, and then write. Keys and values are copied.
+/// </summary>
+internal interface IStore : IStoreReader
+{
+    void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
+    void Delete(Table table, ReadOnlySpan<byte> key);
+
+    /// <summary>Deletes what <see cref="IStoreReader.Scan"/> would read. Meant for large ranges: each call slows later reads.</summary>
+    void DeleteRange(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to);
+
+    /// <summary>Ends a batch of entries. After a crash, a store holds whole batches only, and the journal supplies the rest.</summary>
+    void Commit(long appliedIndex);
+
+    /// <summary>Freezes the rows as they are at this call, without copying them.</summary>
+    IStoreSnapshot Snapshot();
+}
+
+/// <summary>Rows that no longer change. Any number of threads may read them. The store keeps replaced rows until disposal.</summary>
+internal interface IStoreSnapshot : IStoreReader, IDisposable;
+
+/// <summary>A position in a scan. Its key and value are valid until it moves.</summary>
+internal interface IStoreCursor : IDisposable
+{
+    ReadOnlySpan<byte> Key { get; }
+
+    ReadOnlySpan<byte> Value { get; }
+
+    /// <summary>Moves to the first or next row; false at the end.</summary>
+    bool MoveNext();
+}

@@ -1,0 +1,52 @@
+using ActorCluster.Core.Raft;
+
+namespace ActorCluster.Core.Storage;
+
+/// <summary>All that a rule may use: the store, the log's clock, and the features' objects over the store.</summary>
+internal sealed class RuleContext(IStore store)
+{
+    private readonly Dictionary<Type, object> _parts = [];
+    private List<object>? _notices;
+
+    public IStore Store => store;
+
+    /// <summary>The entry that is being applied; for a query, the last one applied.</summary>
+    public EntryId Entry { get; set; } = EntryId.Zero;
+
+    public long NowUnixMs { get; set; }
+
+    /// <summary>Registers a part that the state has loaded.</summary>
+    public void Add<TPart>(TPart part)
+        where TPart : class => _parts.Add(typeof(TPart), part);
+
+    /// <summary>Returns a part that was registered with <see cref="Add"/>.</summary>
+    public TPart Get<TPart>() => (TPart)_parts[typeof(TPart)];
+
+    /// <summary>Returns a feature's object, and opens it on first use.</summary>
+    public TPart Open<TPart>()
+        where TPart : class, IStatePart<TPart>
+    {
+        if (!_parts.TryGetValue(typeof(TPart), out var part))
+        {
+            _parts[typeof(TPart)] = part = TPart.Open(this);
+        }
+
+        return (TPart)part;
+    }
+
+    /// <summary>Has the node publish an immutable message on its event stream after the batch, in order.</summary>
+    public void Notify(object notice) => (_notices ??= []).Add(notice);
+
+    public IReadOnlyList<object> TakeNotices()
+    {
+        IReadOnlyList<object>? taken = _notices;
+        _notices = null;
+        return taken ?? [];
+    }
+}
+
+/// <summary>A feature whose whole state is in the store. Its fields are caches: reopening it between entries changes no result.</summary>
+internal interface IStatePart<TSelf>
+{
+    static abstract TSelf Open(RuleContext context);
+}
