@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using ActorCluster.Auth;
 using ActorCluster.Client.Wire;
 using ActorCluster.Grpc;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;

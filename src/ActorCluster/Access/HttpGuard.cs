@@ -4,6 +4,7 @@ using ActorCluster.Auth;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -11,7 +12,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace ActorCluster.Access;
 
-/// <summary>Holds every HTTP request against the <see cref="AccessTable"/>, once its route is known.</summary>
+/// <summary>Checks every HTTP request against its route's <see cref="AccessRule"/>.</summary>
 internal sealed class HttpGuard(ClusterNode node)
 {
     private readonly ConditionalWeakTable<RouteEndpoint, AccessRule> _rules = [];
@@ -49,7 +50,8 @@ internal sealed class HttpGuard(ClusterNode node)
     }
 
     private static AccessRule RuleOf(IEnumerable<object> metadata, string pattern) =>
-        AccessTable.Of($"{string.Join(',', metadata.OfType<IHttpMethodMetadata>().LastOrDefault()?.HttpMethods ?? [])} {pattern}");
+        metadata.OfType<AccessRule>().LastOrDefault()
+        ?? AccessTable.Of($"{string.Join(',', metadata.OfType<IHttpMethodMetadata>().LastOrDefault()?.HttpMethods ?? [])} {pattern}");
 
     private Task PassAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next)
     {

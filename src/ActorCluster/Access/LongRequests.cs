@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

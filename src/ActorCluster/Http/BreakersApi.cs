@@ -2,13 +2,27 @@ using ActorCluster.Auth;
 using ActorCluster.Breakers;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.RouteShapes;
+using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/breakers</c>: the circuit breakers of this node. Only its own application can name another member.</summary>
 internal sealed class BreakersApi(ClusterNode node)
 {
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.Route("GET", "/v1/breakers", ListAsync, Local(AnyUser),
+            new("listBreakers", "Lists this node's circuit breakers", typeof(BreakersReply)));
+        web.Route("POST", "/v1/breakers/{name}/isolate", IsolateAsync, Local(Root),
+            new("isolateBreaker", "Holds a breaker open", typeof(BreakersReply)));
+        web.Route("POST", "/v1/breakers/{name}/reset", ResetAsync, Local(Root),
+            new("resetBreaker", "Closes a breaker", typeof(BreakersReply)));
+    }
+
     /// <summary><c>GET /v1/breakers</c></summary>
     public Task ListAsync(HttpContext context) => AnswerAsync(context, BreakerMove.None, "");
 

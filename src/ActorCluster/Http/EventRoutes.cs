@@ -1,11 +1,14 @@
 using System.Text.Json;
+using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Http.Commits;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Http.Routing.RouteChecks;
 
 namespace ActorCluster.Http;
 
@@ -52,7 +55,7 @@ internal static class EventRoutes
     {
         MapTopics(web, new EventsApi(node));
         MapGroups(web, new GroupsApi(node));
-        web.Strict("POST", "/v1/commit", new CommitApi(node).CommitAsync,
+        web.Strict("POST", "/v1/commit", new CommitApi(node).CommitAsync, Request(CheckCommitAsync),
             new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
             {
                 Headers = [IdempotencyKey],
@@ -61,26 +64,27 @@ internal static class EventRoutes
 
     private static void MapTopics(IEndpointRouteBuilder web, EventsApi api)
     {
-        web.Route("GET", "/v1/topics", api.TopicsAsync,
+        web.Route("GET", "/v1/topics", api.TopicsAsync, Request(CheckTopicPrefix),
             new("listTopics", "Lists the topics", typeof(TopicsReply)) { Query = NamePage.Parameters, IsRead = true });
-        web.Strict("GET", Topic, api.TopicAsync, new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
-        web.Strict("PUT", Topic, api.ConfigureAsync,
+        web.Strict("GET", Topic, api.TopicAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+            new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
+        web.Strict("PUT", Topic, api.ConfigureAsync, Root,
             new("configureTopic", "Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions))
             {
                 IsBodyOptional = true,
                 Statuses = [200, 201],
             });
-        web.Strict("PATCH", Topic, api.ConfigureAsync,
+        web.Strict("PATCH", Topic, api.ConfigureAsync, Root,
             new("updateTopic", "Creates a topic or changes some of its options", typeof(ConfiguredReply), typeof(Client.TopicSettings))
             {
                 IsBodyOptional = true,
                 Statuses = [200, 201],
             });
-        web.Strict("DELETE", Topic, api.DeleteAsync,
+        web.Strict("DELETE", Topic, api.DeleteAsync, Root,
             new("deleteTopic", "Deletes a topic with its events and groups", typeof(DeletedReply)));
-        web.Strict("GET", Topic + "/offset", api.OffsetAsync,
+        web.Strict("GET", Topic + "/offset", api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("findOffset", "Finds the offset of a start", typeof(OffsetReply)) { Query = [From], IsRead = true });
-        web.Route("POST", Topic + "/events", api.PublishAsync,
+        web.Route("POST", Topic + "/events", api.PublishAsync, Needs(KeyAccess.Write, "+topics/{topic}"),
             new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
             {
                 Query = [Envelope, new(EventBodies.Expected, typeof(long))],
@@ -92,7 +96,7 @@ internal static class EventRoutes
                 ],
                 Statuses = [201],
             });
-        web.Route("GET", Topic + "/events", api.ReadAsync,
+        web.Route("GET", Topic + "/events", api.ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}") with { IsStream = true },
             new("readEvents", "Reads a page or a stream of events", typeof(RouteShapes.Either<PageReply, RouteShapes.CloudEventPage>))
             {
                 Query = Reading,
@@ -104,7 +108,7 @@ internal static class EventRoutes
                 AlsoAs = "text/event-stream",
                 IsRead = true,
             });
-        web.Strict("POST", "/v1/events", api.PublishAllAsync,
+        web.Strict("POST", "/v1/events", api.PublishAllAsync, Request(CheckBatchesAsync),
             new("publishAll", "Publishes to several topics: all events or none", typeof(BatchesReply), typeof(BatchesBody))
             {
                 Headers = [IdempotencyKey],
@@ -114,76 +118,46 @@ internal static class EventRoutes
 
     private static void MapGroups(IEndpointRouteBuilder web, GroupsApi api)
     {
-        web.Strict("GET", Topic + "/groups", api.ListAsync,
+        web.Strict("GET", Topic + "/groups", api.ListAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("listGroups", "Lists a topic's consumer groups", typeof(GroupsReply)) { Query = NamePage.Parameters, IsRead = true });
-        web.Route("GET", Group, api.ShowAsync, new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
-        web.Strict("PUT", Group, api.ConfigureAsync,
+        web.Route("GET", Group, api.ShowAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+            new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
+        web.Strict("PUT", Group, api.ConfigureAsync, Root,
             new("configureGroup", "Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions))
             {
                 IsBodyOptional = true,
                 Query = [From],
                 Statuses = [200, 201],
             });
-        web.Strict("PATCH", Group, api.ConfigureAsync,
+        web.Strict("PATCH", Group, api.ConfigureAsync, Root,
             new("updateGroup", "Creates a group or changes some of its options", typeof(ConfiguredReply), typeof(Client.GroupSettings))
             {
                 IsBodyOptional = true,
                 Query = [From],
                 Statuses = [200, 201],
             });
-        web.Strict("DELETE", Group, api.DeleteAsync, new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
-        web.Strict("POST", Group + "/receive", api.ReceiveAsync,
+        web.Strict("DELETE", Group, api.DeleteAsync, Root,
+            new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
+        web.Strict("POST", Group + "/receive", api.ReceiveAsync, OfGroup with { MayWait = true },
             new("receive", "Hands a member the next events of its keys", typeof(ReceivedReply), typeof(ReceiveBody)));
         foreach (var (verb, outcome, summary) in Settlements)
         {
-            web.Strict("POST", $"{Group}/{verb}", context => api.SettleAsync(context, outcome),
+            web.Strict("POST", $"{Group}/{verb}", context => api.SettleAsync(context, outcome), OfGroup,
                 new(JsonNamingPolicy.CamelCase.ConvertName($"{outcome}"), summary, typeof(SettledReply), typeof(SettleBody)));
         }
 
-        web.Strict("POST", Group + "/leave", api.LeaveAsync,
+        web.Strict("POST", Group + "/leave", api.LeaveAsync, OfGroup,
             new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
-        web.Strict("POST", Group + "/seek", api.SeekAsync, new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
-        web.Strict("POST", Group + "/redrive", api.RedriveAsync,
+        web.Strict("POST", Group + "/seek", api.SeekAsync, OfGroup,
+            new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
+        web.Strict("POST", Group + "/redrive", api.RedriveAsync, OfGroup,
             new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody))
             {
                 IsBodyOptional = true,
             });
-        web.Route("POST", Group + "/fetch", api.FetchAsync,
+        web.Route("POST", Group + "/fetch", api.FetchAsync, OfGroup with { MayWait = true },
             new("fetchExclusive", "Hands the next events to one member alone", typeof(FetchedReply), typeof(FetchBody)));
-        web.Route("POST", Group + "/ack", api.AcknowledgeAsync,
+        web.Route("POST", Group + "/ack", api.AcknowledgeAsync, OfGroup,
             new("acknowledgeExclusive", "Acknowledges all fetched events up to an offset", typeof(PositionReply), typeof(AckBody)));
-    }
-
-    private static void Strict(this IEndpointRouteBuilder web, string verb, string path, RequestDelegate answer, RouteDescription about) =>
-        web.Route(verb, path, answer, about with { IsStrict = true });
-
-    private static void Route(this IEndpointRouteBuilder web, string method, string path, RequestDelegate answer, RouteDescription about) =>
-        web.MapMethods(path, [method], context => AnswerAsync(context, answer, about)).WithMetadata(about);
-
-    private static async Task AnswerAsync(HttpContext context, RequestDelegate answer, RouteDescription about)
-    {
-        try
-        {
-            if (about.IsStrict && context.Request.QueryString.HasValue)
-            {
-                if (about.IsRead)
-                {
-                    QueryParameters.RefuseReadHeaders(context);
-                }
-
-                QueryParameters.AllowOnly(context, [.. about.Query.Select(parameter => parameter.Name)]);
-            }
-
-            await answer(context);
-        }
-        catch (CommandFailedException failed)
-        {
-            await HttpReplies.FailAsync(context, new Failure { Code = failed.Code, Message = failed.Message });
-        }
-        catch (EventsRemovedException removed)
-        {
-            var problem = new Problem(removed.Message, "compacted", StatusCodes.Status410Gone) { FirstOffset = removed.First.Value };
-            await HttpReplies.FailAsync(context, problem);
-        }
     }
 }

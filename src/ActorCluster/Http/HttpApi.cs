@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Telemetry;
 using Akka.Event;
@@ -9,6 +10,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.RouteShapes;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Http.Routing.RouteChecks;
 
 namespace ActorCluster.Http;
 
@@ -23,8 +27,14 @@ internal static class HttpApi
         OpenApiDocument.Map(web, hasGateway: true);
 
         // Not under an application's path: it may have routes of these names.
-        web.MapProbe("/health", new HealthApi(node).HealthAsync);
-        web.MapProbe("/version", HealthApi.VersionAsync);
+        web.MapProbe("/health", new HealthApi(node).HealthAsync, Anyone,
+            new("getHealth", "Health, as etcd reports it", typeof(HealthReply))
+            {
+                Query = [new("serializable", typeof(bool)), "exclude"],
+                Statuses = [200, 503],
+            });
+        web.MapProbe("/version", HealthApi.VersionAsync, Anyone,
+            new("getVersion", "The version of etcd's interface", typeof(VersionReply)));
     }
 
     /// <summary>The same under a path of an application's, which answers everything else in its own way.</summary>
@@ -56,39 +66,30 @@ internal static class HttpApi
     private static void MapRoutes(IEndpointRouteBuilder web, ClusterNode node)
     {
         var health = new HealthApi(node);
-        web.MapProbe("/livez", health.LiveAsync);
-        web.MapProbe("/readyz", health.ReadyAsync);
-        web.MapProbe("/status", health.StatusAsync);
-        web.MapProbe("/metrics", new MetricsApi(node).ReadAsync);
+        web.MapProbe("/livez", health.LiveAsync, Anyone,
+            new("isLive", "Responds while the process runs", typeof(string)));
+        web.MapProbe("/readyz", health.ReadyAsync, Anyone,
+            new("isReady", "Returns 200 if a linearizable read works through this node", typeof(string)));
+        web.MapProbe("/status", health.StatusAsync, Local(AnyUser) with { IsDiagnosis = true },
+            new("getStatus", "Shows this node's own view", typeof(StatusReply)));
+        web.MapProbe("/metrics", new MetricsApi(node).ReadAsync, Anyone,
+            new("getMetrics", "Metrics for Prometheus", typeof(string)));
         EventRoutes.Map(web, node);
-        new SagasApi(node).Map(web);
-        var registers = new RegistersApi(node);
-        web.MapGet("/v1/registers/{key}", registers.GetAsync);
-        web.MapPut("/v1/registers/{key}", registers.SetAsync);
-        web.MapDelete("/v1/registers/{key}", registers.DeleteAsync);
+        SagaRoutes.Map(web, new SagasApi(node));
+        new RegistersApi(node).Map(web);
         new ReadModelsApi(node).Map(web);
-        var shared = new SharedApi(node);
-        web.MapGet("/v1/shared", shared.NamesAsync);
-        web.MapGet("/v1/shared/counters/{name}", shared.CounterAsync);
-        web.MapPost("/v1/shared/counters/{name}", shared.ChangeCounterAsync);
-        web.MapGet("/v1/shared/flags/{name}", shared.FlagAsync);
-        web.MapPost("/v1/shared/flags/{name}", shared.EnableFlagAsync);
-        web.MapGet("/v1/shared/sets/{name}", shared.SetAsync);
-        web.MapPost("/v1/shared/sets/{name}", shared.ChangeSetAsync);
-        web.MapGet("/v1/shared/maps/{name}", shared.MapAsync);
-        web.MapPost("/v1/shared/maps/{name}", shared.ChangeMapAsync);
-        var breakers = new BreakersApi(node);
-        web.MapGet("/v1/breakers", breakers.ListAsync);
-        web.MapPost("/v1/breakers/{name}/isolate", breakers.IsolateAsync);
-        web.MapPost("/v1/breakers/{name}/reset", breakers.ResetAsync);
-        web.MapPost("/v1/commands", new CommandsApi(node).ExecuteAsync);
+        new SharedApi(node).Map(web);
+        new BreakersApi(node).Map(web);
+        web.Route("POST", "/v1/commands", new CommandsApi(node).ExecuteAsync, Request(CheckCommandAsync),
+            new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
     }
 
-    /// <summary>Load balancers and monitors often ask with HEAD. Each method is an endpoint, with its own rule of access.</summary>
-    private static void MapProbe(this IEndpointRouteBuilder web, string path, RequestDelegate answer)
+    /// <summary>Load balancers and monitors often ask with HEAD.</summary>
+    private static void MapProbe(
+        this IEndpointRouteBuilder web, string path, RequestDelegate answer, AccessRule access, RouteDescription about)
     {
-        web.MapGet(path, answer);
-        web.MapMethods(path, [HttpMethods.Head], answer);
+        web.Route("GET", path, answer, access, about);
+        web.MapMethods(path, [HttpMethods.Head], answer).WithMetadata(access);
     }
 
     /// <summary>Failures that travel as exceptions to this edge become answers here: every one has its reason in JSON.</summary>

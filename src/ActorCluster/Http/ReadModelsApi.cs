@@ -1,25 +1,49 @@
 using ActorCluster.Client;
+using ActorCluster.Core.Auth;
+using ActorCluster.Http.Routing;
 using ActorCluster.ReadModels;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.RouteShapes;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Http.Routing.RouteChecks;
 
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/read-models</c>: the read models of all members.</summary>
 internal sealed class ReadModelsApi(ClusterNode node)
 {
+    private static readonly QueryParameter Format = QueryParameter.OneOf("format", "json", "csv");
+
     public void Map(IEndpointRouteBuilder web)
     {
         var queries = new QueryApi(node);
-        web.MapGet("/v1/query", queries.GetAsync);
-        web.MapPost("/v1/query", queries.PostAsync);
-        web.MapGet("/v1/read-models", context => AnswerAsync(context, ModelMove.None));
-        web.MapGet("/v1/read-models/{name}", context => AnswerAsync(context, ModelMove.None));
-        web.MapPost("/v1/read-models/{name}/pause", context => AnswerAsync(context, ModelMove.Pause));
-        web.MapPost("/v1/read-models/{name}/resume", context => AnswerAsync(context, ModelMove.Resume));
-        web.MapPost("/v1/read-models/{name}/skip", context => AnswerAsync(context, ModelMove.Skip));
-        web.MapPost("/v1/read-models/{name}/rebuild", context => AnswerAsync(context, RebuildOf(context), "force"));
+        web.Route("GET", "/v1/query", queries.GetAsync, Needs(KeyAccess.Read, "+queries"),
+            new("query", "Runs one SELECT", typeof(QueryReply))
+            {
+                Query = [QueryParameter.Required("sql"), new("maxRows", typeof(int)), Format],
+                AlsoAs = "text/csv",
+                IsRead = true,
+            });
+        web.Route("POST", "/v1/query", queries.PostAsync, Needs(KeyAccess.Read, "+queries") with { IsRead = true },
+            new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryReply), typeof(QueryBody))
+            {
+                Query = [Format],
+                AlsoAs = "text/csv",
+                IsRead = true,
+            });
+        web.Route("GET", "/v1/read-models", context => AnswerAsync(context, ModelMove.None), Local(AnyUser),
+            new("listReadModels", "Shows the read models of all members", typeof(Client.ReadModelReports)));
+        web.Route("GET", "/v1/read-models/{name}", context => AnswerAsync(context, ModelMove.None), Local(AnyUser),
+            new("getReadModel", "Shows a read model at all members", typeof(Client.ReadModelReports)));
+        web.Route("POST", "/v1/read-models/{name}/pause", context => AnswerAsync(context, ModelMove.Pause), Root,
+            new("pauseReadModel", "Pauses a read model", typeof(Client.ReadModelReports)));
+        web.Route("POST", "/v1/read-models/{name}/resume", context => AnswerAsync(context, ModelMove.Resume), Root,
+            new("resumeReadModel", "Resumes a read model", typeof(Client.ReadModelReports)));
+        web.Route("POST", "/v1/read-models/{name}/skip", context => AnswerAsync(context, ModelMove.Skip), Root,
+            new("skipReadModelEvent", "Skips the event at which it has failed", typeof(Client.ReadModelReports)));
+        web.Route("POST", "/v1/read-models/{name}/rebuild", context => AnswerAsync(context, RebuildOf(context), "force"), Root,
+            new("rebuildReadModel", "Builds new tables", typeof(Client.ReadModelReports)) { Query = [new("force", typeof(bool))] });
     }
 
     private static ModelMove RebuildOf(HttpContext context) => context.Request.Query["force"].ToString().ToLowerInvariant() switch

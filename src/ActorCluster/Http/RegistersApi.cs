@@ -1,14 +1,38 @@
 using System.Globalization;
 using System.Text;
 using ActorCluster.Client.Wire;
+using ActorCluster.Core.Auth;
+using ActorCluster.Http.Routing;
 using ActorCluster.Registers;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.RouteShapes;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Http.Routing.RouteChecks;
 
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/registers/{key}</c>: single keys without a leader. A value travels as the body, as it is.</summary>
 internal sealed class RegistersApi(ClusterNode node)
 {
+    private static readonly QueryParameter Version = new("version", typeof(long));
+
+    /// <summary>A change responds with the value, so it also needs permission to read.</summary>
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.Route("GET", "/v1/registers/{key}", GetAsync, Local(Needs(KeyAccess.Read, "+registers/{key}")),
+            new("getRegister", "Reads a register", typeof(RegisterReply)) { Failure = typeof(RegisterError) });
+        web.Route("PUT", "/v1/registers/{key}", SetAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
+            new("setRegister", "Writes a register; the body is its value", typeof(RegisterReply), typeof(byte[]))
+            {
+                Query = [Version],
+                IsBodyOptional = true,
+                Failure = typeof(RegisterError),
+            });
+        web.Route("DELETE", "/v1/registers/{key}", DeleteAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
+            new("deleteRegister", "Deletes a register", typeof(RegisterReply)) { Query = [Version], Failure = typeof(RegisterError) });
+    }
+
     public async Task GetAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context);

@@ -5,9 +5,7 @@ using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -27,20 +25,6 @@ internal sealed class SagasApi(ClusterNode node)
     private static readonly TimeSpan s_waitAtStop = TimeSpan.FromMilliseconds(500);
 
     private DateTimeOffset Now => node.System.Scheduler.Now;
-
-    public void Map(IEndpointRouteBuilder web)
-    {
-        web.MapPost("/v1/sagas", StartAsync);
-        web.MapGet("/v1/sagas", ListAsync);
-        web.MapGet("/v1/sagas/{id}", ShowAsync);
-        web.MapDelete("/v1/sagas/{id}", DeleteAsync);
-        web.MapPost("/v1/sagas/{id}/retry", RetryAsync);
-        web.MapPost("/v1/sagas/{id}/skip", SkipAsync);
-        web.MapPost("/v1/sagas/{id}/cancel", CancelAsync);
-        web.MapPost("/v1/sagas/{id}/signal", SignalAsync);
-        web.MapPost("/v1/sagas/{id}/mend", MendAsync);
-        web.MapGet("/v1/schemas/saga.json", SchemaAsync);
-    }
 
     /// <summary>
     /// <c>POST /v1/sagas?wait=</c>: {"id"?, "definition": a name or a definition, "input"?}, or {"id"?, "like": an earlier saga, "input"?}.

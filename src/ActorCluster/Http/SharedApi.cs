@@ -1,13 +1,44 @@
 using System.Text.Json;
+using ActorCluster.Core.Auth;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Shared;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.RouteShapes;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Http.Routing.RouteChecks;
 
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/shared</c>: what this node reads and writes also when it is cut off from all others.</summary>
 internal sealed class SharedApi(ClusterNode node)
 {
+    private static readonly QueryParameter[] Level = [QueryParameter.OneOf("level", "one", "majority", "all"), "within"];
+
+    /// <summary>A change responds with the value, so it also needs permission to read.</summary>
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.Route("GET", "/v1/shared", NamesAsync, Local(Needs(KeyAccess.Read, "+shared/*")),
+            new("listShared", "Lists the shared data", typeof(SharedNames)));
+        web.Route("GET", "/v1/shared/counters/{name}", CounterAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+            new("getCounter", "Reads a counter", typeof(CounterReply)) { Query = Level });
+        web.Route("POST", "/v1/shared/counters/{name}", ChangeCounterAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            new("changeCounter", "Changes a counter", typeof(CounterReply), typeof(CounterBody)) { Query = Level, Statuses = [200, 202] });
+        web.Route("GET", "/v1/shared/flags/{name}", FlagAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+            new("getFlag", "Reads a flag", typeof(FlagReply)) { Query = Level });
+        web.Route("POST", "/v1/shared/flags/{name}", EnableFlagAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            new("enableFlag", "Enables a flag", typeof(FlagReply)) { Query = Level, Statuses = [200, 202] });
+        web.Route("GET", "/v1/shared/sets/{name}", SetAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+            new("getSet", "Reads a set", typeof(SetReply)) { Query = Level });
+        web.Route("POST", "/v1/shared/sets/{name}", ChangeSetAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            new("changeSet", "Changes a set", typeof(SetReply), typeof(SetBody)) { Query = Level, Statuses = [200, 202] });
+        web.Route("GET", "/v1/shared/maps/{name}", MapAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+            new("getMap", "Reads a map", typeof(MapReply)) { Query = Level });
+        web.Route("POST", "/v1/shared/maps/{name}", ChangeMapAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            new("changeMap", "Changes a map", typeof(MapReply), typeof(MapBody)) { Query = Level, Statuses = [200, 202] });
+    }
+
     /// <summary><c>GET /v1/shared</c></summary>
     public Task NamesAsync(HttpContext context) => AnswerAsync(context, async () =>
     {

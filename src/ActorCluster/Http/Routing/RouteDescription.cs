@@ -48,6 +48,8 @@ internal sealed record QueryParameter(string Name, Type Type)
     /// <summary>All values that it can have; empty if there is no such list.</summary>
     public IReadOnlyList<string> Choices { get; private init; } = [];
 
+    public static QueryParameter Required(string name) => new(name, typeof(string)) { IsRequired = true };
+
     public static QueryParameter OneOf(string name, params IReadOnlyList<string> choices) =>
         new(name, typeof(string)) { Choices = choices };
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ActorCluster.Grpc;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -39,7 +40,7 @@ internal sealed class OpenApiDocument
         var endpoints = web.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>();
         var document = new OpenApiDocument().Of(endpoints, prefix, hasGateway);
         return HttpReplies.WriteAsync(context, JsonSerializer.SerializeToElement(document, WithoutNulls));
-    });
+    }).WithMetadata(AccessRule.Anyone, new RouteDescription("getOpenApi", "This document", typeof(JsonElement)));
 
     /// <summary>The page's routes are its own. The path of a gRPC method begins with PACKAGE.SERVICE, or with a placeholder.</summary>
     private static bool IsForClients(string path) =>
@@ -67,7 +68,7 @@ internal sealed class OpenApiDocument
             where IsForClients(path)
             from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
             where !HttpMethods.IsHead(method)
-            let about = endpoint.Metadata.GetMetadata<RouteDescription>() ?? RouteCatalog.All.GetValueOrDefault($"{method} {path}")
+            let about = endpoint.Metadata.GetMetadata<RouteDescription>()
             select (Path: path, Method: method.ToLowerInvariant(), Operation: about is null ? new object() : OperationOf(endpoint, about));
         var gateway = GatewayRoutes.All.OrderBy(route => route.Key, StringComparer.Ordinal)
             .Select(route => (Path: $"/v3/{route.Key}", Method: "post", Operation: OperationOf(route.Key, route.Value)));

@@ -2,13 +2,12 @@ using System.Text.Json;
 using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Http;
 using ActorCluster.Modules;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Auth.KeyAccess;
 using static ActorCluster.Modules.NamedPermissions;
 
-namespace ActorCluster.Access;
+namespace ActorCluster.Http.Routing;
 
 /// <summary>
 /// The permissions that HTTP routes need. Topics, sagas and the rest have names among the keys, such as <c>+topics/orders</c>, so that
@@ -17,7 +16,7 @@ namespace ActorCluster.Access;
 internal static class RouteChecks
 {
     /// <summary>For a member of the route's consumer group.</summary>
-    public static AccessRule GroupMember { get; } =
+    public static AccessRule OfGroup { get; } =
         AccessRule.Request(ValueTask (caller, context) => CheckGroupAsync(caller, Route(context, "topic"), Route(context, "group")));
 
     /// <param name="access">What the route does.</param>

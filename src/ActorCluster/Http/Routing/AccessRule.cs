@@ -2,7 +2,7 @@ using ActorCluster.Auth;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Access;
+namespace ActorCluster.Http.Routing;
 
 /// <summary>What one gRPC method or HTTP route needs.</summary>
 /// <param name="Check">Checks a caller without the role root. It gets the message that <see cref="Parser"/> has read, if any.</param>
@@ -39,6 +39,8 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
 
     /// <summary>Whether it tells of the node alone, and so is answered while the node cannot know yet that authentication is on.</summary>
     public bool IsDiagnosis { get; init; }
+
+    public static AccessRule Local(AccessRule rule) => rule with { IsLocal = true };
 
     public static AccessRule Request(Func<Caller, HttpContext, ValueTask> check) => new((caller, context, _) => check(caller, context));
 

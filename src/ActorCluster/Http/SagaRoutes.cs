@@ -1,0 +1,63 @@
+using System.Text.Json;
+using ActorCluster.Core.Auth;
+using ActorCluster.Http.Routing;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.RouteShapes;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Http.Routing.RouteChecks;
+
+namespace ActorCluster.Http;
+
+/// <summary>The routes of sagas.</summary>
+internal static class SagaRoutes
+{
+    private static readonly QueryParameter Wait = new("wait", typeof(string)) { Description = "Waits for the saga's end: 30s, up to 10m" };
+    private static readonly QueryParameter Version = new("version", typeof(long));
+
+    public static void Map(IEndpointRouteBuilder web, SagasApi api)
+    {
+        web.Route("POST", "/v1/sagas", api.StartAsync, Request(CheckSagaStartAsync) with { MayWait = true, AnswersAtStop = true },
+            new("startSaga", "Starts a saga; with wait, returns all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
+            {
+                Query = [Wait],
+                Headers = [new("Idempotency-Key", typeof(string)) { Description = "Without an id, the same key is the same saga" }],
+                Statuses = [201],
+            });
+        web.Route("GET", "/v1/sagas", api.ListAsync, Request(CheckSagaList),
+            new("listSagas", "Lists sagas, the newest first", typeof(SagaPage))
+            {
+                Query =
+                [
+                    QueryParameter.OneOf("status", "running", "compensating", "completed", "compensated", "stuck"),
+                    "definition", "prefix", "parent", "since", "until",
+                    QueryParameter.OneOf("waiting", "start", "limit", "timer", "signal", "event", "child", "person"),
+                    "after", Version, new("limit", typeof(int)),
+                ],
+                IsRead = true,
+            });
+        web.Route("GET", "/v1/sagas/{id}", api.ShowAsync, OfSaga(KeyAccess.Read) with { MayWait = true, AnswersAtStop = true },
+            new("getSaga", "Shows a saga", typeof(Saga)) { Query = [Wait], IsRead = true });
+        web.Route("DELETE", "/v1/sagas/{id}", api.DeleteAsync, Root,
+            new("deleteSaga", "Deletes a saga that has ended", typeof(SagaMoved)));
+        web.Route("POST", "/v1/sagas/{id}/retry", api.RetryAsync, OfSaga(KeyAccess.Write),
+            new("retrySaga", "Makes the next attempt now", typeof(SagaMoved)) { Query = ["undone"] });
+        web.Route("POST", "/v1/sagas/{id}/skip", api.SkipAsync, OfSaga(KeyAccess.Write),
+            new("skipSagaStep", "Skips a step; the body is its output", typeof(SagaMoved), typeof(JsonElement))
+            {
+                Query = [QueryParameter.Required("step"), new("action", typeof(bool)) { Description = "true: refuse if the saga is being undone by now" }],
+                IsBodyOptional = true,
+            });
+        web.Route("POST", "/v1/sagas/{id}/cancel", api.CancelAsync, OfSaga(KeyAccess.Write),
+            new("cancelSaga", "Undoes a saga", typeof(SagaMoved)) { Query = ["reason"] });
+        web.Route("POST", "/v1/sagas/{id}/signal", api.SignalAsync, OfSaga(KeyAccess.Write),
+            new("signalSaga", "Sends a signal; the body is its data", typeof(SagaMoved), typeof(JsonElement))
+            {
+                Query = [QueryParameter.Required("name")],
+                IsBodyOptional = true,
+            });
+        web.Route("POST", "/v1/sagas/{id}/mend", api.MendAsync, Root,
+            new("mendSaga", "Replaces the input or the URL of a step", typeof(SagaMoved), typeof(MendSagaBody)));
+        web.Route("GET", "/v1/schemas/saga.json", SagasApi.SchemaAsync, Anyone,
+            new("getSagaSchema", "The schema of definitions", typeof(JsonElement)) { MediaType = "application/schema+json" });
+    }
+}
