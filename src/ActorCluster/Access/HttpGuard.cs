@@ -30,8 +30,10 @@ internal sealed class HttpGuard(ClusterNode node)
             var pattern = ((RouteEndpointBuilder)endpoint).RoutePattern.RawText!;
             livez ??= pattern;
             var answer = endpoint.RequestDelegate!;
-            var rule = RuleOf(endpoint.Metadata, pattern[livez.LastIndexOf('/')..]);
-            RequestDelegate guarded = context => guard.PassAsync(context, rule, certificate: null, answer);
+
+            // A group's conventions run before the route's own, which add its rule.
+            var rule = new Lazy<AccessRule>(() => RuleOf(endpoint.Metadata, pattern[livez.LastIndexOf('/')..]));
+            RequestDelegate guarded = context => guard.PassAsync(context, rule.Value, certificate: null, answer);
             endpoint.RequestDelegate = context => crossSite.PassAsync(context, guarded);
         });
         return routes;
