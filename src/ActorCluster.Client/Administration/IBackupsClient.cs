@@ -13,5 +13,5 @@ public interface IBackupsClient
 
 /// <summary>A backup that was written completely.</summary>
 /// <param name="Length">Its size in bytes.</param>
-/// <param name="Warning">Names data of the cluster that the backup lacks, such as registers; null if it lacks none.</param>
+/// <param name="Warning">Names data of the cluster that the backup lacks; null if it lacks none.</param>
 public sealed record SavedBackup(long Length, string? Warning);

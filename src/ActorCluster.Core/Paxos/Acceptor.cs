@@ -47,6 +47,10 @@ public sealed class Acceptor
     /// <summary>The registers whose deletion is not forgotten yet.</summary>
     public IReadOnlyList<string> Deleted => [.. _names.Where(name => _registers[name].Last is { State.Exists: false })];
 
+    /// <summary>The last accepted state of each register, by name.</summary>
+    internal IEnumerable<(string Key, RegisterState State)> States =>
+        _names.Where(name => _registers[name].Last is not null).Select(name => (name, _registers[name].Last!.State));
+
     /// <summary>Takes an event of the journal, on recovery.</summary>
     public void Recover(PaxosEvent journalEvent)
     {

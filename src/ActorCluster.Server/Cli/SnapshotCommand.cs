@@ -8,7 +8,8 @@ namespace ActorCluster.Server.Cli;
 internal static class SnapshotCommand
 {
     private static readonly Argument<FileInfo> Backup = new("file") { Description = "The backup" };
-    private static readonly Argument<FileInfo> Source = new("file") { Description = "The backup, or a snapshot of etcd 3.4 to 3.6" };
+    private static readonly Argument<FileInfo> Source =
+        new("file") { Description = "A backup, its manifest, or a snapshot of etcd 3.4 to 3.6" };
     private static readonly Option<bool> SkipHashCheck = new("--skip-hash-check")
     {
         Description = "Accept a copy of etcd's member/snap/db, which has no checksum. A wrong checksum is still refused",
@@ -20,7 +21,7 @@ internal static class SnapshotCommand
     private static Command Save()
     {
         var local = new Option<bool>("--local") { Description = "Take what the node has, if it has lost its majority" };
-        var command = new Command("save", "Writes everything that the log holds into a file") { Backup, local };
+        var command = new Command("save", "Writes the cluster's data into a file") { Backup, local };
         return command.Printing(async (client, parsed, _) =>
         {
             var path = PathToWrite(parsed.GetValue(Backup)!);
@@ -107,8 +108,8 @@ internal static class SnapshotCommand
         var restored = await Interruption.AllowCleanupAsync(
             stop => WriteAsync(target, file => BackupWriter.WriteAsync(blocks, bytes => file.WriteAsync(bytes, stop).AsTask())));
         PrintoutOf(RestoreSource.Of(restored) with { IsFromEtcd = source.IsFromEtcd }).Print();
-        Stdio.Out.WriteLine((source.IsFromEtcd ? "The etcd snapshot is converted." : "A backup holds no registers and no shared data.")
-            + $" On several machines, restore this same file on each{(bumpRevisions == 0 ? "" : ", with the same --bump-revision")}.");
+        Stdio.Out.WriteLine((source.IsFromEtcd ? "The etcd snapshot is converted. " : "")
+            + $"On several machines, restore this same file on each{(bumpRevisions == 0 ? "" : ", with the same --bump-revision")}.");
         if (bumpRevisions != 0)
         {
             Stdio.Out.WriteLine("The history of the keys is compacted: read models over keys get only the latest version of each.");

@@ -8,7 +8,7 @@ namespace ActorCluster.Backups;
 /// <summary>
 /// A backup whose checksum is right. etcd's clients accept only a file of whole 512-byte sectors with a SHA-256 after them.
 /// <code>
-/// file := state zeros… length-of-state(8 octets, little-endian) sha256-of-all-before
+/// file := state side-record… zeros… length-of-state(8 octets, little-endian) sha256-of-all-before
 /// </code>
 /// </summary>
 public sealed class BackupFile
@@ -80,7 +80,9 @@ public sealed class BackupFile
     /// <exception cref="FormatException">The path names a folder or a pipe.</exception>
     internal static FileStream Open(string path)
     {
-        var file = Directory.Exists(path) ? throw new FormatException($"{path} is a folder: a backup is one file") : File.OpenRead(path);
+        var file = Directory.Exists(path)
+            ? throw new FormatException($"{path} is a folder: name a backup or a manifest")
+            : File.OpenRead(path);
         if (!file.CanSeek)
         {
             file.Dispose();
@@ -90,10 +92,10 @@ public sealed class BackupFile
         return file;
     }
 
-    /// <summary>What stands between a state of this length and the checksum.</summary>
-    internal static byte[] EndAfter(long stateBytes)
+    /// <summary>What stands between the content and the checksum.</summary>
+    internal static byte[] EndAfter(long stateBytes, long contentBytes)
     {
-        var end = new byte[sizeof(long) + (-(stateBytes + sizeof(long)) & (SectorBytes - 1))];
+        var end = new byte[sizeof(long) + (-(contentBytes + sizeof(long)) & (SectorBytes - 1))];
         BinaryPrimitives.WriteInt64LittleEndian(end.AsSpan(^sizeof(long)), stateBytes);
         return end;
     }
@@ -101,7 +103,7 @@ public sealed class BackupFile
     /// <summary>The state after its <see cref="Beginning"/>. Each piece is good until the next is read.</summary>
     internal IEnumerable<ReadOnlyMemory<byte>> Rest() => Read(Beginning.Length, _stateBytes);
 
-    /// <summary>The state, as <see cref="StateCursor.Next"/> returned it. The checksum is verified again at the end.</summary>
+    /// <summary>The state's blocks, and then the side records. The checksum is verified again at the end.</summary>
     /// <exception cref="FormatException">The file has changed since it was checked.</exception>
     internal IEnumerable<ReadOnlyMemory<byte>> Blocks()
     {
@@ -115,10 +117,31 @@ public sealed class BackupFile
             yield return block;
         }
 
-        hash.AppendData(EndAfter(_stateBytes));
+        var contentBytes = _stateBytes;
+        foreach (var block in SideBlocks())
+        {
+            hash.AppendData(block.Span);
+            contentBytes += block.Length;
+            yield return block;
+        }
+
+        hash.AppendData(EndAfter(_stateBytes, contentBytes));
         if (Convert.ToHexStringLower(hash.GetCurrentHash()) != Checksum)
         {
             throw new FormatException($"{_path} is damaged, or has changed while it was read");
+        }
+    }
+
+    /// <summary>The encoded <see cref="SideRecord"/>s.</summary>
+    internal IEnumerable<ReadOnlyMemory<byte>> SideBlocks()
+    {
+        using var file = File.OpenRead(_path);
+        for (file.Position = _stateBytes; file.Position < Bytes - ChecksumBytes - sizeof(long) && file.ReadByte() > 0;)
+        {
+            file.Position--;
+            var block = new byte[PeekBlockLength(file)];
+            file.ReadExactly(block);
+            yield return block;
         }
     }
 

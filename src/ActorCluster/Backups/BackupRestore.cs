@@ -55,10 +55,11 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
             ? founded with { IsFirst = true }
             : heard;
 
-    /// <summary>Writes the snapshot.</summary>
+    /// <summary>Writes the snapshot, the registers and the shared data.</summary>
     /// <param name="founding">The first events of a journal without a backup.</param>
+    /// <param name="restoreShared">Stores the shared data.</param>
     /// <returns>The first events of this journal; null if the others have founded the cluster without this backup.</returns>
-    public IReadOnlyList<JournalEvent>? Install(IReadOnlyList<JournalEvent> founding)
+    public IReadOnlyList<JournalEvent>? Install(IReadOnlyList<JournalEvent> founding, Action<IEnumerable<SideRecord>>? restoreShared)
     {
         var state = PersistedState.Of(founding);
         var members = ClusterBootstrap.FirstOf(state.Log);
@@ -72,6 +73,10 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
         {
             return null;
         }
+
+        var side = backup.SideBlocks().Select(SideRecord.Decode);
+        new RestoredRegisters(settings).Write(side, members);
+        restoreShared?.Invoke(side);
 
         var id = SnapshotId;
         using var part = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(settings))).Restore(id);

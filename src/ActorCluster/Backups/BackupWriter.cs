@@ -6,12 +6,12 @@ namespace ActorCluster.Backups;
 /// <summary>Makes the bytes of a <see cref="BackupFile"/> from a node's state, while the node goes on.</summary>
 internal static class BackupWriter
 {
-    public static async Task WriteAsync(IReplica replica, Func<ReadOnlyMemory<byte>, Task> write)
+    public static async Task WriteAsync(IReplica replica, Func<ReadOnlyMemory<byte>, Task> write, IEnumerable<SideRecord>? side = null)
     {
         var copy = new StateCopy();
         try
         {
-            await WriteAsync(NextAsync, write);
+            await WriteAsync(NextAsync, write, side ?? []);
         }
         finally
         {
@@ -26,11 +26,12 @@ internal static class BackupWriter
     /// <summary>The same for a state that no node has.</summary>
     public static Task WriteAsync(ReplicatedState state, Func<ReadOnlyMemory<byte>, Task> write) => WriteAsync(BlocksOf(state), write);
 
-    /// <summary>The same for a serialized state.</summary>
+    /// <summary>The same for a serialized state, which side records may follow.</summary>
     public static async Task WriteAsync(IEnumerable<ReadOnlyMemory<byte>> blocks, Func<ReadOnlyMemory<byte>, Task> write)
     {
         using var source = blocks.GetEnumerator();
-        await WriteAsync(() => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(source.MoveNext() ? [source.Current] : []), write);
+        await WriteAsync(
+            () => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(source.MoveNext() ? [source.Current] : []), write, []);
     }
 
     public static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplicatedState state)
@@ -42,19 +43,26 @@ internal static class BackupWriter
         }
     }
 
-    private static async Task WriteAsync(Func<Task<IReadOnlyList<ReadOnlyMemory<byte>>>> next, Func<ReadOnlyMemory<byte>, Task> write)
+    private static async Task WriteAsync(
+        Func<Task<IReadOnlyList<ReadOnlyMemory<byte>>>> next, Func<ReadOnlyMemory<byte>, Task> write, IEnumerable<SideRecord> side)
     {
-        var length = 0L;
+        var (length, stateLength) = (0L, 0L);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         while (await next() is { Count: > 0 } blocks)
         {
             foreach (var block in blocks)
             {
+                stateLength += SideRecord.IsOne(block) ? 0 : block.Length;
                 await AppendAsync(block);
             }
         }
 
-        await AppendAsync(BackupFile.EndAfter(length));
+        foreach (var record in side)
+        {
+            await AppendAsync(record.Encode());
+        }
+
+        await AppendAsync(BackupFile.EndAfter(stateLength, length));
         await write(hash.GetCurrentHash());
 
         Task AppendAsync(ReadOnlyMemory<byte> bytes)

@@ -1,4 +1,6 @@
 using ActorCluster.Backups.Etcd;
+using ActorCluster.Backups.Incremental;
+using ActorCluster.Core.Machine;
 using ActorCluster.Core.Machine.Restoring;
 
 namespace ActorCluster.Backups;
@@ -8,7 +10,7 @@ namespace ActorCluster.Backups;
 /// <param name="LastWrite">The time of the last command; null if the file records none.</param>
 /// <param name="Bytes">The size of the file.</param>
 /// <param name="Checksum">The SHA-256 of its content, in hexadecimal.</param>
-/// <param name="Blocks">The serialized state, which is produced as it is enumerated.</param>
+/// <param name="Blocks">The serialized state and any side records, which are produced as they are enumerated.</param>
 internal sealed record RestoreSource(
     long Revision, DateTimeOffset? LastWrite, long Bytes, string Checksum, IEnumerable<ReadOnlyMemory<byte>> Blocks)
 {
@@ -16,11 +18,18 @@ internal sealed record RestoreSource(
 
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
+    private IEnumerable<ReadOnlyMemory<byte>> SideBlocks => IsFromEtcd ? [] : Blocks.Where(SideRecord.IsOne);
+
     /// <summary>Reads and checks a whole file.</summary>
     /// <exception cref="FormatException">It is truncated, damaged, or of another kind.</exception>
     public static RestoreSource Open(string path, bool mayLackChecksum)
     {
         using var file = BackupFile.Open(path);
+        if (BackupManifest.Recognizes(file))
+        {
+            return OpenManifest(path);
+        }
+
         if (!EtcdSnapshot.Recognizes(file))
         {
             return Of(new BackupFile(path));
@@ -49,7 +58,19 @@ internal sealed record RestoreSource(
     public IEnumerable<ReadOnlyMemory<byte>> BumpedBy(long revisions) => revisions switch
     {
         0 => Blocks,
-        > 0 when revisions <= RevisionBump.MaxRevision - Revision => RevisionBump.Apply(Blocks, new(Revision + revisions)),
+        > 0 when revisions <= RevisionBump.MaxRevision - Revision =>
+            RevisionBump.Apply(Blocks.Where(block => !SideRecord.IsOne(block)), new(Revision + revisions))
+                .Concat(SideBlocks),
         _ => throw new FormatException($"--bump-revision must be between 0 and {RevisionBump.MaxRevision - Revision}"),
     };
+
+    private static RestoreSource OpenManifest(string path)
+    {
+        var manifest = BackupManifest.Read(path) ?? throw new FormatException($"{path} is damaged: its checksum is wrong");
+        var pieces = manifest.Pieces(new ChunkStore(Path.GetDirectoryName(path)!));
+        var (bytes, checksum) = pieces.Aggregate((Bytes: 0L, ReadOnlyMemory<byte>.Empty), (sum, each) => (sum.Bytes + each.Length, each));
+        var head = new StateBeginning(pieces.First());
+        DateTimeOffset? lastWrite = head.NowUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(head.NowUnixMs);
+        return new(head.Revision.Value, lastWrite, bytes, Convert.ToHexStringLower(checksum.Span), pieces.SkipLast(2));
+    }
 }

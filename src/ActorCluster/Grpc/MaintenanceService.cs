@@ -124,7 +124,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         }
 
         await RequireRootAsync();
-        var warning = await BackupGaps.WarnAsync(node, stalled.Token);
+        var (side, _, warning) = await SideData.ReadAsync(node, stalled.Token);
         await BackupWriter.WriteAsync(node, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)
@@ -134,7 +134,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
                 stalled.CancelAfter(LongestStall);
                 await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion, Warning = warning }, stalled.Token);
             }
-        });
+        }, side);
 
         ValueTask RequireRootAsync() => node.Gate.CheckAsync(context.GetHttpContext(), caller =>
         {

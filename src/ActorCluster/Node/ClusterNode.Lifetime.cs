@@ -101,6 +101,7 @@ public sealed partial class ClusterNode
                 InFlightRequests.WakeAfterQueuedWork);
             _ = node.Checkup.RunAsync(system.WhenTerminated);
             _ = node.WarmUpAsync();
+            _ = node.ScheduledBackups?.RunAsync();
             _ = node.PublishMetricsAsync();
             _ = node.AskForConsentAsync();
             _ = node.Log.SurveyFormatsAsync(node.WhenServing);

@@ -76,6 +76,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         {
             OtherWarnings = () => [.. clock.Warnings(View.Machine.UnixMs), .. features.Check(), .. stall.Check()],
         };
+        ScheduledBackups = settings.Backups is { } backups ? new ScheduledBackups(this, backups) : null;
         Gate = new AccessGate(this);
         Leases = new KeyLeases(this, View.LeaseDeadlines, new SchedulerTime(system.Scheduler));
         Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
@@ -123,6 +124,11 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     internal RegisterService RegisterService => _features.Registers;
 
     internal QueryService QueryService => _features.ReadModels;
+
+    internal SharedParts? SharedParts => _features.SharedParts;
+
+    /// <summary>Null if the settings name no folder for backups.</summary>
+    internal ScheduledBackups? ScheduledBackups { get; }
 
     internal int RequestsInFlight => Log.Requests.Count;
 
@@ -264,6 +270,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
             .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
             .Concat(SagaService.Stranded.Warnings(withCauses))
             .Concat(SagaService.Warnings?.Current(withCauses) ?? [])
+            .Concat(ScheduledBackups?.Problem is { } problem ? [withCauses ? problem : "the scheduled backup failed"] : [])
             .Concat(_features.ClassWarnings())
             .Concat(_features.Warnings());
         var checkupWarnings = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;

@@ -85,6 +85,8 @@ internal sealed class NodeFeatures
 
     public QueryService ReadModels => _readModels ?? throw NotStarted();
 
+    public SharedParts? SharedParts => _sharedParts;
+
     public SharedData Shared => _shared ?? throw NotStarted();
 
     /// <summary>

@@ -82,6 +82,8 @@ internal sealed class NodeMetrics : IDisposable
         Some("disk.free", "By", "Free space on the disk of the data directory.", FreeDisk),
         Some("tls.expiry_timestamp", "s", "When this node's certificate or one of its issuers expires, in Unix time.",
             Expiries, "section"),
+        Some("backup.age", "s", "Time since this node's last good scheduled backup began; since 1970 before the first.",
+            () => _node.ScheduledBackups is { } backups ? [new Sample(backups.Age.TotalSeconds)] : []),
         One("raft.has_leader", Gauge, null, "1 while this node knows a leader, else 0.", () => ToNumber(_view.Member.Leader is not null)),
         One("raft.is_leader", Gauge, null, "1 while this node leads, else 0.", () => ToNumber(_view.Member.LeaderRules is not null)),
         One("raft.term", Gauge, null, "The term of this node.", () => _view.Member.Term.Value),

@@ -1,3 +1,4 @@
+using ActorCluster.Backups;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
@@ -15,6 +16,7 @@ namespace ActorCluster.Registers;
 internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 {
     private const long MinJournalBytes = 4 << 20;
+    private const int RestoredInRow = 16;
 
     /// <summary>So many ticks a proposal that has a promise keeps others waiting; it takes some milliseconds.</summary>
     private const int PatienceTicks = 3;
@@ -56,6 +58,10 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
             _rows.Written(LastSequenceNr, events);
         }
+        else if (message is RecoveryCompleted && new RestoredRegisters(_settings) is { Exists: true } restored)
+        {
+            Restore(restored);
+        }
         else if (message is RecoveryCompleted && _rules.Deleted is { Count: > 0 } deleted)
         {
             _parent.Tell(new RegisterNews.DeletionsFound(deleted));
@@ -83,8 +89,8 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
                 Do(_turns.Lose(lost.Name));
                 Go();
                 break;
-            case RegisterNews.HasAny:
-                Sender.Tell(_rules.ValueCount > 0);
+            case RegisterNews.Export:
+                Sender.Tell(RegisterExport.RecordsOf(_rules));
                 break;
             case DeleteMessagesSuccess:
                 break;
@@ -118,6 +124,17 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
         {
             _log.Warning("The journal of registers cannot be read, and is tried again: {0}", reason.Message);
         }
+    }
+
+    /// <summary>Requests wait until all rows are written.</summary>
+    private void Restore(RestoredRegisters restored)
+    {
+        foreach (var events in _rules.Eras.Current is null ? restored.Read().Chunk(RestoredInRow) : [])
+        {
+            Persist(new RegisterEvents(events), written => OnRecover(written));
+        }
+
+        DeferAsync(restored, file => file.Delete());
     }
 
     private void Do(IReadOnlyList<AcceptorAnswer> answers)

@@ -90,8 +90,11 @@ internal abstract record RegisterNews : INoSerializationVerificationNeeded
     /// <summary>Have every register accepted under the present configuration, and say whether that was done in time.</summary>
     public sealed record Move(TaskCompletionSource<bool> Moved) : RegisterNews;
 
-    /// <summary>Does this node hold a register? The acceptor answers with a <see cref="bool"/> once it has read its journal.</summary>
-    public sealed record HasAny : RegisterNews;
+    /// <summary>Asks this node's acceptor for its registers, as a backup's records.</summary>
+    public sealed record Export : RegisterNews;
+
+    /// <summary>Asks a voter for a page of names. The sender gets that page, or the voter's era if the request has another.</summary>
+    public sealed record Listing(Voter Voter, ListKeys Request) : RegisterNews;
 
     /// <summary>The time for this is over.</summary>
     public sealed record MoveLate(TaskCompletionSource<bool> Moved) : RegisterNews;

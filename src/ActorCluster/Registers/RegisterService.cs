@@ -40,6 +40,8 @@ internal sealed class RegisterService
     public Task<RegisterAnswer> DeleteAsync(string key, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Delete, default, expectedVersion, cancellationToken);
 
+    internal IActorRef Actor => _actor;
+
     internal void Connect(IActorRef actor) => _actor = actor;
 
     /// <summary>
@@ -61,19 +63,6 @@ internal sealed class RegisterService
         }
 
         return moved.Task;
-    }
-
-    /// <summary>Whether this node holds a register, or cannot read its journal in time to tell.</summary>
-    internal async Task<bool> MayHaveAnyAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await _actor.Ask<bool>(new RegisterNews.HasAny(), _limits.Timeout / 2, cancellationToken);
-        }
-        catch (AskTimeoutException)
-        {
-            return true;
-        }
     }
 
     internal void Take(RegisterResult result)

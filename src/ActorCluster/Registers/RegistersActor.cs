@@ -42,7 +42,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private const string Path = "/user/" + Name;
     private const int MaxHeld = 1000;
 
-    /// <summary>A cluster begins with its first configuration, and with no registers.</summary>
+    /// <summary>A cluster begins with its first configuration, and with no registers but those of a backup.</summary>
     private static readonly LogIndex FirstEra = new(1);
 
     /// <summary>The time unit of the rules.</summary>
@@ -52,6 +52,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private readonly Dictionary<Voter, List<PaxosMessage>> _outbox = [];
     private readonly Dictionary<NodeId, (Address Address, IActorRef Ref)> _refs = [];
     private readonly List<TaskCompletionSource<bool>> _moves = [];
+    private readonly Dictionary<(Voter Voter, string After), IActorRef> _listings = [];
     private readonly ITimeProvider _clock = Context.System.Scheduler;
     private readonly RegisterParts _parts;
     private readonly Proposer _rules;
@@ -122,7 +123,11 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
                 _moves.Remove(late.Moved);
                 late.Moved.TrySetResult(false);
                 break;
-            case RegisterNews.HasAny:
+            case RegisterNews.Listing listing:
+                _listings[(listing.Voter, listing.Request.After)] = Sender;
+                Add(listing.Voter, listing.Request);
+                break;
+            case RegisterNews.Export:
                 Acceptor()?.Forward(message);
                 break;
             case RegisterNews.DeletionsFound found:
@@ -187,7 +192,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             }
             else
             {
-                Step(new ProposerInput.Received(envelope.From, (ProposerMessage)message));
+                Hear(envelope.From, (ProposerMessage)message);
             }
         }
 
@@ -213,13 +218,23 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         {
             if (replies.To == Own)
             {
-                Step(new ProposerInput.Received(Own, message));
+                Hear(Own, message);
             }
             else
             {
                 Add(replies.To with { Id = 0 }, message);
             }
         }
+    }
+
+    private void Hear(Voter from, ProposerMessage message)
+    {
+        if (message is KeysListed or Entered && _listings.Remove((from, (message as KeysListed)?.After ?? ""), out var asker))
+        {
+            asker.Tell(message);
+        }
+
+        Step(new ProposerInput.Received(from, message));
     }
 
     private void Step(ProposerInput input)

@@ -96,6 +96,20 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
             : null;
     }
 
+    /// <summary>Merges the data of all members that answer into this node's copy, and returns whether they are a majority.</summary>
+    public async Task<bool> GatherAsync(CancellationToken cancellation)
+    {
+        if (!SharedStore.IsUsedBy(system))
+        {
+            return true;
+        }
+
+        var found = await FindAsync(cancellation);
+        List<NodeId> sources = [.. found.Where(each => each.Value.Exists).Select(each => each.Key)];
+        var unread = await FailuresAsync(sources, source => CopyAsync(source, Self, cancellation));
+        return parts.IsMajorityWith([.. found.Keys.Except(unread)]);
+    }
+
     private static async Task<List<NodeId>> FailuresAsync(List<NodeId> members, Func<NodeId, Task<bool>> succeeds)
     {
         List<NodeId> failed = [];

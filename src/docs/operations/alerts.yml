@@ -65,3 +65,8 @@ groups:
         expr: max(actorcluster_sagas{status="stuck"}) > 0
         annotations:
           summary: "{{ $value }} sagas need an operator: actorcluster saga list --status stuck"
+      - alert: BackupOld
+        expr: min(actorcluster_backup_age_seconds) > 3 * 3600
+        for: 15m
+        annotations:
+          summary: "No scheduled backup has succeeded for three hours: actorcluster status says why"

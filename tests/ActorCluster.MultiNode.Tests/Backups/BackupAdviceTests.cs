@@ -12,26 +12,6 @@ public sealed class BackupAdviceTests : IDisposable
     private string Backup => Path.Combine(_folder, "backup");
 
     [Fact]
-    public async Task Saving_warns_of_registers_and_shared_data_only_if_there_are_some()
-    {
-        await using var node = await ServedNode.AloneAsync();
-        await node.Node.Registers.GetAsync("r");
-        await node.GetAsync("/v1/shared");
-        Assert.Empty((await node.RunAsync("snapshot", "save", Backup)).Error);
-
-        await node.Node.Registers.SetAsync("r", "1"u8.ToArray());
-        await node.PostAsync("/v1/shared/flags/f");
-        var saved = await node.RunAsync("snapshot", "save", Backup);
-
-        Assert.Equal(0, saved.ExitCode);
-        Assert.Contains("the cluster has registers and shared data", saved.Error);
-
-        await node.StopAsync();
-        await node.StartAsync();
-        Assert.Contains("the cluster has registers and shared data", (await node.RunAsync("snapshot", "save", Backup)).Error);
-    }
-
-    [Fact]
     public async Task Saving_warns_of_rows_whose_events_are_removed()
     {
         await using var node = await ServedNode.AloneAsync(

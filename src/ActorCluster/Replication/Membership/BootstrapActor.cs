@@ -18,6 +18,8 @@ internal sealed record BootstrapParts(
 {
     /// <summary>Shows in the node's status why it has no cluster yet; null clears the text.</summary>
     public Action<string?> ShowObstacle { get; init; } = _ => { };
+
+    public Action<IEnumerable<SideRecord>>? RestoreShared { get; init; }
 }
 
 /// <summary>
@@ -208,7 +210,8 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         {
             case BootstrapOutcome.Waiting:
                 break;
-            case BootstrapOutcome.Begun begun when (_restore is null ? begun.Events : _restore.Install(begun.Events)) is { } events:
+            case BootstrapOutcome.Begun begun
+                when (_restore is null ? begun.Events : _restore.Install(begun.Events, _parts.RestoreShared)) is { } events:
                 Begin(new JournalBegun(events));
                 break;
             case BootstrapOutcome.Begun:

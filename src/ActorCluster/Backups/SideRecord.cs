@@ -1,0 +1,42 @@
+using System.Buffers.Binary;
+using ActorCluster.Core;
+using ActorCluster.Core.Machine;
+
+namespace ActorCluster.Backups;
+
+internal enum SideKind : byte
+{
+    Register = 0x81,
+    Shared = 0x82,
+
+    /// <summary>The highest version of any deleted register.</summary>
+    RegisterFloor = 0x83,
+}
+
+/// <summary>A backup's record of data beside the log. It is framed like a block of the state, with a kind that no block has.</summary>
+internal sealed record SideRecord(SideKind Kind, string Name, long Version, ReadOnlyMemory<byte> Data)
+{
+    public static bool IsOne(ReadOnlyMemory<byte> block) => block.Span is [> 0x80, ..];
+
+    /// <exception cref="FormatException">The record is truncated, or its kind is unknown.</exception>
+    public static SideRecord Decode(ReadOnlyMemory<byte> block)
+    {
+        var reader = new CompactReader(block[StateFormat.BlockHeaderSize..]);
+        return Enum.IsDefined((SideKind)block.Span[0])
+            ? new((SideKind)block.Span[0], reader.Text(), reader.Number(), reader.Bytes())
+            : throw new FormatException($"the backup has a record of kind {block.Span[0]}, which needs a later release");
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var writer = new RecordWriter();
+        writer.Begin(Data.Length + Name.Length + 64, StateFormat.BlockHeaderSize);
+        writer.Text(Name);
+        writer.Number(Version);
+        writer.Bytes(Data.Span);
+        var block = writer.Take();
+        block.Span[0] = (byte)Kind;
+        BinaryPrimitives.WriteInt32LittleEndian(block.Span[1..], block.Length - StateFormat.BlockHeaderSize);
+        return block;
+    }
+}

@@ -1,0 +1,61 @@
+using ActorCluster.Backups;
+using ActorCluster.Registers;
+using ActorCluster.Settings;
+using ActorCluster.Shared;
+using Akka.Event;
+using Microsoft.Data.Sqlite;
+
+namespace ActorCluster;
+
+/// <summary>The registers and shared data for a backup. Trouble with them is a warning, so that the log can still be saved.</summary>
+/// <param name="Records">The data.</param>
+/// <param name="Gaps">The registers and shared data that are or may be missing.</param>
+/// <param name="Warning">Names the gaps, and read models that a restore cannot rebuild; empty if there are none.</param>
+internal sealed record SideData(IReadOnlyList<SideRecord> Records, IReadOnlyList<string> Gaps, string Warning)
+{
+    /// <summary>Also logs the warning, because etcd's clients do not show it.</summary>
+    public static async Task<SideData> ReadAsync(ClusterNode node, CancellationToken token)
+    {
+        List<string> gaps = [];
+        List<SideRecord> records = [.. await RegistersAsync(node, gaps, token), .. await SharedAsync(node, gaps, token)];
+        var rows = (await node.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}");
+        if (string.Join(" and ", gaps.Concat(rows)) is not { Length: > 0 } lacking)
+        {
+            return new(records, gaps, "");
+        }
+
+        node.System.Log.Warning("A backup lacks {0}", lacking);
+        return new(records, gaps, $"the backup lacks {lacking}, which a restore does not bring back");
+    }
+
+    private static async Task<List<SideRecord>> RegistersAsync(ClusterNode node, List<string> gaps, CancellationToken token)
+    {
+        var export = new RegisterExport(node.RegisterService, node.View, node.Settings.Requests.Timeout);
+        if (node.View.Member.Leader is not null && await export.ReadAsync(token) is { } all)
+        {
+            return all;
+        }
+
+        var local = await export.ReadLocalAsync(token);
+        gaps.Add(local is null ? "any registers (they cannot be read)" : "any writes of registers that did not reach this node");
+        return local ?? [];
+    }
+
+    private static async Task<List<SideRecord>> SharedAsync(ClusterNode node, List<string> gaps, CancellationToken token)
+    {
+        if (node.SharedParts is { } parts && !await new SharedTransfer(parts, node.System).GatherAsync(token))
+        {
+            gaps.Add("any writes of shared data that did not reach this node");
+        }
+
+        try
+        {
+            return SharedBackup.Read(DataDirectory.SharedFile(node.Settings));
+        }
+        catch (Exception cause) when (cause is SqliteException or FormatException)
+        {
+            gaps.Add($"the shared data ({cause.Message})");
+            return [];
+        }
+    }
+}
