@@ -20,7 +20,6 @@ public sealed partial class ClusterNode
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(8);
 
     private Task? _stopping;
-    private static readonly TimeSpan MaxMetricsDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Reads the settings, creates the data directory and starts the actors. Returns before the node serves requests: see
@@ -99,14 +98,7 @@ public sealed partial class ClusterNode
                 lookup,
                 claim,
                 InFlightRequests.WakeAfterQueuedWork);
-            _ = node.Checkup.RunAsync(system.WhenTerminated);
-            _ = node.WarmUpAsync();
-            _ = node.ScheduledBackups?.RunAsync();
-            _ = node.PublishMetricsAsync();
-            _ = node.AskForConsentAsync();
-            _ = node.Log.SurveyFormatsAsync(node.WhenServing);
-            _ = node.ReportPositionsAsync();
-            _ = new SagaHandover(node).RunAsync();
+            new BackgroundWork(node, node._fault).Start();
             return node;
         }
         catch
@@ -156,48 +148,5 @@ public sealed partial class ClusterNode
         {
             await mark.RunAsync(System.WhenTerminated);
         }
-    }
-
-    /// <summary>Warms up the JIT once this node serves, so that the warm-up does not delay the start.</summary>
-    private async Task WarmUpAsync()
-    {
-        await Task.WhenAny(WhenServing, WhenTerminated);
-        if (!WhenServing.IsCompletedSuccessfully)
-        {
-            return;
-        }
-
-        try
-        {
-            JitWarmup.Play(Settings.Raft.Options);
-        }
-        catch (InvariantViolation violation)
-        {
-            _fault.Report("the rules contradict themselves, in a warm-up that touches no data", violation);
-        }
-    }
-
-    /// <summary>
-    /// Asks the members for consent to revised receives as soon as the cluster has a consumer group. It would be too late to ask when
-    /// another node dies and its consumers move here.
-    /// </summary>
-    private async Task AskForConsentAsync()
-    {
-        var consent = TopicService.Calls.RevisedReceives!;
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        while (await timer.WaitForNextTickAsync() && !System.WhenTerminated.IsCompleted)
-        {
-            if (View.Counts?.Groups > 0 && await consent.IsGivenAsync(awaitsFirstAnswer: false, CancellationToken.None))
-            {
-                return;
-            }
-        }
-    }
-
-    /// <summary>Publishes the metrics once this node serves, or once its start has taken so long that an operator should know.</summary>
-    private async Task PublishMetricsAsync()
-    {
-        await Task.WhenAny(WhenServing, Task.Delay(MaxMetricsDelay));
-        Metrics.Publish();
     }
 }

@@ -49,58 +49,8 @@ public sealed partial class ClusterNode
         }
 
         return change is ConfigurationChange.Remove removal
-            ? RemoveAsync(removal, cancellationToken)
+            ? new MemberRemoval(this, _features).RemoveAsync(removal, cancellationToken)
             : Log.ChangeAsync(change, cancellationToken);
-    }
-
-    /// <summary>
-    /// Two members that are removed concurrently must not rely on each other to keep their data. So the leader refuses a removal that was
-    /// prepared under a different configuration, and this method prepares the removal again.
-    /// </summary>
-    private async Task<MembershipAnswer> RemoveAsync(ConfigurationChange.Remove change, CancellationToken cancellationToken)
-    {
-        ulong? id = null;
-        for (var attempt = 1; ; attempt++)
-        {
-            id ??= Members.Find(change.Name)?.Id;
-            var answer = await PrepareAndRemoveAsync(change with { Among = View.CommittedMembers }, id, cancellationToken);
-            if (answer.Refusal != ChangeRefusal.MembersChanged || attempt == Configuration.MaxMembers)
-            {
-                return answer;
-            }
-
-            try
-            {
-                await CatchUpAsync(Consistency.Linearizable, cancellationToken);
-            }
-            catch (ReadUnavailableException cause)
-            {
-                return answer with { Text = $"{answer.Text}; {cause.Message}" };
-            }
-        }
-    }
-
-    /// <summary>Removes a member once the others have the data that it holds outside the log: shared data, tables and registers.</summary>
-    private async Task<MembershipAnswer> PrepareAndRemoveAsync(
-        ConfigurationChange.Remove change, ulong? id, CancellationToken cancellationToken)
-    {
-        if (Members.Find(change.Name) is not null && await _features.PrepareRemovalAsync(System, change.Name) is { } problem)
-        {
-            // This refusal is UNAVAILABLE on the wire, so 'member repair' asks another member.
-            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);
-        }
-
-        if (!await RegisterService.MoveAsync())
-        {
-            const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
-                + "repeat it once a majority runs with this version and has had time to copy them";
-            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, Text, Members);
-        }
-
-        // Copying can take so long that a repair has given the name to a new member.
-        return id is not null && Members.Find(change.Name) is { } member && member.Id != id
-            ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.NoSuchMember, $"{change.Name} was replaced meanwhile", Members)
-            : await Log.ChangeAsync(change, cancellationToken);
     }
 
     /// <summary>

@@ -61,14 +61,15 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         System = system;
         _clusterIdFromNames = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
         _fault = new NodeFault(system);
+        var formats = new MemberFormats(this);
         Log = new ReplicatedLog(new LogHost(settings, system, _fault, peers, random, snapshots)
         {
             Lookup = lookup,
             HasOwnFolder = claim is not null,
             Wake = wake,
             HeapProblem = () => Checkup?.Heap?.Problem,
-            FormatOf = LogFormatOfAsync,
-            WithAgreement = ProjectionsOfMembers,
+            FormatOf = formats.LogFormatOfAsync,
+            WithAgreement = formats.ProjectionsOfMembers,
         });
         var clock = ClusterClock.Of(system.Scheduler);
         var stall = new ApplyStall(View, () => _ = StepAsideAsync());
@@ -129,6 +130,8 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     /// <summary>Null if the settings name no folder for backups.</summary>
     internal ScheduledBackups? ScheduledBackups { get; }
+
+    internal PositionReporter Positions => _features.Positions;
 
     internal int RequestsInFlight => Log.Requests.Count;
 
@@ -260,27 +263,11 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     public Task<NodeStatus> StatusAsync(CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? Task.FromCanceled<NodeStatus>(cancellationToken) : Task.FromResult(Status());
 
-    internal NodeStatus Status()
-    {
-        var status = View.Status(System.Scheduler.HighResMonotonicClock);
+    internal NodeStatus Status() => NodeWarnings.AddTo(View.Status(System.Scheduler.HighResMonotonicClock), this, _features);
 
-        // Warnings are shown without a login, and a cause can quote data.
-        var withCauses = Gate.ShowsCauses;
-        var featureWarnings = QueryService.Status().Where(model => model.Problem is not null)
-            .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
-            .Concat(SagaService.Stranded.Warnings(withCauses))
-            .Concat(SagaService.Warnings?.Current(withCauses) ?? [])
-            .Concat(ScheduledBackups?.Problem is { } problem ? [withCauses ? problem : "the scheduled backup failed"] : [])
-            .Concat(_features.ClassWarnings())
-            .Concat(_features.Warnings());
-        var checkupWarnings = withCauses ? Checkup.Last.Warnings : Checkup.Last.PublicWarnings;
-        return status with
-        {
-            Warnings =
-            [
-                .. status.Warnings, .. checkupWarnings, .. Log.Admission.Capacity.Warnings(), .. featureWarnings,
-                .. Breakers.Warnings(withCauses),
-            ],
-        };
-    }
+    /// <inheritdoc cref="StateMachine.UpgradeGate.HasConsentAsync"/>
+    internal Task<bool> HasConsentAsync(int logFormat) => Log.Admission.Upgrades.HasConsentAsync(logFormat);
+
+    ValueTask<bool> IFormatAgreement.AgreeOnFormatAsync(CancellationToken cancellationToken) =>
+        Log.AgreeOnFormatAsync(cancellationToken);
 }
