@@ -13,11 +13,12 @@ namespace ActorCluster.Tests.Formats;
 public sealed class EarlierActorsTests
 {
     [Theory]
-    [InlineData("4")]
-    public async Task Actors_leases_and_users_of_an_earlier_release_are_there_and_go_on(string format)
+    [InlineData("4", "actors.zip")]
+    [InlineData("7", "keys.zip")]
+    public async Task Actors_leases_and_users_of_an_earlier_release_are_there_and_go_on(string format, string file)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
-        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Formats", format, "actors.zip"), folder);
+        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Formats", format, file), folder);
         await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1")], "");
         var node = cluster.Nodes[0];
         await using var listener = await ClientListener.StartAsync(node);
