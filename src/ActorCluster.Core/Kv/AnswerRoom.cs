@@ -1,3 +1,5 @@
+using ActorCluster.Core.Kv.Rows;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
@@ -5,6 +7,9 @@ namespace ActorCluster.Core.Kv;
 /// </summary>
 internal sealed class AnswerRoom
 {
+    /// <summary>An array's header and the references to it.</summary>
+    public const int BytesOfArray = 64;
+
     /// <summary>A copy without its value, the message made of it, and its framing.</summary>
     private const int BytesBesideKey = 300;
 
@@ -19,6 +24,11 @@ internal sealed class AnswerRoom
     /// <summary>With 0, ranges are not even read.</summary>
     public void Reset(long bytes = long.MaxValue) => _leftBytes = bytes > 0 ? bytes : -1;
 
-    public bool TryTake(KeyValue pair, bool keysOnly = false) =>
-        !IsExceeded && (_leftBytes -= pair.Key.Length + (keysOnly ? 0 : pair.Value.Length) + BytesBesideKey) >= 0;
+    public bool TryTake(in KeyVersion version, bool keysOnly = false) =>
+        TryTake(version.Key.Length + (keysOnly ? 0 : version.ValueLength) + BytesBesideKey);
+
+    public bool TryTake(long bytes) => !IsExceeded && (_leftBytes -= bytes) >= 0;
+
+    /// <summary>For memory that is freed before the next result is made. If it does not fit, the room is exceeded.</summary>
+    public bool TryBorrow(long bytes) => bytes <= _leftBytes || TryTake(bytes);
 }

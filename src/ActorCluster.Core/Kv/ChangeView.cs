@@ -10,6 +10,8 @@ public readonly record struct KeyChange(KeyValue Current, KeyValue? Previous)
 {
     public bool IsDeletion => Current.IsDeletion;
 
+    internal bool LacksPrevious => Previous is null && Current.Version != 1;
+
     public Revision Revision => Current.ModRevision;
 
     /// <summary>The size of both versions.</summary>

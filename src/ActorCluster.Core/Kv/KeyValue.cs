@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Runtime.InteropServices;
 using System.Text;
 
 namespace ActorCluster.Core.Kv;
@@ -9,7 +8,7 @@ namespace ActorCluster.Core.Kv;
 /// <param name="CreateRevision">The revision that created the key, after its last deletion.</param>
 /// <param name="ModRevision">The revision that made this version.</param>
 /// <param name="Version">Counts the key's versions from 1 since it was created; 0 only inside the store, for "deleted here".</param>
-/// <param name="Value">The value's bytes, shared with the command that brought them.</param>
+/// <param name="Value">The value's bytes.</param>
 /// <param name="Lease">The lease the key is bound to; 0 for none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyValue(
@@ -26,7 +25,5 @@ public sealed record KeyValue(
     /// <summary>About what this version takes in memory.</summary>
     internal long Bytes => Key.Length + Value.Length + 128;
 
-    /// <summary>The same with a value that shares no memory with other keys' values: one that stays for long would keep all of them.</summary>
-    internal KeyValue OfItsOwn() =>
-        MemoryMarshal.TryGetArray(Value, out var shared) && shared.Array!.Length > 2 * Value.Length ? this with { Value = Value.ToArray() } : this;
+    internal static KeyValue Deletion(ReadOnlyMemory<byte> key, Revision revision) => new(key, default, revision, 0, default, 0);
 }

@@ -1,3 +1,8 @@
+using ActorCluster.Core.Kv.Portable;
+using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
@@ -6,62 +11,79 @@ namespace ActorCluster.Core.Kv;
 /// </summary>
 public sealed class KvStore
 {
-    private readonly KvWriter writer;
-    private readonly ChangeLog changes;
-    private readonly PageCounts pages = new();
+    /// <summary>A slice of a compaction takes a few milliseconds.</summary>
+    private const int CompactionSteps = 512;
+
+    private readonly KvWriter _writer;
+    private readonly VersionWriter _versions;
     private readonly Compaction _compaction;
-    private KeyTree keys;
-    private int cursors;
+    private readonly RecentChanges _recent;
+    private readonly RangeCounts _counts = new();
+    private KeyVersion? _lastUnsealed;
+    private bool _isUnordered;
+    private bool _hasCompacted;
+    private long _changesSinceSlice;
 
     public KvStore()
-        : this(Revision.First, new Revision(0), new KeyTree(), new LeaseTable(), [], new ChangeOrder(default))
+        : this(new MemoryStore())
+    {
+    }
+
+    internal KvStore(IStore store)
+        : this(store, Revision.First, new Compaction(store, default), new LeaseTable(store), [])
     {
     }
 
     /// <summary>A store as a snapshot had it.</summary>
-    internal KvStore(Revision revision, Revision compacted, KeyTree keys, LeaseTable leases, IReadOnlyList<KeyAlarm> alarms, ChangeOrder order)
+    internal KvStore(IStore store, Revision revision, Compaction compaction, LeaseTable leases, IReadOnlyList<KeyAlarm> alarms)
     {
-        (Revision, CompactedRevision, this.keys, Leases, Alarms) = (revision, compacted, keys, leases, alarms);
-        writer = new KvWriter(this);
-        _compaction = new Compaction(isWalkDue: keys.Count > 0);
-        changes = ChangeLog.Of(keys, compacted, revision, order);
-        foreach (var history in keys.Walk(KeyRange.Prefix(default)))
-        {
-            leases.Move(history, 0, history.Live?.Lease ?? 0);
-            Bytes += history.CountBytes(history.Count);
-        }
-
-        CountCompactedDeletions();
+        (Rows, Revision, _compaction, Leases, Alarms) = (store, revision, compaction, leases, alarms);
+        _writer = new KvWriter(this);
+        _versions = new VersionWriter(store);
+        _recent = new RecentChanges(revision == Revision.First ? default : revision.Next);
     }
 
     /// <summary>The newest revision.</summary>
     public Revision Revision { get; private set; }
 
     /// <summary>The oldest revision that can still be read is this one; 0: all can.</summary>
-    public Revision CompactedRevision { get; private set; }
+    public Revision CompactedRevision => _compaction.Revision;
 
-    /// <summary>Whether compacted versions are still kept, because a snapshot or a backup is being written.</summary>
-    public bool IsCompactionWaiting => _compaction.IsPlanned;
+    /// <summary>Whether compacted versions are still being removed.</summary>
+    public bool IsCompactionWaiting => _compaction.IsRunning;
 
-    /// <summary>About what all kept versions take in memory.</summary>
-    public long Bytes { get; private set; }
+    /// <summary>The size of all kept versions: their keys and values, and 128 bytes each.</summary>
+    public long Bytes => _compaction.Bytes;
 
     /// <summary>The part of <see cref="Bytes"/> that the deletions of <see cref="CompactedRevision"/> take: watches begin there.</summary>
-    public long CompactedDeletionBytes { get; private set; }
+    public long CompactedDeletionBytes => _compaction.DeletionBytes;
 
     /// <summary>The alarms that clients have raised. The list never changes.</summary>
     public IReadOnlyList<KeyAlarm> Alarms { get; private set; }
 
-    /// <summary>The changes up to now, for watches.</summary>
-    public ChangeView Changes => changes.View(CompactedRevision, Revision);
+    /// <summary>The changes up to now, for watches. If they take more than a few megabytes, each call copies them.</summary>
+    public ChangeView Changes =>
+        _recent.Keeps(CompactedRevision) ? Recent : ((ChangesQueryResult)Ask(new ChangesQuery()).Result!).View;
 
-    internal KeyTree Keys => keys;
+    /// <summary>The changes that are in memory. Unlike other views, this one may begin after the compacted revision.</summary>
+    internal ChangeView Recent => _recent.View(CompactedRevision, Revision);
 
-    internal AnswerRoom AnswerRoom => writer.Room;
+    /// <summary>Whether a write reads the value that it replaces, for <see cref="Recent"/>, even if that value is not cached.</summary>
+    internal bool LoadsPrevious { get; set; } = true;
+
+    /// <summary>Whether the owner finishes large compactions with <see cref="ContinueCompaction"/>.</summary>
+    internal bool CompactsInSlices { get; set; }
+
+    internal IStore Rows { get; }
+
+    internal HotKeys Hot { get; } = new();
 
     internal LeaseTable Leases { get; }
 
-    internal ReadOnlyMemory<byte> ChangeOrder => changes.Order.Records;
+    internal AnswerRoom AnswerRoom => _writer.Room;
+
+    internal KeyReader Reader =>
+        new(Rows, Hot, _counts, _lastUnsealed is null ? Revision : Revision.Next, CompactedRevision, IsSealed: _lastUnsealed is null);
 
     /// <summary>Checks an operation against the present state, and decides it.</summary>
     /// <param name="operation">Any operation on keys.</param>
@@ -71,96 +93,110 @@ public sealed class KvStore
     {
         prepared = operation;
         if (KvRules.Check(operation) is { } malformed)
+        {
             return malformed;
+        }
 
         // Releases without leases refused this whichever branch was taken, and their logs must give the same state here.
-        if (Leases.LastStamp == 0 && operation is Txn && KvRules.PutsOf(operation).Any(put => put.Lease != 0))
-            return KvRules.LeaseNotFound;
-        return Decide(operation, out prepared);
+        return Leases.LastStamp == 0 && operation is Txn && KvRules.PutsOf(operation).Any(put => put.Lease != 0)
+            ? KvRules.LeaseNotFound
+            : KvDecisions.Decide(Reader, operation, out prepared);
     }
 
     /// <summary>Applies a prepared operation; what it writes belongs to the next revision.</summary>
-    public KvResult Apply(KvOperation prepared) => writer.Apply(prepared);
+    public KvResult Apply(KvOperation prepared) => _writer.Apply(prepared);
 
     /// <summary>Ends a command: where it changed keys, its writes become the newest revision.</summary>
     public void Seal()
     {
-        if (changes.Seal())
-            Revision = Revision.Next;
-        ForgetCompacted();
+        if (_lastUnsealed is not null)
+        {
+            _recent.Seal();
+            (Revision, _lastUnsealed, _isUnordered) = (Revision.Next, null, false);
+        }
+
+        if (_hasCompacted)
+        {
+            ContinueCompaction();
+        }
     }
 
     /// <summary>Answers a read at the newest or an older revision.</summary>
     /// <returns>The answer, or why there is none.</returns>
-    public (RangeResult? Result, Rejection? Rejection) Read(ReadRange read)
+    public (RangeResult? Result, Rejection? Rejection) Read(ReadRange read) => (KvRules.Check(read) ?? Reader.Check(read.Revision)) switch
     {
-        var rejection = KvRules.Check(read) ?? CheckRevision(read.Revision);
-        var pinned = read.Limit > 0 && read.Revision <= Revision.Newest ? read with { Revision = Revision } : read;
-        return rejection is null ? (RangeReader.Read(keys, pinned, pages, Revision), null) : (null, rejection);
-    }
+        null => (RangeReader.Read(Reader, read, new AnswerRoom()), null),
+        var rejection => (null, rejection),
+    };
 
     /// <summary>Answers a question about leases or versions.</summary>
     /// <returns>The answer, or why there is none.</returns>
-    public (QueryResult? Result, Rejection? Rejection) Ask(KvQuery query) => query switch
-    {
-        LeaseQuery(var id, var withKeys) =>
-            (new LeaseQueryResult(Leases.Find(id), withKeys ? Array.ConvertAll(Leases.KeysOf(id), key => key.Key) : []), null),
-        ChangesQuery => (new ChangesQueryResult(Changes), null),
-        LeasesQuery => (new LeasesQueryResult(Leases.All()), null),
-        VersionsQuery(var through) when CheckRevision(through) is { } rejection => (null, rejection),
-        VersionsQuery(var through) => (Versions(through > Revision.Newest ? through : Revision), null),
-        _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about keys"),
-    };
+    public (QueryResult? Result, Rejection? Rejection) Ask(KvQuery query) =>
+        DeferredResult.Resolve(KeyQueries.Begin(this, query, long.MaxValue));
 
     /// <summary>Answers a transaction that only reads.</summary>
     /// <returns>The answer, or why there is none.</returns>
     /// <exception cref="ArgumentException">It writes.</exception>
     public (TxnResult? Result, Rejection? Rejection) Read(Txn txn)
     {
-        if (!txn.IsReadOnly)
-        {
-            throw new ArgumentException("a transaction that writes belongs into the log", nameof(txn));
-        }
-
-        return Prepare(txn, out var decided) is { } rejection ? (null, rejection) : ((TxnResult)Apply(decided), null);
+        var (result, rejection) = DeferredResult.Resolve(KeyQueries.Begin(this, new TxnQuery(txn), long.MaxValue));
+        return (((TxnQueryResult?)result)?.Txn, rejection);
     }
 
-    /// <summary>
-    /// Forgets all versions that only reads before <paramref name="revision"/> can see. While a snapshot is written they stay where they are until it
-    /// is; reads are refused from now on all the same.
-    /// </summary>
+    /// <summary>Removes all versions that only reads before <paramref name="revision"/> can see.</summary>
     public Rejection? Compact(Revision revision)
     {
-        var rejection = BeginCompaction(revision);
-        ForgetCompacted();
-        return rejection;
-    }
-
-    /// <summary>The versions stay until <see cref="Seal"/>: later operations of the same command may read them.</summary>
-    internal Rejection? BeginCompaction(Revision revision)
-    {
-        if (CheckCompaction(revision) is { } rejection)
+        if (KvDecisions.Decide(Reader with { Revision = Revision }, new Compact(revision), out _) is { } rejection)
+        {
             return rejection;
-        _compaction.Plan(Changes, revision, keys.Count);
-        CompactedRevision = revision;
-        changes.Compact(revision);
-        CountCompactedDeletions();
+        }
+
+        BeginCompaction(revision);
+        ContinueCompaction();
         return null;
     }
 
-    /// <summary>Gives a key its next version.</summary>
-    internal void Add(KeyHistory history, KeyValue version)
+    /// <summary>The versions stay until <see cref="Seal"/>: later operations of the same command may read them.</summary>
+    internal void BeginCompaction(Revision revision)
     {
-        var previous = history.Live;
-        history.Add(version);
-        if ((previous is null) != version.IsDeletion)
+        if (revision > CompactedRevision)
         {
-            keys.ChangeLive(history.Key.Span, version.IsDeletion ? -1 : 1);
+            _compaction.Begin(revision);
+            (_hasCompacted, _changesSinceSlice) = (true, 0);
+        }
+    }
+
+    /// <summary>Removes more compacted versions. Slices grow with the writes between them, so that writers cannot outrun them.</summary>
+    internal void ContinueCompaction()
+    {
+        _compaction.Continue(CompactsInSlices ? CompactionSteps + _changesSinceSlice : long.MaxValue);
+        (_hasCompacted, _changesSinceSlice) = (false, 0);
+    }
+
+    /// <summary>A key's present version, for a write that is about to replace it.</summary>
+    internal KeyVersion? FindLive(ReadOnlyMemory<byte> key) =>
+        Hot.Find(key, promotes: false) is { } hot ? hot.Pair.IsDeletion ? null : hot : Rows.FindLive(key);
+
+    /// <summary>Gives a key its next version. The caches keep the key and the value, so these must not be parts of larger arrays.</summary>
+    internal void Add(KeyValue pair, KeyVersion? previous)
+    {
+        if (!_isUnordered && _lastUnsealed?.Key.Span.SequenceCompareTo(pair.Key.Span) > 0)
+        {
+            _versions.MarkUnordered(pair.ModRevision);
+            _isUnordered = true;
         }
 
-        changes.Add(new KeyChange(version, previous));
-        Leases.Move(history, previous?.Lease ?? 0, version.Lease);
-        Bytes += version.Bytes;
+        if (_recent.Keeps(pair.ModRevision))
+        {
+            _recent.Add(new(pair, previous is { } replaced && (replaced.HasValue || LoadsPrevious) ? Reader.Load(replaced) : null));
+        }
+
+        var version = new KeyVersion(pair, (_lastUnsealed?.Place + 1) ?? 0, pair.Value.Length);
+        _versions.Add(version, previous);
+        Hot.Written(version);
+        _compaction.Bytes += version.Bytes;
+        _changesSinceSlice++;
+        _lastUnsealed = version;
     }
 
     internal AlarmResult Set(SetAlarm set)
@@ -170,108 +206,14 @@ public sealed class KvStore
         return result;
     }
 
-    /// <summary>Begins to write the store out as it is now.</summary>
-    internal KvCursor BeginSnapshot()
+    /// <summary>Begins to write the keys out as they are now. Returns null for a checkpoint, whose store has them.</summary>
+    internal KvCursor? BeginSnapshot(bool isCheckpoint = false)
     {
-        cursors++;
-        return new KvCursor(this);
-    }
-
-    internal void EndSnapshot()
-    {
-        cursors--;
-        ForgetCompacted();
-    }
-
-    private VersionsQueryResult Versions(Revision through)
-    {
-        List<KeyValue> versions = [];
-        foreach (var history in keys.Walk(KeyRange.Prefix(default)))
+        if (isCheckpoint)
         {
-            var (first, end) = (history.FirstAfter(CompactedRevision), history.FirstAfter(through));
-            for (var i = first > 0 && !history[first - 1].IsDeletion ? first - 1 : first; i < end; i++)
-            {
-                versions.Add(history[i]);
-            }
+            _compaction.Save();
         }
 
-        return new VersionsQueryResult(versions, through, CompactedRevision);
-    }
-
-    private void CountCompactedDeletions()
-    {
-        var since = Changes.From(CompactedRevision);
-        CompactedDeletionBytes = 0;
-        foreach (var change in since[..ChangeView.PlaceOf(since, CompactedRevision.Next)])
-        {
-            CompactedDeletionBytes += change.IsDeletion ? change.Current.Bytes : 0;
-        }
-    }
-
-    private void ForgetCompacted()
-    {
-        if (cursors == 0)
-        {
-            (keys, var freedBytes) = _compaction.Forget(keys);
-            Bytes -= freedBytes;
-        }
-    }
-
-    private Rejection? CheckCompaction(Revision revision)
-    {
-        if (revision <= CompactedRevision)
-        {
-            return KvRules.Compacted;
-        }
-
-        return revision > Revision ? KvRules.FutureRevision : null;
-    }
-
-    private Rejection? CheckRevision(Revision revision)
-    {
-        if (revision > Revision)
-            return KvRules.FutureRevision;
-        return revision > Revision.Newest && revision < CompactedRevision ? KvRules.Compacted : null;
-    }
-
-    private Rejection? Decide(KvOperation operation, out KvOperation decided)
-    {
-        decided = operation;
-        switch (operation)
-        {
-            case Put put when (put.IgnoreValue || put.IgnoreLease) && keys.Find(put.Key.Span)?.Live is null:
-                return KvRules.KeyNotFound;
-            case Put put:
-                return put.Lease != 0 && Leases.Find(put.Lease) is null ? KvRules.LeaseNotFound : null;
-            case DeleteRange or RenewLeases or ExpireLeases or SetAlarm:
-                return null;
-            case GrantLease grant:
-                return Leases.Find(grant.Id) is null ? null : KvRules.LeaseExists;
-            case RevokeLease revoke:
-                return Leases.Find(revoke.Id) is null ? KvRules.LeaseNotFound : null;
-            case ReadRange read:
-                return CheckRevision(read.Revision);
-            case Txn txn:
-                return DecideTxn(txn, out decided);
-            case Compact compact:
-                return CheckCompaction(compact.Revision);
-            default:
-                throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on keys");
-        }
-    }
-
-    private Rejection? DecideTxn(Txn txn, out KvOperation decided)
-    {
-        var succeeded = Comparison.AllHold(keys, txn.Compares);
-        var branch = succeeded ? txn.Success : txn.Failure;
-        var steps = new KvOperation[branch.Count];
-        decided = new DecidedTxn(succeeded, steps);
-        for (var i = 0; i < steps.Length; i++)
-        {
-            if (Decide(branch[i], out steps[i]) is { } rejection)
-                return rejection;
-        }
-
-        return null;
+        return isCheckpoint ? null : new KvCursor(Rows.Snapshot(), CompactedRevision);
     }
 }

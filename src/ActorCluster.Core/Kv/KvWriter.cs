@@ -1,3 +1,6 @@
+using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Kv.Rows;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>Does prepared operations: all writes since the last seal belong to the revision after the store's newest.</summary>
@@ -10,7 +13,7 @@ internal sealed class KvWriter(KvStore store)
     {
         Put put => Put(put),
         DeleteRange delete => Delete(delete),
-        ReadRange read => Room.IsExceeded ? AnswerRoom.Omitted : RangeReader.Read(store.Keys, read, room: Room),
+        ReadRange read => RangeReader.Read(store.Reader, read, Room),
         DecidedTxn txn => Do(txn),
         SkippedWrite skipped => skipped.Result,
         Compact compact => Do(compact),
@@ -24,41 +27,51 @@ internal sealed class KvWriter(KvStore store)
 
     private PutResult Put(Put put)
     {
-        var history = store.Keys.GetOrAdd(put.Key);
-        var previous = history.Live;
+        var key = put.Key.ToArray();
+        var previous = store.FindLive(key);
+        var isReturned = put.WithPrevious && previous is not null && Room.TryTake(previous.Value);
+        var before = previous is { } found && (isReturned || put.IgnoreValue) ? store.Reader.Load(found) : previous?.Pair;
         var revision = store.Revision.Next;
-        store.Add(history, new KeyValue(
-            history.Key,
-            previous?.CreateRevision ?? revision,
+        var pair = new KeyValue(
+            key,
+            before?.CreateRevision ?? revision,
             revision,
-            (previous?.Version ?? 0) + 1,
-            put.IgnoreValue ? previous!.Value : put.Value,
-            put.IgnoreLease ? previous!.Lease : put.Lease));
-        return put.WithPrevious && previous is not null && Room.TryTake(previous) ? new PutResult(previous) : PutResult.Plain;
+            (before?.Version ?? 0) + 1,
+            put.IgnoreValue ? before!.Value : put.Value.ToArray(),
+            put.IgnoreLease ? before!.Lease : put.Lease);
+        store.Add(pair, previous);
+        return isReturned ? new PutResult(before) : PutResult.Plain;
     }
 
     private DeleteRangeResult Delete(DeleteRange delete)
     {
         List<KeyValue> previous = [];
-        var deleted = 0L;
-        foreach (var history in store.Keys.WalkLive(delete.Keys).ToList())
+        var (keys, deleted) = (store.Reader, 0L);
+        foreach (var version in keys.Scan(delete.Keys, keys.Revision))
         {
-            if (delete.WithPrevious && Room.TryTake(history.Live!))
-                previous.Add(history.Live!);
-            Delete(history);
+            if (delete.WithPrevious && Room.TryTake(version))
+            {
+                previous.Add(keys.Load(version));
+            }
+
+            Delete(version);
             deleted++;
         }
 
         return new DeleteRangeResult(deleted, previous);
     }
 
-    private void Delete(KeyHistory key) => store.Add(key, new KeyValue(key.Key, default, store.Revision.Next, 0, default, 0));
+    private void Delete(KeyVersion version) => store.Add(KeyValue.Deletion(version.Key, store.Revision.Next), version);
 
     private LeaseResult End(KeyLease[] leases)
     {
         foreach (var lease in leases)
         {
-            Array.ForEach(store.Leases.KeysOf(lease.Id), Delete);
+            foreach (var key in LeaseTable.KeysOf(store.Rows, lease.Id))
+            {
+                Delete(store.FindLive(key)!.Value);
+            }
+
             store.Leases.Remove(lease.Id);
         }
 
@@ -76,7 +89,10 @@ internal sealed class KvWriter(KvStore store)
     {
         var results = new KvResult[txn.Steps.Count];
         for (var i = 0; i < results.Length; i++)
+        {
             results[i] = Apply(txn.Steps[i]);
+        }
+
         return new TxnResult(txn.Succeeded, results);
     }
 }

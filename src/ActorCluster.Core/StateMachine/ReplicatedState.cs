@@ -2,6 +2,8 @@ using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Portable;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
@@ -34,7 +36,7 @@ public sealed class ReplicatedState
     /// <summary>Creates the empty state on an empty store.</summary>
     internal ReplicatedState(IStore store)
     {
-        _kv = new KvStore();
+        _kv = new KvStore(store);
         _events = new EventStore();
         _sagas = new SagaStore();
         _actors = new ActorState(_events.Archive);
@@ -131,20 +133,21 @@ public sealed class ReplicatedState
 
         // This cursor comes first because it opens files. If that fails, no other cursor is left open.
         var eventCursor = _events.BeginSnapshot(traces, eventFiles);
+        var keyCursor = _kv.BeginSnapshot(isCheckpoint);
         return new(
             new StateHead(Applied, NowUnixMs, Configuration, _kv.Revision, _kv.CompactedRevision),
             blockSize,
             traces,
-            (StateFormat.Block.Keys, _kv.BeginSnapshot()),
+            (StateFormat.Block.Keys, keyCursor),
             (StateFormat.Block.Events, eventCursor),
             (StateFormat.Block.Sagas, _sagas.BeginSnapshot(traces)),
-            (StateFormat.Block.Leases, new LeaseCursor(_kv.Leases, _kv.Alarms)),
+            (StateFormat.Block.Leases, new LeaseCursor(_kv, isCheckpoint)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
             (StateFormat.Block.Actors, new ActorCursor(_actors, _events.Archive, eventFiles)),
             (StateFormat.Block.Format, new FormatCursor(_events.Format)),
             (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store)))
         {
-            ChangeOrder = _kv.ChangeOrder,
+            ChangeOrder = keyCursor?.Order,
         };
     }
 
@@ -179,40 +182,28 @@ public sealed class ReplicatedState
     /// Answers a read-only transaction, or refuses it if its keys would take more memory than <paramref name="maxAnswerBytes"/>.
     /// </summary>
     /// <returns>The answer, or why there is none.</returns>
-    public (QueryResult? Result, Rejection? Rejection) Ask(TxnQuery query, long maxAnswerBytes)
-    {
-        _kv.AnswerRoom.Reset(maxAnswerBytes);
-        try
-        {
-            var answer = Ask(query);
-            return _kv.AnswerRoom.IsExceeded ? (null, KvRules.AnswerTooLarge(maxAnswerBytes)) : answer;
-        }
-        finally
-        {
-            _kv.AnswerRoom.Reset();
-        }
-    }
+    public (QueryResult? Result, Rejection? Rejection) Ask(TxnQuery query, long maxAnswerBytes) =>
+        DeferredResult.Resolve(BeginQuery(query, maxAnswerBytes));
 
     /// <summary>Answers a query about the current state.</summary>
     /// <returns>The answer, or why there is none.</returns>
-    public (QueryResult? Result, Rejection? Rejection) Ask(Query query)
+    public (QueryResult? Result, Rejection? Rejection) Ask(Query query) => DeferredResult.Resolve(BeginQuery(query, long.MaxValue));
+
+    /// <summary>As <see cref="Ask(Query)"/>, but the caller must run or dispose a <see cref="DeferredResult"/>.</summary>
+    /// <param name="query">The query.</param>
+    /// <param name="maxKeyBytes">The memory that keys in the result may take.</param>
+    internal (QueryResult? Result, Rejection? Rejection) BeginQuery(Query query, long maxKeyBytes)
     {
         switch (query)
         {
             case RuleQuery rule:
                 return rule.Ask(Context);
-            case RangeQuery range:
-                var (read, refused) = _kv.Read(range.Read);
-                return (read is null ? null : new RangeQueryResult(read), refused);
+            case RangeQuery or TxnQuery or KvQuery:
+                return KeyQueries.Begin(_kv, query, maxKeyBytes);
             case ActorQuery actors:
                 return (_actors.Ask(actors), null);
             case StateCopy copy:
                 return (copy.Next(this), null);
-            case KvQuery keys:
-                return _kv.Ask(keys);
-            case TxnQuery txnQuery:
-                var (txn, txnRejection) = _kv.Read(txnQuery.Txn);
-                return (txn is null ? null : new TxnQueryResult(txn), txnRejection);
             case EventsQuery topicEvents:
                 return _events.Ask(topicEvents);
             case EventQuery events:

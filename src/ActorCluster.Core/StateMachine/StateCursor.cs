@@ -41,8 +41,8 @@ public sealed class StateCursor : IDisposable
     /// <summary>The configuration at that entry.</summary>
     public Configuration Configuration => _head.Configuration;
 
-    /// <summary>The records of <see cref="Kv.ChangeOrder"/>.</summary>
-    internal ReadOnlyMemory<byte> ChangeOrder { get; init; }
+    /// <summary>The records of <see cref="Kv.Portable.ChangeOrder"/>.</summary>
+    internal RecordWriter? ChangeOrder { get; init; }
 
     /// <summary>The next bytes of the stream, which the caller then owns; null at the end of the stream.</summary>
     public ReadOnlyMemory<byte>? Next()
@@ -71,7 +71,7 @@ public sealed class StateCursor : IDisposable
         _isEnded = true;
         _block.Number(_blocks);
         WriteAddition(Addition.Traces, _traces.Take());
-        WriteAddition(Addition.ChangeOrder, ChangeOrder);
+        WriteAddition(Addition.ChangeOrder, ChangeOrder?.Written ?? default);
         return FinishBlock(Block.End);
     }
 

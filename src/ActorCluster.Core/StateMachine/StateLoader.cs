@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Portable;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
 using static ActorCluster.Core.Machine.StateFormat;
@@ -16,19 +16,16 @@ namespace ActorCluster.Core.Machine;
 /// <code>
 /// while (!loader.IsComplete) loader.Take(the next loader.Needed bytes)
 /// </code>
-/// The loaded keys and values point into the buffers that were passed in.
+/// The loaded state may point into the buffers that were passed in.
 /// </summary>
 public sealed class StateLoader
 {
     private readonly IStore _store;
-    private readonly LeaseTable _leases = new();
-    private readonly List<KeyAlarm> _alarms = [];
-    private readonly KeyTree.Builder _keys = new();
     private readonly EventStore _events = new();
     private readonly SagaStore _sagas = new();
     private StateHead? _head;
     private ActorLoader? _actors;
-    private KeyHistory? _lastKey;
+    private KvLoader? _keys;
     private Topic? _lastTopic;
     private Block _blockKind = Block.None;
     private AuthState _auth = AuthState.Empty;
@@ -160,6 +157,7 @@ public sealed class StateLoader
         if (_blockKind == Block.Head)
         {
             _head = StateHead.Read(ref reader);
+            _keys = new KvLoader(_store, _head.Revision, _head.Compacted);
         }
 
         while (!reader.IsAtEnd)
@@ -176,7 +174,7 @@ public sealed class StateLoader
         switch (_blockKind)
         {
             case Block.Leases:
-                LeaseCursor.Read(ref reader, _leases, _alarms);
+                _keys!.ReadLease(ref reader);
                 break;
             case Block.Auth:
                 _auth = AuthCursor.Read(ref reader, _auth);
@@ -191,7 +189,7 @@ public sealed class StateLoader
                 PortableRows.Read(ref reader, _store);
                 break;
             case Block.Keys:
-                KvCursor.Read(ref reader, _keys, ref _lastKey);
+                _keys!.ReadVersion(ref reader);
                 break;
             case Block.Events:
                 EventCursor.Read(ref reader, _events, EventFiles, ref _lastTopic);
@@ -225,7 +223,7 @@ public sealed class StateLoader
         }
 
         Needed = 0;
-        var kv = new KvStore(_head!.Revision, _head.Compacted, _keys.Build(), _leases, _alarms, new ChangeOrder(_changeOrder));
-        State = new ReplicatedState(_store, _head, kv, _events, _sagas, _actors?.State) { Auth = _auth };
+        var kv = _keys!.Complete(_changeOrder);
+        State = new ReplicatedState(_store, _head!, kv, _events, _sagas, _actors?.State) { Auth = _auth };
     }
 }

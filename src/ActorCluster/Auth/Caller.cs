@@ -1,6 +1,9 @@
 using System.Text;
+using ActorCluster.Contracts;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Kv.Rows;
 
 namespace ActorCluster.Auth;
 
@@ -36,8 +39,9 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Ca
     /// <param name="lease">0 for none.</param>
     public async ValueTask RequireLeaseAsync(KeyAccess access, long lease)
     {
-        if (lease != 0 && await AskAsync(new LeaseQuery(lease, WithKeys: true)) is LeaseQueryResult found
-            && !found.Keys.All(key => Grants.Allow(access, KeyRange.Single(key))))
+        bool AllowsAll(FrozenKeys keys) => LeaseTable.KeysOf(keys.Rows, lease).All(key => Grants.Allow(access, KeyRange.Single(key)));
+
+        if (lease != 0 && !await replica.ReadKeysAsync(AllowsAll, cancellation))
         {
             throw Lacks(access, $"all keys of lease {lease:x}");
         }

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>Refuses an answer with too many keys before it is encoded. Until then it only refers to the store's keys and values.</summary>
+/// <summary>Refuses an answer with too many keys before it is encoded.</summary>
 /// <param name="jsonBytes">The limit for the JSON gateway.</param>
 internal sealed class AnswerLimit(long jsonBytes)
 {

@@ -18,6 +18,7 @@ internal sealed class ClientWatch : KeyWatch
         : base(KeysOf(request), request.StartRevision == 0 ? view.Revision.Next : new Revision(request.StartRevision), wake)
     {
         (Id, Request, _compacted) = (id, request, view.Compacted);
+        PreviousAfter = request.PrevKv ? view.Compacted : null;
         Told = Next.Value - 1;
         (SkipsPuts, SkipsDeletions) = (request.Filters.Contains(FilterType.Noput), request.Filters.Contains(FilterType.Nodelete));
     }
@@ -41,7 +42,7 @@ internal sealed class ClientWatch : KeyWatch
         (Request.PrevKv, Request.Fragment, _compacted) == (other.Request.PrevKv, other.Request.Fragment, other._compacted);
 
     /// <summary>One encoded response without header and ID; if the client takes fragments, as many as keep each below a size.</summary>
-    public IEnumerable<List<ReadOnlyMemory<byte>>> Encode(List<KeyChange> changes, int maxFragmentBytes)
+    public IEnumerable<List<ReadOnlyMemory<byte>>> Encode(IEnumerable<KeyChange> changes, int maxFragmentBytes)
     {
         var (response, bytes) = (new WatchResponse(), 0L);
         foreach (var next in changes.Select(ToWire))
@@ -60,6 +61,10 @@ internal sealed class ClientWatch : KeyWatch
 
         yield return MessagePieces.Of(response);
     }
+
+    /// <summary>The pieces of one response, each made when it is asked for.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> EncodeLazily(IEnumerable<KeyChange> changes) =>
+        changes.SelectMany(change => MessagePieces.Of(new WatchResponse { Events = { ToWire(change) } }));
 
     private WatchEvent ToWire(KeyChange change) => new()
     {

@@ -56,7 +56,7 @@ internal sealed class ElectionService(ClusterNode node, Contenders contenders, L
                     await responseStream.WriteAsync(Response(first, revision), cancellationToken);
                 }
 
-                var changed = await node.View.KeyFeed.WhenChangedAsync([queue.Keys], revision, cancellationToken);
+                var changed = await queue.NextChangeAsync(revision, cancellationToken);
                 (first, revision) = await queue.FirstAsync(changed, cancellationToken);
             }
         });

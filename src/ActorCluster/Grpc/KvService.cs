@@ -2,6 +2,7 @@ using System.Buffers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
@@ -47,15 +48,16 @@ internal sealed class KvService
     {
         var request = RangeRequest.Parser.ParseFrom(bytes);
         Require(KvRequests.Validate(request));
-        var answer = await ReadAsync(new RangeQuery(KvTranslation.ToCore(request)), request.Serializable, context);
-        var (range, header) = (((RangeQueryResult)answer.Result!).Range, Header(answer.Revision, answer.Term.Value));
-        if (LargeRange.Is(range))
+        var answer = await ReadAsync(new StreamedRangeQuery(KvTranslation.ToCore(request)), request.Serializable, context);
+        using var range = answer.Result as StreamedRange;
+        var header = Header(answer.Revision, answer.Term.Value);
+        if (range is not null)
         {
             await LargeRange.SendAsync(range, header, new AnswerLimit(node.Settings.Memory.JsonBytes), context);
             return null;
         }
 
-        var response = KvTranslation.ToWire(range);
+        var response = KvTranslation.ToWire(((RangeQueryResult)answer.Result!).Range);
         response.Header = header;
         return response;
     }
@@ -96,11 +98,17 @@ internal sealed class KvService
         return response;
     }
 
-    /// <summary>What is forgotten is gone when it is answered, as etcd's <c>physical</c> asks; or once a snapshot that needs it is written.</summary>
+    /// <summary>Waits for the removal if etcd's <c>physical</c> asks for it, or if the client's next put needs the room.</summary>
     private async ValueTask<IMessage> CompactAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
         var request = CompactionRequest.Parser.ParseFrom(bytes);
         var answer = await ExecuteAsync(CommandBytes.Compact(request.Revision), cancellation);
+        if (request.Physical || node.View.KeySpace.Exceeds(node.KeyRoom))
+        {
+            await node.CatchUpAsync(Consistency.Local, cancellation);
+            await node.View.KeySpace.WhenCompacted.WaitAsync(cancellation);
+        }
+
         return new CompactionResponse { Header = Header(answer.Revision, answer.Term) };
     }
 

@@ -1,4 +1,5 @@
-using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
@@ -6,29 +7,28 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>Encodes a range while it is sent, so that a reader takes no more memory than one reference for each key.</summary>
+/// <summary>Reads and encodes a range while it is sent, so that its size does not decide the memory that it takes.</summary>
 internal static class LargeRange
 {
-    private const int SmallestBytes = 256 << 10;
+    private const int TagBytes = 1;
 
-    public static bool Is(RangeResult range)
+    public static async ValueTask SendAsync(StreamedRange range, ResponseHeader header, AnswerLimit limit, HttpContext context)
     {
-        var bytes = 0L;
-        for (var i = 0; i < range.KeyValues.Count && bytes < SmallestBytes; i++)
-        {
-            bytes += range.KeyValues[i].Key.Length + range.KeyValues[i].Value.Length + AnswerLimit.BytesBesideKey;
-        }
-
-        return bytes >= SmallestBytes;
-    }
-
-    public static ValueTask SendAsync(RangeResult range, ResponseHeader header, AnswerLimit limit, HttpContext context)
-    {
-        const int TagBytes = 1;
-        var pairs = range.KeyValues.Select(KvTranslation.ToWire);
-        var bytes = pairs.Sum(pair => (long)TagBytes + CodedOutputStream.ComputeMessageSize(pair));
+        var sizes = range.Page.Versions.Select(version => SizeOf(version, range.Read.KeysOnly));
+        var bytes = await MessagePieces.SumAsync(sizes, context.RequestAborted);
         limit.CheckRead(bytes, context);
-        var head = new RangeResponse { Header = header, More = range.More, Count = range.Count };
-        return new BatchedWriter(context).WriteAsync(head, MessagePieces.OfRange(pairs), (int)bytes, context.RequestAborted);
+        var head = new RangeResponse { Header = header, More = range.Page.More, Count = range.Page.Count };
+        var pieces = MessagePieces.OfRange(range.Pairs.Select(KvTranslation.ToWire));
+        await new BatchedWriter(context).WriteAsync(head, pieces, (int)bytes, context.RequestAborted);
     }
+
+    /// <summary>The size of a pair in the response, without reading its value.</summary>
+    private static int SizeOf(KeyVersion version, bool keysOnly)
+    {
+        var pair = KvTranslation.ToWire(version.Pair);
+        pair.Value = ByteString.Empty;
+        return SizeOfField(pair.CalculateSize() + (keysOnly || version.ValueLength == 0 ? 0 : SizeOfField(version.ValueLength)));
+    }
+
+    private static int SizeOfField(int length) => TagBytes + CodedOutputStream.ComputeLengthSize(length) + length;
 }

@@ -58,7 +58,7 @@ internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.Le
     public override async Task<LeaseTimeToLiveResponse> LeaseTimeToLive(LeaseTimeToLiveRequest request, ServerCallContext context)
     {
         var answer = await node.ReadAsync(new LeaseQuery(request.ID, request.Keys), Consistency.Linearizable, context.CancellationToken);
-        var (lease, keys) = (LeaseQueryResult)answer.Result!;
+        var (lease, keys) = answer.Result as LeaseQueryResult ?? throw GrpcErrors.Of(Failures.Of(answer.Rejection!));
         return new LeaseTimeToLiveResponse
         {
             Header = node.Header(answer),

@@ -2,8 +2,10 @@ using System.Runtime.InteropServices;
 using ActorCluster.Auth;
 using ActorCluster.Backups;
 using ActorCluster.Client.Wire;
+using ActorCluster.Contracts;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
@@ -23,7 +25,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     /// <summary>One page. etcd's database is never empty, and etcdctl divides by its size.</summary>
     private const long MinDbBytes = 4096;
 
-    /// <summary>Compactions free no memory while a backup is under way, so a client that stops reading is given up.</summary>
+    /// <summary>Compactions free no disk space while a backup is under way, so a client that stops reading is given up.</summary>
     private static readonly TimeSpan LongestStall = TimeSpan.FromMinutes(1);
 
     public override async Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
@@ -95,15 +97,8 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
     {
         await node.CatchUpAsync(context.CancellationToken);
-        var answer = await node.ReadAsync(new VersionsQuery(new Revision(request.Revision)), Consistency.Local, context.CancellationToken);
-        var found = answer.Result as VersionsQueryResult ?? throw GrpcErrors.Of(Failures.Of(answer.Rejection!));
-        return new HashKVResponse
-        {
-            Header = node.Header(answer),
-            Hash = found.Versions.Aggregate(0u, Append),
-            HashRevision = found.Through.Value,
-            CompactRevision = found.Compacted.Value > 0 ? found.Compacted.Value : -1,
-        };
+        var cancellation = context.CancellationToken;
+        return await node.ReadKeysAsync(keys => HashOf(keys.Reader, new Revision(request.Revision), cancellation), cancellation);
     }
 
     public override async Task Snapshot(
@@ -169,6 +164,29 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
                 Detail = $"{to} did not take over; {Leads(answer.Leader)}",
             },
             _ => throw new ArgumentOutOfRangeException(nameof(request), answer.Outcome, "an outcome that has no status"),
+        };
+    }
+
+    private HashKVResponse HashOf(KeyReader keys, Revision through, CancellationToken cancellation)
+    {
+        if (keys.Check(through) is { } rejection)
+        {
+            throw GrpcErrors.Of(Failures.Of(rejection));
+        }
+
+        var hash = 0u;
+        foreach (var version in keys.Versions(keys.Resolve(through)))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            hash = Append(hash, version);
+        }
+
+        return new HashKVResponse
+        {
+            Header = node.Header(keys.Revision.Value),
+            Hash = hash,
+            HashRevision = keys.Resolve(through).Value,
+            CompactRevision = keys.Compacted.Value > 0 ? keys.Compacted.Value : -1,
         };
     }
 

@@ -53,6 +53,24 @@ internal sealed class MessagePieces
         }
     }
 
+    /// <summary>Adds up sizes that are read from the store. It yields its thread now and then, because actors share the pool.</summary>
+    public static async ValueTask<long> SumAsync(IEnumerable<int> sizes, CancellationToken cancellationToken)
+    {
+        const int BytesPerTurn = 256 << 10;
+        var (bytes, yieldAt) = (0L, (long)BytesPerTurn);
+        foreach (var size in sizes)
+        {
+            if ((bytes += size) >= yieldAt)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                yieldAt = bytes + BytesPerTurn;
+                await Task.Yield();
+            }
+        }
+
+        return bytes;
+    }
+
     private static bool IsLarge(KeyValue? pair) => pair?.Value.Length >= LargeValueBytes;
 
     private void Add(int field, KeyValue? pair)

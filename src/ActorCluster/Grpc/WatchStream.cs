@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
 
@@ -174,12 +175,12 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         return _nextId++;
     }
 
-    private ValueTask EndAsync(ClientWatch watch, long compacted, CancellationToken cancellationToken)
+    private ValueTask EndAsync(ClientWatch watch, long compacted, CancellationToken cancellationToken, string reason = "")
     {
         _watches.Remove(watch.Id);
         _feed.Close(watch);
         var response = Response(watch.Id, _feed.Latest);
-        (response.Canceled, response.CompactRevision) = (true, compacted);
+        (response.Canceled, response.CompactRevision, response.CancelReason) = (true, compacted, reason);
         return writer.WriteAsync(response, cancellationToken);
     }
 
@@ -247,7 +248,50 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
 
     /// <returns>Whether the watch goes on.</returns>
     private ValueTask<bool> SendNextAsync(ClientWatch watch, ChangeView view, CancellationToken cancellationToken) =>
-        SendAsync(watch, watch.Read(view), view.Compacted, cancellationToken);
+        watch.ReadRecent(view) is { } changes
+            ? SendAsync(watch, changes, view.Compacted, cancellationToken)
+            : SendStoredAsync(watch, view.Revision, cancellationToken);
+
+    /// <summary>Catches up from a snapshot of the store, which is kept during the send only for a very large revision.</summary>
+    private async ValueTask<bool> SendStoredAsync(ClientWatch watch, Revision through, CancellationToken cancellationToken)
+    {
+        IEnumerable<KeyChange>? changes = null;
+        var query = new FrozenKeysQuery(keys =>
+        {
+            keys = keys.WithoutRecent();
+            changes = watch.ReadStored(keys, through);
+            return keys;
+        });
+        using (var keys = (FrozenKeys)(await node.ReadAsync(query, Consistency.Local, cancellationToken)).Result!)
+        {
+            if (changes is not (null or List<KeyChange>))
+            {
+                return await SendLargeAsync(watch, changes, cancellationToken);
+            }
+        }
+
+        return await SendAsync(watch, (List<KeyChange>?)changes, _feed.Latest.Compacted, cancellationToken);
+    }
+
+    private async ValueTask<bool> SendLargeAsync(ClientWatch watch, IEnumerable<KeyChange> changes, CancellationToken cancellationToken)
+    {
+        if (watch.Request.Fragment)
+        {
+            await WriteAsync(watch, watch.Encode(changes, node.Settings.Requests.MaxBytes), cancellationToken);
+            return true;
+        }
+
+        var pieces = watch.EncodeLazily(changes);
+        var bytes = await MessagePieces.SumAsync(pieces.Select(piece => piece.Length), cancellationToken);
+        if (AnswerLimit.Problem(bytes, AnswerLimit.ProtobufBytes) is { } problem)
+        {
+            await EndAsync(watch, compacted: 0, cancellationToken, $"{problem}: watch with the option 'fragment'");
+            return false;
+        }
+
+        await writer.WriteAsync(BeginEvents(watch), pieces, (int)bytes, cancellationToken);
+        return true;
+    }
 
     /// <summary>It does not take the view: a client that stops reading would keep all of it from the garbage collector.</summary>
     private async ValueTask<bool> SendAsync(
@@ -261,16 +305,26 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
 
         if (changes.Count > 0)
         {
-            // Some clients resume after the header's revision, so it must not be ahead of what they were sent.
-            (watch.HadEvents, watch.Told) = (true, watch.Next.Value - 1);
-            var head = new WatchResponse { Header = node.Header(watch.Told), WatchId = watch.Id };
-            foreach (var events in Encode(watch, changes))
-            {
-                await writer.WriteAsync(head, events, cancellationToken);
-            }
+            await WriteAsync(watch, Encode(watch, changes), cancellationToken);
         }
 
         return true;
+    }
+
+    private async ValueTask WriteAsync(ClientWatch watch, IEnumerable<List<ReadOnlyMemory<byte>>> responses, CancellationToken token)
+    {
+        var head = BeginEvents(watch);
+        foreach (var events in responses)
+        {
+            await writer.WriteAsync(head, events, token);
+        }
+    }
+
+    /// <summary>Some clients resume after the header's revision, so it must not be ahead of what they were sent.</summary>
+    private WatchResponse BeginEvents(ClientWatch watch)
+    {
+        (watch.HadEvents, watch.Told) = (true, watch.Next.Value - 1);
+        return new WatchResponse { Header = node.Header(watch.Told), WatchId = watch.Id };
     }
 
     /// <summary>Watches of the same keys are woken one after the other, and share one encoding.</summary>

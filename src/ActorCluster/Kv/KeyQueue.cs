@@ -1,5 +1,7 @@
 using System.Text;
+using ActorCluster.Contracts;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -91,6 +93,18 @@ internal sealed class KeyQueue(IReplica replica, KeyFeed feed, TimeProvider time
         return answer.Result is RangeQueryResult found
             ? (found.Range.KeyValues.SingleOrDefault(), isNewest ? answer.Revision : at.Value)
             : await FirstAsync(Revision.Newest, cancellationToken);
+    }
+
+    /// <summary>Waits for the queue's next change, and returns its revision; <see cref="Revision.Newest"/> if it is compacted.</summary>
+    public async Task<Revision> NextChangeAsync(long after, CancellationToken cancellationToken)
+    {
+        var changed = await feed.WhenChangedAsync([Keys], after, cancellationToken);
+        return changed == Revision.Newest ? await replica.ReadKeysAsync(FindStored, cancellationToken) : changed;
+
+        Revision FindStored(FrozenKeys keys) => after + 1 < keys.Oldest.Value
+            ? Revision.Newest
+            : keys.Changes(Keys, new(after + 1)).Where(change => Keys.Contains(change.Current.Key.Span))
+                .Select(change => change.Revision).FirstOrDefault(keys.Revision);
     }
 
     private ReadRange ByAge(SortOrder order) => new(Keys) { SortTarget = SortTarget.CreateRevision, SortOrder = order, Limit = 1 };

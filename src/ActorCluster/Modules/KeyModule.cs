@@ -27,7 +27,6 @@ internal sealed class KeyModule : IFeatureModule
                 KeyPermissions.CheckDelete(caller, delete);
                 return default;
             },
-            Cost = CostOf,
         },
         new OperationKind<Proto.TxnRequest, Txn>(Field.TxnFieldNumber, KvTranslation.ToCore)
         {
@@ -63,9 +62,5 @@ internal sealed class KeyModule : IFeatureModule
         _ => null,
     };
 
-    private static OperationCost CostOf(KvOperation operation) =>
-        new() { NeedsKeySpace = KvRules.PutsOf(operation).Any(), DeletesRange = DeletesRange(operation) };
-
-    private static bool DeletesRange(KvOperation operation) =>
-        operation is DeleteRange { Keys.IsSingle: false } || (operation is Txn txn && txn.Success.Concat(txn.Failure).Any(DeletesRange));
+    private static OperationCost CostOf(KvOperation operation) => new() { NeedsKeySpace = KvRules.PutsOf(operation).Any() };
 }

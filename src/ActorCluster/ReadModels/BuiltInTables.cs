@@ -1,8 +1,10 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using ActorCluster.Contracts;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Settings;
 
@@ -11,7 +13,6 @@ namespace ActorCluster.ReadModels;
 /// <summary>The tables that show the cluster itself. They are made for the query that names them, of what its user may read.</summary>
 internal sealed partial class BuiltInTables(ReadModelParts parts, QueryRights rights, CancellationToken cancellation)
 {
-    private const int KeysOfPage = 20_000;
     private const int MaxDepth = 8;
 
     public static List<string> NamedIn(string sql) => [.. Name().Matches(sql).Select(name => name.Value.ToLowerInvariant()).Distinct()];
@@ -66,33 +67,24 @@ internal sealed partial class BuiltInTables(ReadModelParts parts, QueryRights ri
         return rows;
     }
 
-    /// <summary>Reads one revision in pages, so that writes go on between them.</summary>
-    private async Task<List<object?[]>> KeysAsync()
+    private Task<List<object?[]>> KeysAsync() => parts.Replica.ReadKeysAsync(TotalsOf, cancellation);
+
+    private List<object?[]> TotalsOf(FrozenKeys stored)
     {
         Dictionary<string, (long Depth, long Keys, long Bytes)> totals = new() { [""] = default };
-        var read = new ReadRange(KeyRange.Prefix(default)) { Limit = KeysOfPage, SkipsCount = true };
-        while (true)
+        var all = stored.Reader.Scan(KeyRange.Prefix(default), stored.Revision);
+        foreach (var version in all.Where(version => rights.MayRead(KeyRange.Single(version.Key))))
         {
             cancellation.ThrowIfCancellationRequested();
-            var (page, answer) = await parts.ReadAsync<RangeQueryResult>(new RangeQuery(read));
-            foreach (var pair in page.Range.KeyValues.Where(pair => rights.MayRead(KeyRange.Single(pair.Key))))
+            var key = KeySource.TextOf(version.Key.Span);
+            for (int depth = 0, end = 0; depth <= MaxDepth && (depth == 0 || end > 0); depth++, end = key.IndexOf('/', end) + 1)
             {
-                var key = KeySource.TextOf(pair.Key.Span);
-                for (int depth = 0, end = 0; depth <= MaxDepth && (depth == 0 || end > 0); depth++, end = key.IndexOf('/', end) + 1)
-                {
-                    var (_, keys, bytes) = totals.GetValueOrDefault(key[..end]);
-                    totals[key[..end]] = (depth, keys + 1, bytes + pair.Key.Length + pair.Value.Length);
-                }
+                var (_, keys, bytes) = totals.GetValueOrDefault(key[..end]);
+                totals[key[..end]] = (depth, keys + 1, bytes + version.Key.Length + version.ValueLength);
             }
-
-            if (!page.Range.More)
-            {
-                return [.. totals.Select(each => new object?[] { each.Key, each.Value.Depth, each.Value.Keys, each.Value.Bytes })];
-            }
-
-            byte[] next = [.. page.Range.KeyValues[^1].Key.Span, 0];
-            read = read with { Keys = KeyRange.From(next), Revision = read.Revision.Value > 0 ? read.Revision : new(answer.Revision) };
         }
+
+        return [.. totals.Select(each => new object?[] { each.Key, each.Value.Depth, each.Value.Keys, each.Value.Bytes })];
     }
 }
 

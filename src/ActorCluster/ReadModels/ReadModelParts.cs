@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Sagas;
 using Akka.Actor;
 
@@ -27,7 +28,7 @@ internal sealed record ReadModelParts(IReplica Replica, IModelStore Store, Proje
 
     /// <summary>Waits until this node's state has a level.</summary>
     public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellation = default) =>
-        Replica.ReadAsync(new ChangesQuery(), level, cancellation);
+        Replica.ReadAsync(new RecentChangesQuery(), level, cancellation);
 
     /// <summary>Reads this node's own state.</summary>
     public async Task<(T Result, ReadAnswer Answer)> ReadAsync<T>(Query query)

@@ -26,7 +26,8 @@ internal sealed class StateMachineActor(
     NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) : UntypedActor
 {
     private readonly SnapshotPump _pump = new(settings, Context.System.Scheduler, Context.Self, files);
-    private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes);
+    private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes, ReaderThreads.Of(Context));
+    private readonly KeyUpkeep _keys = new(view, Context.Self);
     private readonly LeaseExpiry _leases = new(view, requests, Context.System.Scheduler, Context.Self);
     private readonly BatchNotifier _news = new(Context.System.EventStream);
     private readonly Queue<object> _waiting = [];
@@ -55,6 +56,9 @@ internal sealed class StateMachineActor(
                 _hasState = false;
                 files.Tell(new SnapshotMessage.Load(restore.Snapshot), Self);
                 break;
+            case KeyUpkeep.Slice:
+                _keys.Compact(_hasState ? _state : null);
+                break;
             case LeaseExpiry.Look:
                 _leases.EndThoseDue(_term);
                 break;
@@ -70,12 +74,6 @@ internal sealed class StateMachineActor(
             default:
                 Unhandled(message);
                 break;
-        }
-
-        // The end of a backup or snapshot frees space without a log entry, and refused puts add no entry that would update the view.
-        if (view.KeySpace.IsCompactionWaiting && !_state.Keys.IsCompactionWaiting)
-        {
-            ShowKeySpace();
         }
     }
 
@@ -143,6 +141,7 @@ internal sealed class StateMachineActor(
         view.Counts = state.Counts;
         view.Auth.Show(state.Auth);
         view.QuerySignals.Replaced();
+        KeyUpkeep.Adopt(state.Keys);
         _leases.Replaced(state);
         if (view.SagaArchive is { } archive)
         {
@@ -156,6 +155,7 @@ internal sealed class StateMachineActor(
     private void Apply(IReadOnlyList<Entry> entries, bool isReplay)
     {
         var began = _clock.HighResMonotonicClock;
+        _state.Keys.LoadsPrevious = view.KeyFeed.WantsPrevious;
         for (var i = 0; i < entries.Count; i++)
         {
             Apply(entries[i]);
@@ -174,17 +174,10 @@ internal sealed class StateMachineActor(
     private void SayWhatIsApplied()
     {
         view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas) { UnixMs = _state.NowUnixMs };
-        ShowKeySpace();
-        view.KeyFeed.Publish(_state.Keys.Changes);
+        _keys.Publish(_state.Keys);
         _news.Publish(_state);
         _reads.Applied(_state);
     }
-
-    private void ShowKeySpace() => view.KeySpace = new KeySpace(_state.Keys.Bytes, _state.Keys.Alarms)
-    {
-        IsCompactionWaiting = _state.Keys.IsCompactionWaiting,
-        CompactedDeletionBytes = _state.Keys.CompactedDeletionBytes,
-    };
 
     private void Apply(Entry entry)
     {

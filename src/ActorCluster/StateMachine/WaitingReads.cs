@@ -1,7 +1,9 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Storage;
 using ActorCluster.Replication;
+using ActorCluster.Settings;
 
 namespace ActorCluster.StateMachine;
 
@@ -10,11 +12,15 @@ namespace ActorCluster.StateMachine;
 /// </summary>
 /// <param name="view">Provides the member's status and its staleness tracker.</param>
 /// <param name="maxAnswerBytes">The memory that the answer to a transaction may take.</param>
-internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.MaxValue)
+/// <param name="threads">Runs the reads that need the disk; if null, they run at once.</param>
+internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.MaxValue, ReaderThreads? threads = null)
 {
     private const int CleanAtLeast = 256;
 
     private readonly List<(ReadRequest Read, MachineMessage.AnswerReads Why)> _waiting = [];
+
+    /// <summary>For other results. Earlier releases returned any range, of keys that took up to 40 % of the heap.</summary>
+    private readonly long _maxRangeBytes = Math.Max(maxAnswerBytes, HeapLimit.Bytes / 2);
     private int _cleanAt = CleanAtLeast;
 
     /// <summary>Answers the reads that are due, and keeps the others.</summary>
@@ -97,7 +103,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             return;
         }
 
-        read.Complete(new ReadAnswer(
+        var answer = new ReadAnswer(
             result,
             rejection,
             got,
@@ -105,7 +111,50 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             state.Applied.Index,
             state.Revision.Value,
             why.Proof?.Leader ?? member.Leader,
-            age));
+            age);
+        if (result is DeferredResult deferred)
+        {
+            Defer(read, answer, deferred);
+        }
+        else
+        {
+            read.Complete(answer);
+        }
+    }
+
+    private void Defer(ReadRequest read, ReadAnswer answer, DeferredResult deferred)
+    {
+        read.WaitsForState = true;
+        read.Stage = ReadStage.Queued;
+        if (threads is null)
+        {
+            Finish(read, answer, deferred);
+        }
+        else
+        {
+            threads.Run(() => Finish(read, answer, deferred), deferred.IsBrief);
+        }
+    }
+
+    /// <summary>Runs on a reader's thread, so every failure goes to the caller of the read.</summary>
+    private void Finish(ReadRequest read, ReadAnswer answer, DeferredResult deferred)
+    {
+        if (read.IsCompleted)
+        {
+            deferred.Dispose();
+            return;
+        }
+
+        try
+        {
+            read.Stage = ReadStage.Running;
+            var (result, rejection) = deferred.Run();
+            read.Complete(answer with { Result = result, Rejection = rejection });
+        }
+        catch (Exception cause)
+        {
+            Fail(read, cause);
+        }
     }
 
     /// <summary>Null if the read has failed. A query changes no state, so the node can go on.</summary>
@@ -113,25 +162,36 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
     {
         try
         {
-            return read.Query switch
-            {
-                null => (null, null),
-                Core.Kv.TxnQuery txn => state.Ask(txn, maxAnswerBytes),
-                var query => state.Ask(query),
-            };
+            var maxKeyBytes = read.Query is Core.Kv.TxnQuery ? maxAnswerBytes : _maxRangeBytes;
+            return read.Query is { } query ? state.BeginQuery(query, maxKeyBytes) : (null, null);
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException or NullReferenceException)
         {
-            var problem = $"this node cannot read a file of events or sagas, ask another node: {cause.Message}";
-            view.Warn(problem, read.EnqueuedAt);
-            read.Fail(problem, isOfDisk: true);
+            Fail(read, cause);
             return null;
         }
-        catch (Exception cause) when (cause is ArgumentException or NullReferenceException)
+    }
+
+    private void Fail(ReadRequest read, Exception cause)
+    {
+        switch (cause)
         {
-            // An application in this process can pass an invalid query.
-            read.Fail(new ArgumentException($"The {read.Query!.GetType().Name} cannot be answered. Is a name or an ID in it null?", cause));
-            return null;
+            case IOException or UnauthorizedAccessException:
+                var problem = $"this node cannot read a file of its state, ask another node: {cause.Message}";
+                view.Warn(problem, read.EnqueuedAt);
+                read.Fail(problem, isOfDisk: true);
+                break;
+            case ObjectDisposedException:
+                read.Fail("this node has closed or replaced its state during the read; repeat the read");
+                break;
+            case ArgumentException or NullReferenceException:
+                // An application in this process can pass an invalid query.
+                var name = read.Query!.GetType().Name;
+                read.Fail(new ArgumentException($"The {name} cannot be answered. Is a name or an ID in it null?", cause));
+                break;
+            default:
+                read.Fail(cause);
+                break;
         }
     }
 }

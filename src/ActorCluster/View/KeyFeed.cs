@@ -13,7 +13,12 @@ internal sealed class KeyFeed
     private volatile ChangeView _latest = ChangeView.Empty;
     private volatile TaskCompletionSource _compacted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _count;
+    private int _wantingPrevious;
 
+    /// <summary>Whether an open watch needs the values that changes replace.</summary>
+    public bool WantsPrevious => Volatile.Read(ref _wantingPrevious) > 0;
+
+    /// <summary>The recent changes. A watch that is further behind reads the store.</summary>
     public ChangeView Latest => _latest;
 
     public Task NextCompaction => _compacted.Task;
@@ -43,12 +48,14 @@ internal sealed class KeyFeed
     public void Open(KeyWatch watch)
     {
         Interlocked.Increment(ref _count);
+        Interlocked.Add(ref _wantingPrevious, watch.PreviousAfter is null ? 0 : 1);
         WakeOnChange(watch);
     }
 
     public void Close(KeyWatch watch)
     {
         Interlocked.Decrement(ref _count);
+        Interlocked.Add(ref _wantingPrevious, watch.PreviousAfter is null ? 0 : -1);
         TakeBack(watch);
     }
 
@@ -94,7 +101,7 @@ internal sealed class KeyFeed
     }
 
     /// <summary>Completes when one of the ranges may have changed after a revision.</summary>
-    /// <returns>The revision of a range's next change; <see cref="Revision.Newest"/> if a compaction hides it.</returns>
+    /// <returns>The revision of a range's next change; <see cref="Revision.Newest"/> if the recent changes begin later.</returns>
     public async Task<Revision> WhenChangedAsync(IEnumerable<KeyRange> ranges, long after, CancellationToken cancellationToken)
     {
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

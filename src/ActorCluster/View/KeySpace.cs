@@ -13,19 +13,18 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
     /// <summary>Whether <see cref="Bytes"/> includes compacted versions.</summary>
     public bool IsCompactionWaiting { get; init; }
 
+    /// <summary>Completes when the compacted versions are removed.</summary>
+    public Task WhenCompacted { get; init; } = Task.CompletedTask;
+
     /// <summary>Only the compaction of a later revision frees these, and without puts there may never be one.</summary>
     public long CompactedDeletionBytes { get; init; }
 
     /// <summary>What the quota counts.</summary>
     public long CountedBytes => Bytes - CompactedDeletionBytes;
 
-    private string Remedy =>
-        IsCompactionWaiting ? "a compaction frees its room when the backup or snapshot that is under way ends" : "delete keys and compact";
+    private string Remedy => IsCompactionWaiting ? "a compaction is still freeing room" : "delete keys and compact";
 
     public bool Exceeds(KeyRoom room) => CountedBytes > room.Bytes;
-
-    /// <summary>Whether to delete all keys, which can double their size, might exhaust the heap.</summary>
-    public bool IsLargeFor(long heapBytes) => Bytes > heapBytes / 4;
 
     /// <summary>Why puts are refused, and what to do; null if they are taken.</summary>
     public string? Problem(KeyRoom room) =>

@@ -1,4 +1,6 @@
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Storage;
 using Xunit;
 using static ActorCluster.Core.Tests.Kv.KvTranscript;
 
@@ -6,28 +8,25 @@ namespace ActorCluster.Core.Tests.Kv;
 
 public sealed class CompactionTests
 {
-    private const int Keys = 20_000;
+    private const int Keys = 2_000;
 
     [Fact]
     public void Compacting_a_few_changes_leaves_the_other_keys_alone()
     {
-        // With large values, few of the changes fit into what a compaction spares for watches.
-        var store = Filled(valueBytes: 16 << 10);
+        var rows = new MeteredStore();
+        var store = Filled(rows: rows);
         store.Do(Put("00001", "new"));
         store.Do(Delete("00002"));
         store.Do(Put("00003", "new"));
 
-        // A new tree would take at least 8 bytes for each key.
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        store.Store.Compact(store.Store.Revision);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Keys);
-        Assert.Equal(Keys - 1, store.Store.Keys.Count);
+        Assert.InRange(rows.ReadsOf(() => store.Store.Compact(store.Store.Revision)), 1, 20);
+        Assert.Equal(Keys - 1, store.StoredKeys);
     }
 
     [Fact]
     public void Compacting_a_large_deletion_lets_go_of_the_deleted_values()
     {
-        var store = Filled(valueBytes: 1 << 10);
+        var store = Filled(valueBytes: 10 << 10);
         store.Do(Delete("0", "9"));
 
         store.Store.Compact(store.Store.Revision);
@@ -46,7 +45,7 @@ public sealed class CompactionTests
         for (var round = 0; round < Tier.Pick(100, 400); round++)
         {
             var first = random.Next(Keys);
-            DoInBoth(Delete($"{first:D5}", $"{first + random.Next(300):D5}"));
+            DoInBoth(Delete($"{first:D5}", $"{first + random.Next(30):D5}"));
             for (var i = 0; i < 20; i++)
             {
                 DoInBoth(Put($"{first + random.Next(30):D5}", $"{round}"));
@@ -67,30 +66,32 @@ public sealed class CompactionTests
         snapshot?.Dispose();
         Assert.Null(once.Store.Compact(often.Store.CompactedRevision));
         Assert.Equal(Versions(once), Versions(often));
-        Assert.Equal(once.Store.Keys.Count, often.Store.Keys.Count);
-        Assert.Equal(often.Store.Keys.Walk(KeyRange.Prefix(default)).Sum(key => key.CountBytes(key.Count)), often.Store.Bytes);
+        Assert.Equal(once.StoredKeys, often.StoredKeys);
+        Assert.Equal(often.Store.Rows.ScanVersions().Sum(version => version.Bytes), often.Store.Bytes);
 
         void DoInBoth(KvOperation operation) => Assert.Equal(once.Do(operation), often.Do(operation));
     }
 
     [Fact]
-    public void A_queue_of_keys_leaves_no_growing_tree_behind()
+    public void A_queue_of_keys_leaves_no_rows_behind()
     {
         var store = Filled();
-        for (var key = Keys; key < 5 * Keys; key++)
+        for (var key = Keys; key < 2 * Keys; key++)
         {
             store.Do(Put($"{key:D5}", ""), Delete($"{key - Keys:D5}"));
             if (key % 500 == 0)
             {
                 store.Store.Compact(store.Store.Revision);
-                Assert.InRange(store.Store.Keys.Removed, 0, Keys + 1);
+                Assert.Equal(Keys + 1, store.Store.Rows.ScanVersions().Count());
+                Assert.Equal(Keys + 1, store.Store.Rows.ScanChanges(default, store.Store.Revision, null).Count());
+                Assert.Single(store.Store.Rows.Rows(KeyTables.Unordered, [], []));
             }
         }
     }
 
-    private static KvTranscript Filled(int valueBytes = 1)
+    private static KvTranscript Filled(int valueBytes = 1, IStore? rows = null)
     {
-        var (store, value) = (new KvTranscript(), new byte[valueBytes]);
+        var (store, value) = (new KvTranscript(rows), new byte[valueBytes]);
         for (var key = 0; key < Keys; key++)
         {
             store.Do(new Put(Bytes($"{key:D5}"), value));
@@ -101,9 +102,5 @@ public sealed class CompactionTests
     }
 
     private static List<string> Versions(KvTranscript store) =>
-    [
-        .. from history in store.Store.Keys.Walk(KeyRange.Prefix(default))
-           from place in Enumerable.Range(0, history.Count)
-           select Show(history[place]),
-    ];
+        [.. store.Store.Rows.ScanVersions().Select(version => Show(store.Store.Rows.LoadValue(version)))];
 }

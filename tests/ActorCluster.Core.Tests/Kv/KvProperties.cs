@@ -65,6 +65,6 @@ public class KvProperties
         var all = store.Store.Read(Get("\0", "\0")).Result!;
         Assert.Equal(keys, all.KeyValues.Select(pair => Text(pair.Key)));
         Assert.Equal(keys[5000..5010], store.Store.Read(Get(keys[5000], keys[5010])).Result!.KeyValues.Select(pair => Text(pair.Value)));
-        Assert.All(keys, key => Assert.NotNull(store.Store.Keys.Find(Bytes(key).Span)));
+        Assert.All(keys, key => Assert.NotNull(store.Store.FindLive(Bytes(key))));
     }
 }

@@ -70,7 +70,7 @@ public class KvStoreTests
         Assert.Equal(RejectionReason.FutureRevision, store.Store.Compact(new(7))!.Reason);
 
         // A watch from the compacted revision still needs the key that was deleted there.
-        Assert.Equal(2, store.Store.Keys.Count);
+        Assert.Equal(2, store.StoredKeys);
     }
 
     [Fact]

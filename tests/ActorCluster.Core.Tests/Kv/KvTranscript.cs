@@ -1,12 +1,17 @@
 using System.Text;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Tests.Kv;
 
 /// <summary>Writes operations down as short text, does them on a store, and puts what they give into words.</summary>
-internal sealed class KvTranscript
+internal sealed class KvTranscript(IStore? rows = null)
 {
-    public KvStore Store { get; } = new();
+    public KvStore Store { get; } = new(rows ?? new MemoryStore());
+
+    /// <summary>How many keys have a stored version.</summary>
+    public int StoredKeys => Store.Rows.ScanVersions().DistinctBy(version => Text(version.Key)).Count();
 
     public static ReadOnlyMemory<byte> Bytes(string text) => Encoding.Latin1.GetBytes(text);
 

@@ -1,9 +1,12 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Portable;
+using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Storage;
 using FsCheck;
 using FsCheck.Fluent;
 using Xunit;
@@ -64,7 +67,7 @@ public class SnapshotProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void A_compaction_of_keys_waits_for_the_snapshot_and_is_seen_by_reads_at_once() =>
+    public void A_compaction_of_keys_spares_an_open_snapshot_and_is_seen_by_reads_at_once() =>
         Prop.ForAll(Commands.ListOf().ToArbitrary(), Gen.Choose(1, 40).ToArbitrary(), Gen.Choose(1, 60).ToArbitrary(), (commands, slice, revision) =>
         {
             var (store, other) = (new KvStore(), new KvStore());
@@ -75,9 +78,8 @@ public class SnapshotProperties
             }
 
             var at = new Revision(Math.Min(revision, store.Revision.Value));
-            var builder = new KeyTree.Builder();
-            KeyHistory? last = null;
-            using (var cursor = store.BeginSnapshot())
+            var loader = new KvLoader(new MemoryStore(), other.Revision, other.CompactedRevision);
+            using (var cursor = store.BeginSnapshot()!)
             {
                 Assert.Null(store.Compact(at));
                 Assert.Equal(at, store.CompactedRevision);
@@ -89,11 +91,11 @@ public class SnapshotProperties
                     more = cursor.Write(block, slice);
                     var reader = new CompactReader(block.Take());
                     while (!reader.IsAtEnd)
-                        KvCursor.Read(ref reader, builder, ref last);
+                        loader.ReadVersion(ref reader);
                 }
             }
 
-            var restored = new KvStore(other.Revision, other.CompactedRevision, builder.Build(), new LeaseTable(), [], new(default));
+            var restored = loader.Complete(default);
             Assert.Equal(AllOf(other), AllOf(restored));
             Assert.Null(other.Compact(at));
             Assert.Equal(AllOf(other), AllOf(store));
@@ -159,5 +161,5 @@ public class SnapshotProperties
     private static string AllOf(KvStore store) => string.Join(
         "\n", Enumerable.Range(1, (int)store.Revision.Value + 1).Select(revision => JsonSerializer.Serialize(Both(store.Read(Get("\0", "\0", revision))), Json)));
 
-    private static int Versions(KvStore store) => store.Keys.Walk(KeyRange.Prefix(default)).Sum(history => history.Count);
+    private static int Versions(KvStore store) => store.Rows.ScanVersions().Count();
 }

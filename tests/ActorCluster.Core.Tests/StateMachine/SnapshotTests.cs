@@ -97,7 +97,7 @@ public class SnapshotTests(ITestOutputHelper output)
         Assert.Null(cursor.Next());
     }
 
-    [Fact]
+    [Fact, Long]
     public void A_hundred_thousand_keys_are_written_and_read_in_order_and_grow_on()
     {
         var keys = Enumerable.Range(0, 100_000).Select(i => $"key/{i:d6}").ToArray();

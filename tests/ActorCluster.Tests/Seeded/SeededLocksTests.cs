@@ -19,7 +19,7 @@ public sealed class SeededLocksTests
     private readonly Dictionary<long, TimeSpan> _seenGoneAt = [];
     private readonly List<long> _written = [];
     private readonly List<KeyChange> _seen = [];
-    private readonly WatchCursor _watch = new(KeyRange.Prefix(default), Revision.First);
+    private readonly WatchCursor _watch = new(KeyRange.Prefix(default), Revision.First) { PreviousAfter = Revision.First };
     private SeededCluster _cluster = null!;
     private bool _isOver;
     private long _leases;
@@ -61,7 +61,7 @@ public sealed class SeededLocksTests
         while (true)
         {
             await Loop.Delay(TimeSpan.FromMilliseconds(10));
-            foreach (var change in _watch.Read(_cluster.AnyUp()?.Running!.View.KeyFeed.Latest ?? ChangeView.Empty)!)
+            foreach (var change in await NextChangesAsync())
             {
                 _seen.Add(change);
                 if (change.IsDeletion)
@@ -70,6 +70,20 @@ public sealed class SeededLocksTests
                 }
             }
         }
+    }
+
+    private async Task<List<KeyChange>> NextChangesAsync()
+    {
+        var node = _cluster.AnyUp()?.Running;
+        if (_watch.ReadRecent(node?.View.KeyFeed.Latest ?? ChangeView.Empty) is { } recent)
+        {
+            return recent;
+        }
+
+        // The node may crash before it answers.
+        var stored = node!.ReadAsync(new ChangesQuery(), Consistency.Local, default);
+        await Loop.Delay(TimeSpan.FromMilliseconds(1));
+        return stored.IsCompletedSuccessfully ? _watch.Read(((ChangesQueryResult)(await stored).Result!).View)! : [];
     }
 
     private async Task ContendAsync()

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Portable;
 using static ActorCluster.Core.Machine.StateFormat;
 
 namespace ActorCluster.Core.Machine.Restoring;

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
@@ -11,44 +12,58 @@ namespace ActorCluster.Core.Machine.Restoring;
 /// Builds a state from the history of another key-value store. After the compacted revision the history must be one that puts and
 /// deletions can produce: no revision is missing, and each version of a key follows from the previous one.
 /// </summary>
-/// <param name="compacted">The oldest revision that can be read; 0 if all can.</param>
-public sealed class StateImport(Revision compacted)
+public sealed class StateImport
 {
     /// <summary>A restored log begins after this entry, which must be later than the founders' configuration at index 1.</summary>
     private static readonly EntryId Applied = new(new Term(1), new LogIndex(2));
 
-    private readonly KeyTree _keys = new();
-    private readonly LeaseTable _leases = new();
-    private readonly ChangeOrder _order = new(default);
-    private readonly List<KeyChange> _lastChanges = [];
-    private Revision _last = Revision.First;
+    private readonly IStore _store;
+    private readonly Revision _compacted;
+    private readonly VersionWriter _versions;
+    private readonly LeaseTable _leases;
+    private readonly Compaction _compaction;
+    private KeyVersion? _last;
 
-    private Revision Newest => _last > compacted ? _last : compacted;
+    /// <summary>Begins an import in memory.</summary>
+    /// <param name="compacted">The oldest revision that can be read; 0 if all can.</param>
+    public StateImport(Revision compacted)
+        : this(compacted, new MemoryStore())
+    {
+    }
+
+    /// <summary>Begins an import into an empty store.</summary>
+    internal StateImport(Revision compacted, IStore store) =>
+        (_store, _compacted, _versions, _leases, _compaction) = (store, compacted, new(store), new(store), new(store, default));
+
+    private Revision Last => _last?.Pair.ModRevision ?? Revision.First;
+
+    private Revision Newest => Last > _compacted ? Last : _compacted;
 
     /// <summary>Adds the next change, in the order in which they were written. A deletion has version 0.</summary>
     /// <exception cref="FormatException">The change cannot follow the earlier ones.</exception>
     public void Add(KeyValue change)
     {
         var revision = change.ModRevision;
-        if (revision <= Revision.First || revision < _last || revision > Newest.Next)
+        if (revision <= Revision.First || revision < Last || revision > Newest.Next)
         {
             throw new FormatException($"revision {revision} follows revision {Newest}");
         }
 
-        var history = _keys.GetOrAdd(change.Key);
-        if (change.Key.IsEmpty || !CanFollow(history.Live, change))
+        var previous = _store.FindLive(change.Key);
+        if (change.Key.IsEmpty || !CanFollow(previous?.Pair, change))
         {
             throw new FormatException($"a change in revision {revision} does not fit the history of its key");
         }
 
-        if (revision > _last)
+        var before = revision == Last ? _last : null;
+        if (before?.Key.Span.SequenceCompareTo(change.Key.Span) > 0)
         {
-            EndRevision();
-            _last = revision;
+            _versions.MarkUnordered(revision);
         }
 
-        history.Add(change with { Key = history.Key });
-        _lastChanges.Add(new KeyChange(change, null));
+        _last = new KeyVersion(change, (before?.Place + 1) ?? 0, change.Value.Length);
+        _versions.Add(_last.Value, previous);
+        _compaction.Bytes += change.Bytes;
     }
 
     /// <summary>Adds a lease. Its whole time starts again when a node loads the state.</summary>
@@ -66,23 +81,14 @@ public sealed class StateImport(Revision compacted)
     /// <summary>Ends the import, and finishes a compaction that the other store had only begun.</summary>
     public ReplicatedState Complete(AuthState auth)
     {
-        EndRevision();
-        var kept = new KeyTree.Builder();
-        foreach (var history in _keys.Walk(KeyRange.Prefix(default)))
-        {
-            history.Compact(compacted);
-            if (history.Count > 0)
-            {
-                kept.Add(history);
-            }
-        }
-
-        var head = new StateHead(Applied, 0, Configuration.None, Newest, compacted);
-        var store = new KvStore(Newest, compacted, kept.Build(), _leases, [], _order);
-        return new ReplicatedState(new MemoryStore(), head, store, new EventStore(), new SagaStore()) { Auth = auth };
+        _compaction.Begin(_compacted);
+        _compaction.Continue(long.MaxValue);
+        var head = new StateHead(Applied, 0, Configuration.None, Newest, _compacted);
+        var keys = new KvStore(_store, Newest, _compaction, _leases, []);
+        return new ReplicatedState(_store, head, keys, new EventStore(), new SagaStore()) { Auth = auth };
     }
 
-    private bool CanFollow(KeyValue? previous, KeyValue change) => (change.IsDeletion, IsCompacted: change.ModRevision <= compacted) switch
+    private bool CanFollow(KeyValue? previous, KeyValue change) => (change.IsDeletion, IsCompacted: change.ModRevision <= _compacted) switch
     {
         (true, true) => true,
         (true, false) => previous is not null,
@@ -90,14 +96,4 @@ public sealed class StateImport(Revision compacted)
         (false, false) => change.Version == (previous?.Version ?? 0) + 1
             && change.CreateRevision == (previous?.CreateRevision ?? change.ModRevision),
     };
-
-    private void EndRevision()
-    {
-        if (_last >= compacted)
-        {
-            _order.Note([.. _lastChanges]);
-        }
-
-        _lastChanges.Clear();
-    }
 }

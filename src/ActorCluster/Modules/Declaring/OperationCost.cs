@@ -7,9 +7,6 @@ internal readonly record struct OperationCost
 
     public bool NeedsHeap { get; init; }
 
-    /// <summary>Each deleted key takes memory until it is compacted.</summary>
-    public bool DeletesRange { get; init; }
-
     /// <summary>A command that begins with this operation is exempt from most limits, so that a running saga can finish.</summary>
     public bool ContinuesSaga { get; init; }
 

@@ -8,7 +8,7 @@ using ActorCluster.StateMachine;
 
 namespace ActorCluster;
 
-/// <summary>Checks commands before the log: capacity, transaction length, deletions, format agreement, members' releases.</summary>
+/// <summary>Checks commands before the log: capacity, transaction length, format agreement, members' releases.</summary>
 internal sealed class LogAdmission
 {
     private readonly LogHost _host;
@@ -22,8 +22,7 @@ internal sealed class LogAdmission
         Agreement = new FormatAgreement(() => AgreedFormat >= LogFormat.Known, OtherMembersAsync, formatOf, RecordAgreementAsync);
         Upgrades = new UpgradeGate(OtherMembersAsync, host.FormatOf, AppendAsync) { AgreedFormat = () => AgreedFormat };
         var formats = new FormatAdmission(Agreement, Upgrades.ExecuteAsync);
-        var deletions = new DeletionLimit(HeapLimit.Bytes, view, ReadAsync, formats.ExecuteAsync);
-        var operations = new TxnLimit(host.Settings.Requests.MaxOperations, deletions.ExecuteAsync);
+        var operations = new TxnLimit(host.Settings.Requests.MaxOperations, formats.ExecuteAsync);
         Capacity = new NodeCapacity(host.Settings, view, ReadAsync, operations.ExecuteAsync) { HeapProblem = host.HeapProblem };
     }
 

@@ -1,8 +1,11 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
+using ActorCluster.Contracts;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Kv.Rows;
 
 namespace ActorCluster.ReadModels;
 
@@ -16,7 +19,8 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
     private const long Comparing = -1;
 
     private readonly KeyRange _keys = KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));
-    private (Queue<Change> Left, Checkpoint After)? _comparison;
+    private KeyComparison? _comparison;
+    private volatile bool _isDisposed;
     private Action? _endWatch;
 
     /// <summary>A key as text: a zero byte, or one that is not UTF-8, is written like <c>\xff</c>.</summary>
@@ -38,15 +42,14 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
         return text.ToString();
     }
 
-    public override async Task<long> HeadAsync(Checkpoint at)
+    public override Task<long> HeadAsync(Checkpoint at) => Parts.Replica.ReadKeysAsync(keys =>
     {
-        var view = await ViewAsync();
-        if (NeedsComparison(at, view))
+        if (NeedsComparison(at, keys))
         {
-            return Math.Max(view.Revision.Value, at.Position + 1);
+            return Math.Max(keys.Revision.Value, at.Position + 1);
         }
 
-        var changes = view.From(new Revision(at.Position + 1));
+        var changes = keys.Recent.From(new Revision(at.Position + 1));
         for (var i = changes.Length - 1; i >= 0; i--)
         {
             if (_keys.Contains(changes[i].Current.Key.Span))
@@ -55,26 +58,34 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
             }
         }
 
-        return at.Position;
-    }
+        // Older changes are searched only for the first one, because the table will read all of them anyway.
+        var isBehind = keys.Changes(_keys, new(at.Position + 1)).Any(change => _keys.Contains(change.Current.Key.Span));
+        return isBehind ? keys.Recent.Oldest.Value - 1 : at.Position;
+    });
 
     public override async Task<ChangeBatch> NextAsync(ReadModelTable table, int maxChanges)
     {
-        var (at, view) = (table.Record.At, await ViewAsync());
-        if (!NeedsComparison(at, view) && !(table.IsMirror && at.Position == 0))
+        var at = table.Record.At;
+        if (!(table.IsMirror && at.Position == 0)
+            && await Parts.Replica.ReadKeysAsync(keys => NeedsComparison(at, keys) ? null : Follow(keys, at, maxChanges)) is { } followed)
         {
-            return Follow(view, at, maxChanges) with { CountsPrevious = true };
+            return followed with { CountsPrevious = true };
         }
 
-        var (left, after) = _comparison ??= await CompareAsync(table);
+        var (stored, left, after) = _comparison ??= await CompareAsync(table);
         List<Change> changes = [];
         for (var bytes = 0; changes.Count < maxChanges && bytes < MaxBatchBytes && left.TryDequeue(out var next);)
         {
-            changes.Add(next);
-            bytes += next.Event.Data.Length;
+            var change = next.Deleted is { } key ? Deletion(key, after.Position) : ChangeOf(stored.Reader.Load(next.Put));
+            changes.Add(change with { After = at with { Mark = Comparing } });
+            bytes += change.Event.Data.Length;
         }
 
-        _comparison = left.Count > 0 ? _comparison : null;
+        if (left.Count == 0 || _isDisposed)
+        {
+            Interlocked.Exchange(ref _comparison, null)?.Dispose();
+        }
+
         var gap = $"a compaction has removed changes after revision {at.Position}: of each key only the latest version was taken";
         return new ChangeBatch(changes, left.Count > 0 ? at with { Mark = Comparing } : after, HasMore: true)
         {
@@ -89,25 +100,29 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
         _endWatch = Parts.WatchKeys(_keys, new Revision(at.Position + 1), wake);
     }
 
-    public override void Dispose() => _endWatch?.Invoke();
-
-    protected override async Task<bool?> ContainsAsync(Checkpoint at)
+    public override void Dispose()
     {
-        var view = await ViewAsync();
-        var mark = CheckpointAt(view, new Revision(at.Position)).Mark;
-        return view.Revision.Value < at.Position ? null : at.Mark <= 0 || mark == 0 || mark == at.Mark;
+        _isDisposed = true;
+        _endWatch?.Invoke();
+        Interlocked.Exchange(ref _comparison, null)?.Dispose();
     }
 
-    private static bool NeedsComparison(Checkpoint at, ChangeView view) => at.Mark == Comparing || at.Position + 1 < view.Oldest.Value;
+    protected override Task<bool?> ContainsAsync(Checkpoint at) => Parts.Replica.ReadKeysAsync<bool?>(keys =>
+    {
+        var mark = CheckpointAt(keys, new Revision(at.Position)).Mark;
+        return keys.Revision.Value < at.Position ? null : at.Mark <= 0 || mark == 0 || mark == at.Mark;
+    });
+
+    private static bool NeedsComparison(Checkpoint at, FrozenKeys keys) => at.Mark == Comparing || at.Position + 1 < keys.Oldest.Value;
 
     /// <summary>The mark covers all changes of the revision, in any order.</summary>
-    private static Checkpoint CheckpointAt(ChangeView view, Revision revision)
+    private static Checkpoint CheckpointAt(FrozenKeys keys, Revision revision)
     {
         var mark = 0L;
-        var changes = revision > view.Compacted ? view.From(revision) : [];
-        for (var i = 0; i < changes.Length && changes[i].Revision == revision; i++)
+        var changes = revision > keys.Compacted ? keys.Changes(KeyRange.Prefix(default), revision) : [];
+        foreach (var (current, _) in changes.TakeWhile(change => change.Revision == revision))
         {
-            mark = unchecked(mark + Digest.Stamp(StampOf(changes[i].Current), changes[i].Current.Key.Span)) & long.MaxValue;
+            mark = unchecked(mark + Digest.Stamp(StampOf(current), current.Key.Span)) & long.MaxValue;
         }
 
         return new Checkpoint(revision.Value, mark);
@@ -122,11 +137,11 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
     private static Change Deletion(string key, long revision) =>
         new(new Event(new Offset(revision), 0, "delete", key, default), 0, null) { IsDeletion = true };
 
-    private ChangeBatch Follow(ChangeView view, Checkpoint at, int maxChanges)
+    private ChangeBatch Follow(FrozenKeys keys, Checkpoint at, int maxChanges)
     {
         List<Change> changes = [];
         var (bytes, last) = (0L, default(Revision));
-        foreach (var change in view.From(new Revision(at.Position + 1)))
+        foreach (var change in keys.Changes(_keys, new Revision(at.Position + 1), withPrevious: true))
         {
             if (!_keys.Contains(change.Current.Key.Span))
             {
@@ -138,7 +153,7 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
                 changes[^1] = changes[^1] with { After = new Checkpoint(last.Value) };
                 if (changes.Count >= maxChanges || bytes >= MaxBatchBytes)
                 {
-                    return new ChangeBatch(changes, CheckpointAt(view, last), HasMore: true);
+                    return new ChangeBatch(changes, CheckpointAt(keys, last), HasMore: true);
                 }
             }
 
@@ -146,19 +161,28 @@ internal sealed class KeySource(string prefix, ReadModelParts parts) : ChangeSou
             (bytes, last) = (bytes + change.Bytes, change.Revision);
         }
 
-        return new ChangeBatch(changes, view.Revision.Value > at.Position ? CheckpointAt(view, view.Revision) : at, HasMore: false);
+        return new ChangeBatch(changes, keys.Revision.Value > at.Position ? CheckpointAt(keys, keys.Revision) : at, HasMore: false);
     }
 
-    private async Task<(Queue<Change> Left, Checkpoint After)> CompareAsync(ReadModelTable table)
+    private async Task<KeyComparison> CompareAsync(ReadModelTable table)
     {
         var seen = table.Seen!.Stamps();
-        var (found, answer) = await Parts.ReadAsync<RangeQueryResult>(new RangeQuery(new ReadRange(_keys)));
-        var puts = found.Range.KeyValues.OrderBy(version => version.ModRevision).Select(ChangeOf)
-            .Where(put => !seen.Remove(put.Event.Key, out var stamp) || stamp != put.Stamp).ToList();
-        var all = seen.Keys.Select(key => Deletion(key, answer.Revision)).Concat(puts)
-            .Select(change => change with { After = table.Record.At with { Mark = Comparing } });
-        return (new Queue<Change>(all), CheckpointAt(await ViewAsync(), new Revision(answer.Revision)));
+        return (await Parts.ReadAsync<KeyComparison>(new FrozenKeysQuery(Compare))).Result;
+
+        KeyComparison Compare(FrozenKeys keys)
+        {
+            var puts = keys.Reader.Scan(_keys, keys.Revision)
+                .Where(put => !seen.Remove(TextOf(put.Key.Span), out var stamp) || stamp != StampOf(keys.Reader.Load(put)))
+                .OrderBy(put => put.Pair.ModRevision).Select(put => new Difference(null, put)).ToList();
+            return new(keys, new(seen.Keys.Select(key => new Difference(key, default)).Concat(puts)), CheckpointAt(keys, keys.Revision));
+        }
     }
 
-    private async Task<ChangeView> ViewAsync() => (await Parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View;
+    private readonly record struct Difference(string? Deleted, KeyVersion Put);
+
+    /// <summary>The differences that the table has yet to take. Their values stay in the store until then.</summary>
+    private sealed record KeyComparison(FrozenKeys Keys, Queue<Difference> Left, Checkpoint After) : Core.QueryResult, IDisposable
+    {
+        public void Dispose() => Keys.Dispose();
+    }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
@@ -18,7 +19,7 @@ internal readonly record struct SourceLoss(ModelSource Source, bool IsMirror)
     {
         SourceKind.Topic => await new TopicSource(Source.Name, parts).RemovedAsync(),
         SourceKind.Keys when !IsMirror =>
-            Math.Max(0, (await parts.ReadAsync<ChangesQueryResult>(new ChangesQuery())).Result.View.Compacted.Value - 1),
+            Math.Max(0, (await parts.ReadAsync<ChangesQueryResult>(new RecentChangesQuery())).Result.View.Compacted.Value - 1),
         _ => 0,
     };
 

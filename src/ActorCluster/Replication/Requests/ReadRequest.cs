@@ -2,6 +2,14 @@ using ActorCluster.Core;
 
 namespace ActorCluster.Replication;
 
+/// <summary>How far a read has come. One that is running has no timeout, because a large scan may take long.</summary>
+internal enum ReadStage
+{
+    Waiting,
+    Queued,
+    Running,
+}
+
 /// <summary>A query that waits for its answer at this node.</summary>
 /// <param name="query">The question; null to only confirm that reads work.</param>
 /// <param name="level">How fresh the answer must be.</param>
@@ -10,6 +18,9 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
     private readonly TaskCompletionSource<ReadAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenRegistration _cancellation;
     private volatile bool _waitsForState;
+    private volatile ReadStage _stage;
+
+    public ReadStage Stage { get => _stage; set => _stage = value; }
 
     public Query? Query => query;
 
@@ -46,6 +57,10 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
         {
             _cancellation.Unregister();
         }
+        else
+        {
+            (answer.Result as IDisposable)?.Dispose();
+        }
     }
 
     /// <summary>Fails the read because this node could not prove in time that its state is fresh enough.</summary>
@@ -58,9 +73,15 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
     /// <summary>Fails the read because it has timed out.</summary>
     public void FailLate(TimeSpan waited)
     {
+        if (Stage == ReadStage.Running)
+        {
+            return;
+        }
+
         var seconds = $"{waited.TotalSeconds:0.###} s";
         Fail(level switch
         {
+            _ when Stage == ReadStage.Queued => $"this node was busy with other large reads for {seconds}; repeat the read later",
             { Consistency: Consistency.Local, MinRevision: 0 } =>
                 $"this node has not read its log within {seconds}: it has no state yet; repeat the read later, or ask another node",
             { MinRevision: > 0 } when WaitsForState || level.Consistency is Consistency.Local or Consistency.Bounded =>

@@ -127,6 +127,11 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
     {
         for (var left = _boundedReads.Count; left > 0 && _boundedReads.TryDequeue(out var read); left--)
         {
+            if (read.Stage != ReadStage.Waiting)
+            {
+                continue;
+            }
+
             if (now - read.EnqueuedAt >= read.Level.MaxAge)
             {
                 read.FailTooOld(view.Staleness?.AgeOf(view.Machine.Applied.Index, null));

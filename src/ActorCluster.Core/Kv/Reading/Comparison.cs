@@ -1,27 +1,20 @@
-namespace ActorCluster.Core.Kv;
+namespace ActorCluster.Core.Kv.Reading;
 
 /// <summary>Whether the comparisons of a transaction hold.</summary>
 internal static class Comparison
 {
-    public static bool AllHold(KeyTree keys, IReadOnlyList<KeyCompare> compares)
-    {
-        foreach (var compare in compares)
-        {
-            if (!Holds(keys, compare))
-                return false;
-        }
+    public static bool AllHold(KeyReader keys, IReadOnlyList<KeyCompare> compares) => compares.All(compare => Holds(keys, compare));
 
-        return true;
-    }
-
-    private static bool Holds(KeyTree keys, KeyCompare compare)
+    private static bool Holds(KeyReader keys, KeyCompare compare)
     {
         var any = false;
-        foreach (var history in keys.WalkLive(compare.Keys))
+        foreach (var version in keys.Scan(compare.Keys, keys.Revision))
         {
             any = true;
-            if (!Holds(history.Live!, compare))
+            if (!Holds(compare.Target == CompareTarget.Value ? keys.Load(version, compare.Keys.IsSingle) : version.Pair, compare))
+            {
                 return false;
+            }
         }
 
         // A key that is not there has all numbers 0, but no value: not even "not equal" holds for it.

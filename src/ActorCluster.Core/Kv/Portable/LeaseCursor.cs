@@ -1,4 +1,7 @@
-namespace ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Kv.Portable;
 
 /// <summary>
 /// Writes out the leases and alarms as they were at this cursor's making. The keys of a lease name it themselves.
@@ -6,18 +9,19 @@ namespace ActorCluster.Core.Kv;
 /// record := 0 last-stamp | 1 id ttl-seconds stamp | 2 member-id alarm-kind
 /// </code>
 /// </summary>
-internal sealed class LeaseCursor(LeaseTable table, IReadOnlyList<KeyAlarm> alarms) : IRecordSource
+internal sealed class LeaseCursor(KvStore store, bool isCheckpoint) : IRecordSource
 {
     private const byte LastStamp = 0;
     private const byte Lease = 1;
     private const byte Alarm = 2;
 
-    private readonly KeyLease[] _leases = table.All();
-    private readonly long _lastStamp = table.LastStamp;
-    private int _written;
+    private readonly IStoreSnapshot? _rows = isCheckpoint ? null : store.Rows.Snapshot();
+    private readonly IReadOnlyList<KeyAlarm> _alarms = store.Alarms;
+    private readonly long _lastStamp = store.Leases.LastStamp;
+    private IEnumerator<KeyLease>? _leases;
 
     /// <inheritdoc/>
-    public bool IsUnused => _lastStamp == 0 && alarms.Count == 0;
+    public bool IsUnused => _lastStamp == 0 && _alarms.Count == 0;
 
     public static void Read(ref CompactReader reader, LeaseTable table, List<KeyAlarm> alarms)
     {
@@ -27,7 +31,7 @@ internal sealed class LeaseCursor(LeaseTable table, IReadOnlyList<KeyAlarm> alar
                 table.LastStamp = reader.Number();
                 break;
             case Lease:
-                table.Restore(new KeyLease(reader.Number(), reader.Number(), reader.Number()));
+                table.Put(new KeyLease(reader.Number(), reader.Number(), reader.Number()));
                 break;
             case Alarm:
                 alarms.Add(new KeyAlarm((ulong)reader.Number(), (int)reader.Number()));
@@ -40,9 +44,9 @@ internal sealed class LeaseCursor(LeaseTable table, IReadOnlyList<KeyAlarm> alar
     /// <inheritdoc/>
     public bool Write(RecordWriter block, int size)
     {
-        while (_written < _leases.Length)
+        while (_rows is not null && (_leases ??= LeaseTable.All(_rows).GetEnumerator()).MoveNext())
         {
-            var lease = _leases[_written++];
+            var lease = _leases.Current;
             Write(block, Lease, lease.Id, lease.TtlSeconds, lease.Stamp);
             if (block.Length >= size)
             {
@@ -51,7 +55,7 @@ internal sealed class LeaseCursor(LeaseTable table, IReadOnlyList<KeyAlarm> alar
         }
 
         Write(block, LastStamp, [_lastStamp]);
-        foreach (var alarm in alarms)
+        foreach (var alarm in _alarms)
         {
             Write(block, Alarm, (long)alarm.MemberId, alarm.Kind);
         }
@@ -59,9 +63,11 @@ internal sealed class LeaseCursor(LeaseTable table, IReadOnlyList<KeyAlarm> alar
         return false;
     }
 
-    /// <summary>The cursor has its own copy, so the store keeps nothing for it.</summary>
+    /// <inheritdoc/>
     public void Dispose()
     {
+        _leases?.Dispose();
+        _rows?.Dispose();
     }
 
     private static void Write(RecordWriter block, byte kind, params ReadOnlySpan<long> numbers)

@@ -1,0 +1,117 @@
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Kv.Rows;
+
+/// <summary>
+/// Removes compacted versions, a slice at a time, and counts the size of those that are left. Each change names the version that it
+/// replaced, so only the changes since the last compaction are visited. Readers ignore compacted versions, so nodes may differ in how
+/// far they have come.
+/// </summary>
+internal sealed class Compaction(IStore store, Revision revision)
+{
+    /// <summary>Stepping over this much of a value costs about as much as visiting a change.</summary>
+    private const int BytesPerStep = 16 << 10;
+
+    private readonly VersionWriter _versions = new(store);
+
+    /// <summary>The next change to visit; null if there is none.</summary>
+    private ChangePosition? _next;
+
+    public Revision Revision { get; private set; } = revision;
+
+    public bool IsRunning => _next is not null;
+
+    /// <inheritdoc cref="KvStore.Bytes"/>
+    public long Bytes { get; set; }
+
+    /// <inheritdoc cref="KvStore.CompactedDeletionBytes"/>
+    public long DeletionBytes { get; set; }
+
+    /// <summary>Continues where a checkpoint's store was saved. An empty store has nothing to continue.</summary>
+    public static Compaction Open(IStore store, Revision revision)
+    {
+        if (store.Get(KeyTables.Progress, [0]) is not { } row)
+        {
+            return new(store, revision);
+        }
+
+        var reader = new CompactReader(row);
+        return new(store, revision)
+        {
+            Bytes = reader.Number(),
+            DeletionBytes = reader.Number(),
+            _next = reader.IsAtEnd ? null : new ChangePosition(new(reader.Number()), reader.Number()),
+        };
+    }
+
+    public void Save()
+    {
+        var row = new RecordWriter();
+        row.Number(Bytes);
+        row.Number(DeletionBytes);
+        if (_next is { } next)
+        {
+            row.Number(next.Revision.Value);
+            row.Number(next.Place);
+        }
+
+        store.Put(KeyTables.Progress, [0], row.Written.Span);
+    }
+
+    public void Begin(Revision through)
+    {
+        // The last compaction has kept the deletions of its own revision, so that revision is visited again.
+        _next = _next?.Revision < Revision ? _next : new ChangePosition(Revision, 0);
+        (Revision, DeletionBytes) = (through, 0);
+    }
+
+    public void Continue(long steps)
+    {
+        if (_next is not { } from)
+        {
+            return;
+        }
+
+        _next = null;
+        foreach (var change in store.ScanChanges(from, Revision, valuesOf: null))
+        {
+            if (steps <= 0)
+            {
+                _next = change.Version.Position;
+                break;
+            }
+
+            Visit(change);
+            steps -= 1 + (change.Version.ValueLength / BytesPerStep);
+        }
+
+        RemoveMarks(from.Revision, _next?.Revision ?? Revision);
+    }
+
+    private void Visit(ChangeRow change)
+    {
+        var version = change.Version;
+        if (change.Previous is { } previous && previous.Revision < Revision)
+        {
+            Bytes -= _versions.RemovePast(version.Key, previous)?.Bytes ?? 0;
+        }
+
+        if (!version.Survives(Revision))
+        {
+            Bytes -= _versions.RemovePast(version.Key, version.Position)?.Bytes ?? 0;
+        }
+        else if (version.Pair.IsDeletion)
+        {
+            DeletionBytes += version.Bytes;
+        }
+    }
+
+    private void RemoveMarks(Revision from, Revision before)
+    {
+        using var marks = store.Scan(KeyTables.Unordered, new StoreKey().Number(from.Value), new StoreKey().Number(before.Value));
+        while (marks.MoveNext())
+        {
+            store.Delete(KeyTables.Unordered, marks.Key);
+        }
+    }
+}
