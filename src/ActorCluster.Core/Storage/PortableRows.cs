@@ -42,7 +42,7 @@ internal sealed class PortableRows : IRecordSource
         while (_cursor?.MoveNext() != true)
         {
             _cursor?.Dispose();
-            _cursor = ++_table <= byte.MaxValue ? _rows.Scan(new Table((byte)_table), [], []) : null;
+            _cursor = ++_table < byte.MaxValue ? _rows.Scan(new Table((byte)_table), [], []) : null;
             if (_cursor is null)
             {
                 return false;

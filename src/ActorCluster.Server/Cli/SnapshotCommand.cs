@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
+using ActorCluster.Storage;
 
 namespace ActorCluster.Server.Cli;
 
@@ -52,7 +53,9 @@ internal static class SnapshotCommand
                 throw new FormatException($"{path} exists, and may hold more than this member has: give a new name");
             }
 
-            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, Path.GetDirectoryName(path)!, loss => Stdio.Error.WriteLine(
+            var scratch = Path.GetDirectoryName(path)!;
+            using var stores = ScratchIn(scratch);
+            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, scratch, stores, loss => Stdio.Error.WriteLine(
                 parsed.GetValue(force) ? $"warning: {loss}" : throw new FormatException($"{loss}. --force takes what is left")));
             var backup = await Interruption.AllowCleanupAsync(
                 stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask())));
@@ -68,8 +71,11 @@ internal static class SnapshotCommand
     {
         var output = CommandRun.OutputOption();
         var command = new Command("status", "Checks a backup and says what it holds") { Source, SkipHashCheck, output };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(
-            () => Task.FromResult(PrintoutOf(OpenSource(parsed)).PrintAs(parsed.GetValue(output)))));
+        command.SetAction((parsed, _) => CommandRun.GuardAsync(() =>
+        {
+            using var scratch = ScratchIn(Path.GetTempPath());
+            return Task.FromResult(PrintoutOf(OpenSource(parsed, scratch)).PrintAs(parsed.GetValue(output)));
+        }));
         return command;
     }
 
@@ -101,7 +107,8 @@ internal static class SnapshotCommand
             throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
         }
 
-        var source = OpenSource(parsed);
+        using var scratch = ScratchIn(Path.GetTempPath());
+        var source = OpenSource(parsed, scratch);
         var blocks = source.BumpedBy(bumpRevisions);
         OwnerOnly.CreateFolder(folder.FullName);
         var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
@@ -119,9 +126,12 @@ internal static class SnapshotCommand
         return ExitCodes.Ok;
     }
 
-    private static RestoreSource OpenSource(ParseResult parsed)
+    private static StoreFolder? ScratchIn(string folder) =>
+        StoreFolder.TemporaryIn(folder, text => Stdio.Error.WriteLine($"warning: {text}"));
+
+    private static RestoreSource OpenSource(ParseResult parsed, StoreFolder? scratch)
     {
-        var source = RestoreSource.Open(parsed.GetValue(Source)!.FullName, parsed.GetValue(SkipHashCheck));
+        var source = RestoreSource.Open(parsed.GetValue(Source)!.FullName, parsed.GetValue(SkipHashCheck), scratch);
         foreach (var warning in source.Warnings)
         {
             Stdio.Error.WriteLine($"warning: {PlainText.OneLine(warning)}");

@@ -22,7 +22,7 @@ internal sealed record RestoreSource(
 
     /// <summary>Reads and checks a whole file.</summary>
     /// <exception cref="FormatException">It is truncated, damaged, or of another kind.</exception>
-    public static RestoreSource Open(string path, bool mayLackChecksum)
+    public static RestoreSource Open(string path, bool mayLackChecksum, Storage.StoreFolder? scratch = null)
     {
         using var file = BackupFile.Open(path);
         if (BackupManifest.Recognizes(file))
@@ -37,7 +37,7 @@ internal sealed record RestoreSource(
 
         try
         {
-            var (state, checksum, warnings) = EtcdSnapshot.Read(file, mayLackChecksum);
+            var (state, checksum, warnings) = EtcdSnapshot.Read(file, mayLackChecksum, scratch?.Open());
             return new(state.Revision.Value, null, file.Length, checksum, BackupWriter.BlocksOf(state))
             {
                 IsFromEtcd = true,

@@ -81,7 +81,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         };
     }
 
-    /// <summary>The keys are in memory: this gives the memory that compactions have freed back to the operating system.</summary>
+    /// <summary>The store frees disk space by itself. This returns unused heap to the operating system.</summary>
     public override Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);

@@ -94,7 +94,7 @@ public sealed partial class ClusterNode
                 system,
                 PeerAccess.ByRemoting(system),
                 Random.Shared,
-                new DiskFolder(DataDirectory.SnapshotsFolder(settings)),
+                new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = DataDirectory.Stores(settings, system.Log) },
                 lookup,
                 claim,
                 InFlightRequests.WakeAfterQueuedWork);
@@ -142,9 +142,10 @@ public sealed partial class ClusterNode
     /// Releases the data folder after the actor system has terminated. This is not a termination callback, because Akka.NET does not wait
     /// for those.
     /// </summary>
-    private async Task ReleaseAsync(IDisposable claim, AppliedMark mark)
+    private async Task ReleaseAsync(IDisposable claim, IDisposable? stores, AppliedMark mark)
     {
         using (claim)
+        using (stores)
         {
             await mark.RunAsync(System.WhenTerminated);
         }

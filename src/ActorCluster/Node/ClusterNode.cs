@@ -90,7 +90,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         (Registers, ReadModels) = (new NodeRegisters(RegisterService, refusals), new ReadModelQueries(QueryService, refusals));
         _features.StartRegisters(system, View, _fault, Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
         Log.Start();
-        WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, Log.Mark!);
+        WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, snapshots.Stores, Log.Mark!);
         WhenServing = Log.WaitUntilServingAsync();
     }
 

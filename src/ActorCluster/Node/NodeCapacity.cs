@@ -43,7 +43,7 @@ internal sealed class NodeCapacity(
     /// <summary>Returns why the heap has no room for events and sagas; null if there is room.</summary>
     public Func<string?> HeapProblem { get; init; } = () => null;
 
-    public KeyRoom KeyRoom { get; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
+    public KeyRoom KeyRoom { get; init; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 
     /// <summary>
     /// Why sagas that start themselves several times must stop doing so; null if they may continue. This limit applies early, because
@@ -59,7 +59,7 @@ internal sealed class NodeCapacity(
     /// <summary>Returns one warning for each limit that is reached.</summary>
     public IEnumerable<string> Warnings() =>
         new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
-            .Prepend(view.KeySpace.Warning(KeyRoom)).OfType<string>();
+            .Prepend(KeysProblem).OfType<string>();
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation)
     {

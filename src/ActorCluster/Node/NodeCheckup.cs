@@ -94,7 +94,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         }
 
         warnings.AddRange(OtherWarnings());
-        var free = FreeBytes();
+        var free = DiskSpace.Of(settings.DataDirectory)?.FreeBytes;
         if (free < LowDiskMiB << 20)
         {
             warnings.Add($"less than {LowDiskMiB} MiB are free on the disk of the data directory");
@@ -124,19 +124,6 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             return false; // The folder may be whole. If it stays unreadable, the next snapshot fails with a warning of its own.
-        }
-    }
-
-    /// <summary>The free disk space; null if the folder is gone, or is on a network share that has no drive.</summary>
-    private long? FreeBytes()
-    {
-        try
-        {
-            return new DriveInfo(settings.DataDirectory).AvailableFreeSpace;
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
         }
     }
 

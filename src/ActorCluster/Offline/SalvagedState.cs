@@ -19,18 +19,19 @@ internal static class SalvagedState
 {
     /// <param name="nodeFolder">The stopped node's folder. Its data are not changed.</param>
     /// <param name="scratchFolder">A folder for finished sagas, so that they need not fit in memory.</param>
+    /// <param name="stores">Holds the state's store; null for memory.</param>
     /// <param name="onLoss">
     /// Called with the reason if the recovered state will be older than the node's was. The callback can throw to abort the recovery.
     /// </param>
     /// <exception cref="FormatException">The folder is in use, or does not hold a complete state.</exception>
-    public static ReplicatedState Read(string nodeFolder, string scratchFolder, Action<string> onLoss)
+    public static ReplicatedState Read(string nodeFolder, string scratchFolder, Storage.StoreFolder? stores, Action<string> onLoss)
     {
         if (OfflineDataDirectory.IsInUse(nodeFolder) is true)
         {
             throw new FormatException($"{nodeFolder} is in use: stop its node first");
         }
 
-        var files = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(nodeFolder)));
+        var files = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(nodeFolder)) { Stores = stores });
         var (journal, problem) = JournalIn(nodeFolder);
         if (journal is null && files.List().Count == 0)
         {

@@ -59,6 +59,7 @@ internal static partial class NodeSettingsReader
             Shared = ReadShared(reader.Section("shared")),
             ReadModelStore = ReadReadModelStore(reader.Section("read-model-store")),
             Queries = ReadQueries(reader.Section("queries")),
+            Store = StoreSettings.Read(reader.Section("store")),
             Backups = BackupSettings.Read(reader.Section("backups")),
             Actors = ReadActors(reader.Section("actors")),
             Auth = ReadAuth(reader.Section("auth")),

@@ -7,6 +7,9 @@ internal sealed class DiskFolder(string path) : ISnapshotFolder
     /// <inheritdoc />
     public string Path => path;
 
+    /// <inheritdoc />
+    public Storage.StoreFolder? Stores { get; init; }
+
     public Action<string> FlushFolder { get; init; } = DiskFlush.FlushFolder;
 
     /// <inheritdoc />

@@ -8,9 +8,10 @@ namespace ActorCluster.Snapshots;
 /// A file of events beside the snapshots: chunks of any topics, each followed by its CRC-32C. It is written once and named by its
 /// content, so a file from another member never takes the place of a different one. Safe for use by many threads at once.
 /// </summary>
-internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length) : IEventFile
+internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length, string? storeName = null) : IEventFile
 {
     public const string Suffix = ".events";
+    public const string TableSuffix = ".table";
 
     /// <summary>So many bytes of the content's SHA-256 are its name.</summary>
     public const int HashSize = 16;
@@ -21,7 +22,10 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
 
     public ReadOnlySpan<byte> Hash => hash;
 
-    public string Name { get; } = Convert.ToHexStringLower(hash) + Suffix;
+    public string Name { get; } = Convert.ToHexStringLower(hash) + (storeName is null ? Suffix : TableSuffix);
+
+    /// <summary>A file of the store is kept and sent in the same way. This is its name in the store; null for events.</summary>
+    public string? StoreName => storeName;
 
     public long Length => length;
 

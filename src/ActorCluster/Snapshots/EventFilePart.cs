@@ -26,9 +26,9 @@ internal sealed class EventFilePart(ISnapshotFolder folder, string purpose) : ID
     }
 
     /// <summary>The file is on the disk under its name when this returns.</summary>
-    public EventFile Complete()
+    public EventFile Complete(string? storeName = null)
     {
-        var file = new EventFile(folder, _hash.GetHashAndReset()[..EventFile.HashSize], Length);
+        var file = new EventFile(folder, _hash.GetHashAndReset()[..EventFile.HashSize], Length, storeName);
         _file.Publish(file.Name);
         return file;
     }

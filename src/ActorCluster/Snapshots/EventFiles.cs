@@ -47,7 +47,7 @@ internal sealed class EventFiles(ISnapshotFolder folder)
     /// <param name="receiving">The files of a snapshot that is on its way here.</param>
     public void Prune(IEnumerable<EventFile> receiving)
     {
-        var unused = Names().Except(_inUse).ToHashSet();
+        var unused = Names(EventFile.Suffix).Concat(Names(EventFile.TableSuffix)).Except(_inUse).ToHashSet();
         unused.ExceptWith(receiving.Select(file => file.Name));
         var snapshots = new SnapshotFiles(folder);
         foreach (var id in snapshots.List().TakeWhile(_ => unused.Count > 0))
@@ -62,13 +62,13 @@ internal sealed class EventFiles(ISnapshotFolder folder)
         }
     }
 
-    public long CountBytes() => Names().Sum(name =>
+    public long CountBytes() => Names(EventFile.Suffix).Sum(name =>
     {
         using var file = folder.Open(name);
         return file.Length;
     });
 
-    private IEnumerable<string> Names() => folder.Names().Where(name => name.EndsWith(EventFile.Suffix, StringComparison.Ordinal));
+    private IEnumerable<string> Names(string suffix) => folder.Names().Where(name => name.EndsWith(suffix, StringComparison.Ordinal));
 
     /// <summary>A damaged old chunk must not keep all new ones in memory.</summary>
     private static ReadOnlyMemory<byte>? ContentOf(EventChunk chunk, ref IOException? failure)

@@ -6,6 +6,9 @@ internal interface ISnapshotFolder
     /// <summary>Where it is, for messages.</summary>
     string Path { get; }
 
+    /// <summary>Opens the stores of loaded states; null if they are in memory.</summary>
+    Storage.StoreFolder? Stores => null;
+
     /// <summary>The files in it; empty where the folder is not there yet.</summary>
     IReadOnlyList<string> Names();
 

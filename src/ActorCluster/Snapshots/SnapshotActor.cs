@@ -101,7 +101,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             catch (Exception cause) when (IsOfTheDisk(cause) || cause is FormatException)
             {
                 _log.Warning("{0} is passed over: {1}", _files.PathOf(id), cause.Message);
-                readFailure ??= cause is FormatException or FileNotFoundException ? null : cause;
+                readFailure ??= cause is FormatException or FileNotFoundException or DamagedFileException ? null : cause;
             }
         }
 
@@ -123,7 +123,11 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     }
 
     // An archive is for one thread at a time, so each state gets its own and takes it along.
-    private (SnapshotInfo Info, ReplicatedState State) Read(SnapshotId id) => _files.Load(id, Unload, new SagaArchive(folder.Path, _log));
+    private (SnapshotInfo Info, ReplicatedState State) Read(SnapshotId id) =>
+        new SnapshotFiles(folder) { Progress = LogProgress }.Load(id, Unload, new SagaArchive(folder.Path, _log));
+
+    private void LogProgress(long read, long size) =>
+        _log.Info("Loading a snapshot into the store: {0} of {1} MiB", read >> 20, size >> 20);
 
     private void Unload(EventArchive archive) => archive.Moved(WriteEvents(archive.InMemory()));
 
@@ -140,16 +144,19 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         _events.UseOnly(begin.EventFiles);
         var isBegun = Try($"{begin.Id} cannot be written", () =>
         {
+            using var checkpoint = begin.Failure is { } failure ? throw failure : begin.Checkpoint;
             if (begin.EventFiles.Select(file => file.Name).Except(folder.Names()).FirstOrDefault() is { } gone)
             {
                 // It would replace the log, and could never be loaded.
                 throw new IOException($"the event file {gone} is gone: put it back, or repair this member");
             }
 
-            _writing = (begin.Id, begin.At, begin.EventFiles.Sum(file => file.Length), _files.Write(begin.Id));
-            if (begin.EventFiles.Count > 0)
+            EventFile[] files = [.. begin.EventFiles, .. checkpoint is null ? [] : folder.Keep(checkpoint)];
+            _events.UseOnly(files);
+            _writing = (begin.Id, begin.At, files.Sum(file => file.Length), _files.Write(begin.Id));
+            if (files.Length > 0)
             {
-                _writing.Value.Part.Append(EventManifest.Encode(begin.EventFiles));
+                _writing.Value.Part.Append(EventManifest.Encode(files));
             }
         });
         if (!isBegun)

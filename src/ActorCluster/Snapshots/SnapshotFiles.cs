@@ -25,6 +25,9 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     /// <summary>Where they are, for messages.</summary>
     public string Path => folder.Path;
 
+    /// <summary>Is told now and then how many bytes of a large snapshot are loaded, and its size.</summary>
+    public Action<long, long>? Progress { get; init; }
+
     /// <summary>The snapshots that have their name, whole or damaged, newest first.</summary>
     public IReadOnlyList<SnapshotId> List() =>
         [.. folder.Names().Select(Parse).OfType<SnapshotId>().OrderByDescending(id => id.Last.Index).ThenByDescending(id => id.Last.Term)];
@@ -63,7 +66,25 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
             }
         }
 
-        var loader = new StateLoader { EventFiles = eventFiles };
+        var store = folder.OpenStore([.. eventFiles.Where(each => each.StoreName is not null)]);
+        try
+        {
+            var loader = new StateLoader(store) { EventFiles = [.. eventFiles.Where(each => each.StoreName is null)] };
+            var state = Read(file, loader, unload, sagas);
+            var storedIndex = store is Storage.RocksStore { OpenedBytes: > 0 } opened ? opened.StoredIndex : id.Last.Index.Value;
+            return state.Applied == id.Last && storedIndex == id.Last.Index.Value
+                ? (new SnapshotInfo(id, state.Configuration, file.Length + eventFiles.Sum(each => each.Length), checksum), state)
+                : throw new FormatException($"it goes through {state.Applied} (its store: {storedIndex}), which is not what its name says");
+        }
+        catch
+        {
+            (store as IDisposable)?.Dispose();
+            throw;
+        }
+    }
+
+    private ReplicatedState Read(Stream file, StateLoader loader, Action<EventArchive>? unload, SagaArchive? sagas)
+    {
         if (sagas is not null)
         {
             loader.Use(sagas);
@@ -84,12 +105,11 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
             {
                 unload?.Invoke(loader.EventArchive);
                 unloaded = file.Position;
+                Progress?.Invoke(unloaded, file.Length);
             }
         }
 
-        return loader.State.Applied == id.Last
-            ? (new SnapshotInfo(id, loader.State.Configuration, file.Length + eventFiles.Sum(each => each.Length), checksum), loader.State)
-            : throw new FormatException($"it goes through {loader.State.Applied}, which is not what its name says");
+        return loader.State;
     }
 
     /// <summary>The checksum at a file's end; null if the bytes before it have another.</summary>

@@ -41,6 +41,12 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     {
         /// <summary>The files that the state refers to.</summary>
         public IReadOnlyList<EventFile> EventFiles { get; init; } = [];
+
+        /// <summary>The store's files, which the receiver releases; null if the blocks hold the rows.</summary>
+        public Storage.StoreCheckpoint? Checkpoint { get; init; }
+
+        /// <summary>Why the store has no checkpoint, so that the snapshot fails.</summary>
+        public IOException? Failure { get; init; }
     }
 
     /// <summary>Write these chunks into event files; answered with <see cref="EventsFiled"/>.</summary>

@@ -123,7 +123,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
             {
                 using var whole = _events;
                 _events = null;
-                if (whole.Complete().Name != expected.Name)
+                if (whole.Complete(expected.StoreName).Name != expected.Name)
                 {
                     throw new IOException($"{expected.Name} is damaged at the member that sends it");
                 }

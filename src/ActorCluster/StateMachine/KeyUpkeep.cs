@@ -1,6 +1,5 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
-using ActorCluster.Settings;
 using Akka.Actor;
 
 namespace ActorCluster.StateMachine;
@@ -10,13 +9,10 @@ namespace ActorCluster.StateMachine;
 /// <param name="self">The state machine's actor, which receives <see cref="Slice"/> while a compaction runs.</param>
 internal sealed class KeyUpkeep(NodeView view, IActorRef self)
 {
-    private const long MaxCacheBytes = 64 << 20;
-
     private TaskCompletionSource? _compacted;
     private bool _isSliceSent;
 
-    public static void Adopt(KvStore keys) =>
-        (keys.CompactsInSlices, keys.Hot.MaxBytes) = (true, Math.Min(HeapLimit.Bytes / 16, MaxCacheBytes));
+    public void Adopt(KvStore keys) => (keys.CompactsInSlices, keys.Hot.MaxBytes) = (true, view.KeyCacheBytes);
 
     public void Publish(KvStore keys)
     {

@@ -2,6 +2,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
+using ActorCluster.Storage;
 using Akka.Actor;
 
 namespace ActorCluster.StateMachine;
@@ -19,6 +20,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private const int MaxUnwritten = 128;
     private const int BlocksPerMs = 32;
     private const int LongestSliceMs = 50;
+    private const int SlowToLoadBytes = 4 << 20;
 
     /// <summary>
     /// A large state waits for more log between snapshots, so that snapshots do not write many times as much as clients do. That log is in
@@ -31,6 +33,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private StateCursor? _cursor;
     private int _unwritten;
     private bool _isSliceDue;
+    private bool _isLastPortable;
     private TimeSpan _sliceAskedAt;
     private long _entries;
     private long _bytes;
@@ -67,6 +70,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         var isDue = (_entries >= settings.Entries || _bytes >= settings.Bytes)
             && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes);
         isDue |= state.Applied.Index > _unusable;
+        isDue |= _isLastPortable && _sizeOfLast > SlowToLoadBytes && _entries > 0 && StoreToCheckpoint(state) is not null;
         if (isReplay || IsBusy || _filing is not null || !(isDue || FreesMuch(state.EventArchive.UsedBytes)))
         {
             return;
@@ -173,7 +177,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         }
 
         Close();
-        (_entries, _bytes, _weight, _sizeOfLast) = (0, 0, 0, bytes - state.EventArchive.Files.Sum(file => file.Length));
+        var storeBytes = (state.Context.Store as RocksStore)?.OpenedBytes ?? 0;
+        _isLastPortable = storeBytes == 0;
+        (_entries, _bytes, _weight, _sizeOfLast) = (0, 0, 0, bytes - storeBytes - state.EventArchive.Files.Sum(file => file.Length));
         _copiedBytes = state.EventArchive.CopiedBytes;
         _eventBytes = (state.EventArchive.UsedBytes, _eventBytes.Last);
         _lastArchive = (state.EventArchive.UsedBytes, state.EventArchive.UsedBytes);
@@ -187,10 +193,27 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         Math.Max(_eventBytes.Last, _eventBytes.BeforeLast) - usedBytes > Math.Max(usedBytes, Math.Max(_sizeOfLast, settings.Bytes / 2))
         && clock.HighResMonotonicClock >= _freesFrom;
 
+    /// <summary>Null while a member may run an earlier release, which needs the rows in the stream.</summary>
+    private static RocksStore? StoreToCheckpoint(ReplicatedState state) =>
+        state.Counts.AgreedFormat >= AgreeOnFormat.CheckedOutcomes ? state.Context.Store as RocksStore : null;
+
     private void Begin(ReplicatedState state)
     {
         EventFile[] eventFiles = [.. state.EventArchive.Files.Cast<EventFile>()];
-        _cursor = state.BeginSnapshotBeside(eventFiles);
+        var store = StoreToCheckpoint(state);
+        _cursor = state.BeginSnapshot(StateFormat.BlockSize, eventFiles, isCheckpoint: store is not null);
+        _isLastPortable = store is null;
+        var begin = new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration) { EventFiles = eventFiles };
+        state.Commit();
+        try
+        {
+            begin = begin with { Checkpoint = store?.Checkpoint() };
+        }
+        catch (IOException cause) when (cause is not DamagedFileException)
+        {
+            begin = begin with { Failure = cause };
+        }
+
         (_replacement, _unusable) = (_unusable is null ? _replacement : _cursor.Applied.Index, null);
 
         // Removed events that are still in the files trigger another snapshot, but only while the events or their files keep shrinking: the
@@ -200,7 +223,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         _eventBytes = (used < _lastArchive.Used || ofFiles < _lastArchive.OfFiles ? ofFiles : used, _eventBytes.Last);
         _lastArchive = (used, ofFiles);
         (IsBusy, _unwritten, _written, _entries, _bytes, _weight) = (true, 0, 0, 0, 0, 0);
-        files.Tell(new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration) { EventFiles = eventFiles }, self);
+        files.Tell(begin, self);
         ContinueSoon();
     }
 

@@ -137,11 +137,12 @@ internal sealed class StateMachineActor(
     {
         _pump.Replaced(bytes, state);
         _news.Note(state.ChangesSince(_state), default);
+        (_state.Context.Store as IDisposable)?.Dispose();
         (_state, _term) = (state, state.Applied.Term);
         view.Counts = state.Counts;
         view.Auth.Show(state.Auth);
         view.QuerySignals.Replaced();
-        KeyUpkeep.Adopt(state.Keys);
+        _keys.Adopt(state.Keys);
         _leases.Replaced(state);
         if (view.SagaArchive is { } archive)
         {

@@ -32,10 +32,6 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
         : Alarms.Count > 0 ? "puts are refused: a client has raised an alarm; 'etcdctl alarm disarm' clears it"
         : null;
 
-    public string? Warning(KeyRoom room) => Problem(room) ?? (Bytes > room.HeapBytes / 10 * 3
-        ? $"the keys take more than 30 % of the {room.HeapBytes >> 20} MiB that this node's heap may have: compact, or give it more"
-        : null);
-
     private static string NameOf(KeyRoom room) => room.QuotaBytes > 0
         ? $"actorcluster.keys.quota-bytes is {room.QuotaBytes}"
         : $"may take two fifths of this node's heap, which is limited to {room.HeapBytes >> 20} MiB";

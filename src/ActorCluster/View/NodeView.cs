@@ -107,6 +107,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Users and roles.</summary>
     public AuthView Auth { get; } = new();
 
+    /// <summary>The heap for recently used keys.</summary>
+    public long KeyCacheBytes { get; init; } = Settings.StoreSettings.InMemory.HeapBytes;
+
     /// <summary>Stores finished sagas; if null, they stay in memory. Used only by the state machine's actor.</summary>
     public Core.Sagas.ISagaArchive? SagaArchive { get; init; }
 

@@ -32,6 +32,7 @@ public sealed class DirectionTests
     private static readonly string[][] Actors =
     [
         ["Text", "IO", "Runtime", "Tls"],
+        ["Storage"],
         ["Contracts", "Hocon", "Remoting", "Snapshots", "Telemetry"],
         ["Settings"],
         ["View", "Journal", "Backups", "Breakers"],

@@ -8,7 +8,7 @@ namespace ActorCluster.MultiNode.Tests.Backups;
 
 public sealed class BackupFolderTests : IDisposable
 {
-    private static readonly Table Rows = new(byte.MaxValue);
+    private static readonly Table Rows = new(254);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
     private readonly ReplicatedState _state = new();

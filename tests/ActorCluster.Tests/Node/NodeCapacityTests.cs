@@ -104,13 +104,12 @@ public sealed class NodeCapacityTests
 
     [Theory]
     [InlineData(30, 0, null)]
-    [InlineData(31, 0, "more than 30 % of the 100 MiB")]
     [InlineData(41, 0, "puts are refused")]
-    [InlineData(41, 60, "more than 30 % of the 100 MiB")]
-    public void Without_a_quota_keys_may_take_two_fifths_of_the_heap(long usedMiB, long quotaMiB, string? said)
+    [InlineData(41, 60, null)]
+    public void Without_a_quota_keys_in_memory_may_take_two_fifths_of_the_heap(long usedMiB, long quotaMiB, string? said)
     {
         var room = new KeyRoom(quotaMiB << 20, HeapBytes: 100 << 20);
-        var warning = new KeySpace(usedMiB << 20, []).Warning(room);
+        var warning = new KeySpace(usedMiB << 20, []).Problem(room);
         Assert.True(said is null ? warning is null : warning?.Contains(said, StringComparison.Ordinal), warning);
     }
 

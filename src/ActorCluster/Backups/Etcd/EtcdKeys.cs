@@ -17,12 +17,12 @@ internal static class EtcdKeys
 {
     private const int PositionBytes = 17;
 
-    public static StateImport Read(Func<string, IEnumerable<BoltEntry>> bucket)
+    public static StateImport Read(Func<string, IEnumerable<BoltEntry>> bucket, Core.Storage.IStore store)
     {
         var compacted = bucket("meta")
             .Where(entry => entry.Key.Span.SequenceEqual("scheduledCompactRev"u8) || entry.Key.Span.SequenceEqual("finishedCompactRev"u8))
             .Select(entry => RevisionOf(entry.Value.Span)).DefaultIfEmpty().Max();
-        var import = new StateImport(compacted);
+        var import = new StateImport(compacted, store);
         foreach (var (key, value) in bucket("key"))
         {
             var isDeletion = key.Length > PositionBytes && key.Span[^1] == 't';

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Backups.Etcd;
 
@@ -30,7 +31,7 @@ internal sealed record EtcdSnapshot(ReplicatedState State, string Checksum, IRea
     /// <param name="file">A seekable stream.</param>
     /// <param name="mayLackChecksum">Accepts a copied database. It cannot be told from a snapshot that has lost its checksum.</param>
     /// <exception cref="FormatException">The file is truncated, damaged or not etcd's.</exception>
-    public static EtcdSnapshot Read(Stream file, bool mayLackChecksum)
+    public static EtcdSnapshot Read(Stream file, bool mayLackChecksum, IStore? store = null)
     {
         var stored = new byte[file.Length % SectorBytes == SHA256.HashSizeInBytes ? SHA256.HashSizeInBytes : 0];
         var database = new BoltFile(file, file.Length - stored.Length);
@@ -47,11 +48,12 @@ internal sealed record EtcdSnapshot(ReplicatedState State, string Checksum, IRea
         }
 
         List<string> warnings = stored.Length == 0 ? [Unverified] : [];
-        return new EtcdSnapshot(StateOf(database.Bucket, tokenKey, warnings.Add), Convert.ToHexStringLower(checksum), warnings);
+        return new EtcdSnapshot(StateOf(database.Bucket, tokenKey, warnings.Add, store), Convert.ToHexStringLower(checksum), warnings);
     }
 
     /// <summary>Converts the buckets. Members and alarms belong to the old cluster and are left out.</summary>
-    public static ReplicatedState StateOf(Func<string, IEnumerable<BoltEntry>> bucket, byte[] tokenKey, Action<string> warn)
+    public static ReplicatedState StateOf(
+        Func<string, IEnumerable<BoltEntry>> bucket, byte[] tokenKey, Action<string> warn, IStore? store = null)
     {
         // etcd records its storage version since 3.6.
         var version = bucket("meta").FirstOrDefault(entry => entry.Key.Span.SequenceEqual("storageVersion"u8)).Value;
@@ -60,7 +62,7 @@ internal sealed record EtcdSnapshot(ReplicatedState State, string Checksum, IRea
             throw new FormatException("its storage version is later than that of etcd 3.6");
         }
 
-        var state = EtcdKeys.Read(bucket).Complete(new EtcdUsers(warn).Read(bucket, tokenKey));
+        var state = EtcdKeys.Read(bucket, store ?? new MemoryStore()).Complete(new EtcdUsers(warn).Read(bucket, tokenKey));
         if (bucket("alarm").Any(alarm => new EtcdRecord(alarm.Key, fields: 2).Number(2) == CorruptAlarm))
         {
             warn("etcd had raised the alarm CORRUPT, so its members may have held different data");

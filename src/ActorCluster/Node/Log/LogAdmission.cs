@@ -23,7 +23,11 @@ internal sealed class LogAdmission
         Upgrades = new UpgradeGate(OtherMembersAsync, host.FormatOf, AppendAsync) { AgreedFormat = () => AgreedFormat };
         var formats = new FormatAdmission(Agreement, Upgrades.ExecuteAsync);
         var operations = new TxnLimit(host.Settings.Requests.MaxOperations, formats.ExecuteAsync);
-        Capacity = new NodeCapacity(host.Settings, view, ReadAsync, operations.ExecuteAsync) { HeapProblem = host.HeapProblem };
+        Capacity = new NodeCapacity(host.Settings, view, ReadAsync, operations.ExecuteAsync)
+        {
+            HeapProblem = host.HeapProblem,
+            KeyRoom = new(host.Settings.Keys.QuotaBytes, host.Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null),
+        };
     }
 
     public NodeCapacity Capacity { get; }

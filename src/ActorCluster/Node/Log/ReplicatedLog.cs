@@ -25,7 +25,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         _host = host;
         var (settings, system, fault, peers, random, snapshots) = host;
         var lookup = host.Lookup;
-        View = new NodeView(settings.Name) { SagaArchive = new SagaArchive(settings.DataDirectory, system.Log) };
+        View = new NodeView(settings.Name) { KeyCacheBytes = settings.Store.HeapBytes };
         Requests = new InFlightRequests(settings, View, system.Scheduler, host.Wake);
         Admission = new LogAdmission(host, View, Requests);
         system.RegisterOnTermination(() => Requests.Close(Failures.Stopped()));
@@ -136,15 +136,33 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         while (!Admission.Agreement.IsAgreed && !System.WhenTerminated.IsCompleted)
         {
             await Admission.Agreement.SurveyAsync(Admission.OtherMembers);
+            if (View.Member is { Snapshot.Value: > 0, LeaderRules: not null })
+            {
+                await AgreeForCheckpointsAsync();
+            }
+
             if (!hasWarned && Admission.Agreement.Blockers is { Count: > 0 } blockers)
             {
                 hasWarned = true;
                 System.Log.Warning(
-                    "Events and sagas follow the rules of the earlier release until these members answer with this one: {0}.",
+                    "Snapshots, events and sagas follow the rules of the earlier release until these members answer with this one: {0}.",
                     string.Join(", ", blockers));
             }
 
             await timer.WaitForNextTickAsync();
+        }
+    }
+
+    /// <summary>Without the agreement, every snapshot rewrites the whole state.</summary>
+    private async Task AgreeForCheckpointsAsync()
+    {
+        try
+        {
+            await AgreeOnFormatAsync(CancellationToken.None);
+        }
+        catch (ReadUnavailableException cause)
+        {
+            System.Log.Debug("The members cannot agree on a log format now: {0}", cause.Message);
         }
     }
 

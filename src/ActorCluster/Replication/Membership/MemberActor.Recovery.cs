@@ -89,6 +89,7 @@ internal sealed partial class MemberActor
         {
             // The cluster was bootstrapped from a backup, which became a snapshot after the folder was read.
             _hasLookedForBackup = true;
+            (loaded.State?.Context.Store as IDisposable)?.Dispose();
             _snapshots.Tell(new SnapshotMessage.LoadNewest(null), Self);
             return;
         }
@@ -96,6 +97,7 @@ internal sealed partial class MemberActor
         if (loaded.Info is { } newer && !recovered.Log.Holds(newer.Last))
         {
             _log.Warning("{0} is not used: the journal's {1} does not hold its last entry", newer, recovered.Log);
+            (loaded.State?.Context.Store as IDisposable)?.Dispose();
             _snapshots.Tell(new SnapshotMessage.LoadNewest(newer.Id), Self);
             return;
         }
@@ -107,7 +109,7 @@ internal sealed partial class MemberActor
         }
 
         _recovered = null;
-        var state = loaded.State ?? new ReplicatedState();
+        var state = loaded.State ?? new ReplicatedState(_parts.Snapshots.OpenStore());
         var (marked, later) = (_parts.Mark?.Open(recovered), EntriesAfter(state.Applied.Index, recovered));
         Entry[] committed = [.. later?.TakeWhile(entry => entry.Id.Index <= marked?.Index) ?? []];
         _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, state)

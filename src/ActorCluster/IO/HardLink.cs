@@ -1,0 +1,38 @@
+using System.Runtime.InteropServices;
+
+namespace ActorCluster;
+
+/// <summary>Gives an immutable file a second name.</summary>
+internal static class HardLink
+{
+    /// <summary>Falls back to a flushed copy if the file system has no hard links, or the names are on different ones.</summary>
+    public static void CreateOrCopy(string existing, string name)
+    {
+        if (OperatingSystem.IsWindows() ? CreateOnWindows(name, existing, 0) : Link(existing, name) == 0)
+        {
+            return;
+        }
+
+        var part = $"{name}.part";
+        try
+        {
+            using (FileStream source = File.Open(existing, FileMode.Open, FileAccess.Read, FileShare.ReadWrite), copy = File.Create(part))
+            {
+                source.CopyTo(copy);
+                copy.FlushToDisk();
+            }
+
+            File.Move(part, name, overwrite: true);
+        }
+        finally
+        {
+            File.Delete(part);
+        }
+    }
+
+    [DllImport("libc", EntryPoint = "link")]
+    private static extern int Link([MarshalAs(UnmanagedType.LPUTF8Str)] string existing, [MarshalAs(UnmanagedType.LPUTF8Str)] string name);
+
+    [DllImport("kernel32", EntryPoint = "CreateHardLinkW", CharSet = CharSet.Unicode)]
+    private static extern bool CreateOnWindows(string name, string existing, nint security);
+}

@@ -1,0 +1,28 @@
+namespace ActorCluster.Settings;
+
+/// <summary><c>actorcluster.store</c>.</summary>
+/// <param name="IsOnDisk">Whether the node uses RocksDB, if its library loads.</param>
+/// <param name="MemoryBytes">For the store's caches and write buffers.</param>
+internal sealed record StoreSettings(bool IsOnDisk, long MemoryBytes)
+{
+    private const long MinBytes = 16 << 20;
+
+    /// <summary>For programs that make their settings themselves.</summary>
+    public static StoreSettings InMemory { get; } = new(false, MinBytes);
+
+    /// <summary>The part for recently used keys, in the heap. RocksDB gets the rest.</summary>
+    public long HeapBytes => MemoryBytes / 4;
+
+    public static StoreSettings Read(SettingsReader reader)
+    {
+        var isOnDisk = reader.OneOf("engine", "rocksdb", "memory") != "memory";
+        var bytes = reader.Size("memory-bytes", 0, 1L << 40);
+        if (bytes is > 0 and < MinBytes)
+        {
+            reader.Refuse("memory-bytes", $"{bytes}", $"must be 0 or at least {SizeText.Of(MinBytes)}; a size without a unit is in bytes");
+        }
+
+        reader.RefuseUnknown();
+        return new(isOnDisk, bytes > 0 ? bytes : Math.Clamp(HeapLimit.Bytes / 6, MinBytes, 256 << 20));
+    }
+}

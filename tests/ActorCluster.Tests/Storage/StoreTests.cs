@@ -1,0 +1,123 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Storage;
+using Xunit;
+
+namespace ActorCluster.Tests.Storage;
+
+public sealed class StoreTests : IDisposable
+{
+    private static readonly byte[] Octets = [0, 1, 0x7f, 0xff];
+
+    private readonly StoreFolder _stores = StoreFolder.TemporaryIn(Path.GetTempPath(), Assert.Fail)!;
+    private readonly Random _random = new(1);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_store_and_its_snapshots_read_like_a_sorted_dictionary(bool isOnDisk)
+    {
+        IStore store = isOnDisk ? _stores.Open() : new MemoryStore();
+        SortedDictionary<string, string> model = new(StringComparer.Ordinal), frozen = new(StringComparer.Ordinal);
+        var snapshot = store.Snapshot();
+        for (var step = 0; step < Tier.Pick(3000, 50_000); step++)
+        {
+            var (table, key, other) = (new Table((byte)_random.Next(1, 4)), Key(), Key());
+            switch (_random.Next(200))
+            {
+                case < 90:
+                    store.Put(table, key, other);
+                    model[Name(table, key)] = Convert.ToHexString(other);
+                    break;
+                case < 120:
+                    store.Delete(table, key);
+                    model.Remove(Name(table, key));
+                    break;
+                case < 124:
+                    store.DeleteRange(table, key, other);
+                    Between(model, table, key, other).ForEach(row => model.Remove(row.Key));
+                    break;
+                case 124:
+                    snapshot.Dispose();
+                    (snapshot, frozen) = (store.Snapshot(), new(model, StringComparer.Ordinal));
+                    (store as RocksStore)?.Checkpoint().Dispose();
+                    break;
+                default:
+                    AssertSame(model, store, table, key, other);
+                    AssertSame(frozen, snapshot, table, key, other);
+                    break;
+            }
+        }
+
+        snapshot.Dispose();
+    }
+
+    [Fact]
+    public void A_cursor_outlives_its_snapshot_and_store_and_then_frees_the_files()
+    {
+        var store = _stores.Open();
+        store.Put(new(2), "k"u8, "v"u8);
+        var snapshot = store.Snapshot();
+        var cursor = snapshot.Scan(new(2), [], []);
+        snapshot.Dispose();
+        store.Dispose();
+
+        Assert.True(cursor.MoveNext() && cursor.Value.SequenceEqual("v"u8));
+        cursor.Dispose();
+
+        Assert.False(Directory.Exists(store.Database.Folder));
+        Assert.Throws<ObjectDisposedException>(() => snapshot.Get(new(2), "k"u8));
+        Assert.Throws<ObjectDisposedException>(() => store.Get(new(2), "k"u8));
+        Assert.Throws<ObjectDisposedException>(() => store.Put(new(2), "k"u8, []));
+    }
+
+    [Fact]
+    public void Keys_sort_part_by_part_and_give_their_parts_back()
+    {
+        var parts = Enumerable.Range(0, 500).Select(_ => (Text: Convert.ToHexString(Key()), Number: _random.NextInt64(-9, 9))).ToList();
+
+        var read = parts.Select(each => new StoreKey().Bytes(Convert.FromHexString(each.Text)).Number(each.Number).Span.ToArray())
+            .OrderBy(key => Convert.ToHexString(key), StringComparer.Ordinal).Select(key =>
+            {
+                var reader = new StoreKeyReader(key);
+                return (Convert.ToHexString(reader.Bytes()), reader.Number());
+            });
+
+        Assert.Equal(parts.OrderBy(each => each.Text, StringComparer.Ordinal).ThenBy(each => each.Number), read);
+    }
+
+    [Fact]
+    public void A_timer_that_is_added_before_the_earliest_one_comes_first()
+    {
+        var timers = new TimerQueue(new MemoryStore(), new(2));
+        timers.Add(50, "a"u8);
+        Assert.Empty(timers.Due(49, 10));
+
+        timers.Add(20, "b"u8);
+        Assert.Equal([20, 50], timers.Due(50, 10).Select(timer => timer.DueUnixMs));
+        timers.Remove(20, "b"u8);
+
+        Assert.Equal(50, timers.NextDueUnixMs);
+    }
+
+    public void Dispose() => _stores.Dispose();
+
+    private static string Name(Table table, byte[] key) => $"{table.Number}{Convert.ToHexString(key)}";
+
+    private static List<(string Key, string Value)> Between(SortedDictionary<string, string> model, Table table, byte[] from, byte[] to) =>
+    [
+        .. model.SkipWhile(row => string.CompareOrdinal(row.Key, Name(table, from)) < 0)
+            .TakeWhile(row => string.CompareOrdinal(row.Key, to.Length == 0 ? $"{table.Number + 1}" : Name(table, to)) < 0)
+            .Select(row => (row.Key, row.Value)),
+    ];
+
+    private static void AssertSame(SortedDictionary<string, string> model, IStoreReader store, Table table, byte[] from, byte[] to)
+    {
+        Assert.Equal(model.GetValueOrDefault(Name(table, from)), store.Get(table, from) is { } value ? Convert.ToHexString(value) : null);
+        foreach (var rows in new[] { store.Rows(table, from, to), store.Rows(table, from, to, isDescending: true).Reverse() })
+        {
+            Assert.Equal(Between(model, table, from, to), rows.Select(row => (Name(table, row.Key), Convert.ToHexString(row.Value))));
+        }
+    }
+
+    private byte[] Key() => _random.GetItems(Octets, _random.Next(4));
+}
