@@ -29,7 +29,9 @@ internal sealed class EventLog(EventArchive archive)
     public long BytesInMemory => _tailBytes + _chunks.Where(chunk => chunk.Place is null).Sum(chunk => (long)chunk.Content().Length);
 
     /// <summary>When the first event was published; there must be one.</summary>
-    public long OldestUnixMs => OutlineOf(First).AtUnixMs;
+    public long OldestUnixMs => Ceilings.Limit(First, OutlineOf(First).AtUnixMs);
+
+    public List<TimeCeiling> Ceilings { get; } = [];
 
     private long TailFirst => Last - _tail.Count + 1;
 
@@ -209,9 +211,9 @@ internal sealed class EventLog(EventArchive archive)
     /// <summary>The first offset that was published at a time or later; one after the last if there is none.</summary>
     public long FirstSince(long unixMs)
     {
-        var index = FirstChunkWith(unixMs, static chunk => chunk.LastAtUnixMs);
+        var index = FirstChunkWith(unixMs, chunk => Ceilings.Limit(chunk.Last, chunk.LastAtUnixMs));
         var offset = Math.Max(First, index < _chunks.Count ? _chunks[index].First : TailFirst);
-        while (offset <= Last && OutlineOf(offset).AtUnixMs < unixMs)
+        while (offset <= Last && Ceilings.Limit(offset, OutlineOf(offset).AtUnixMs) < unixMs)
         {
             offset++;
         }

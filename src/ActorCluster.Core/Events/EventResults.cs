@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Events;
 
 /// <summary>One event of a topic.</summary>
 /// <param name="Offset">Where it stands.</param>
-/// <param name="AtUnixMs">The state machine's clock when it was published, in milliseconds since 1970 (UTC); never goes back.</param>
+/// <param name="AtUnixMs">The state machine's clock when it was published, in milliseconds since 1970 (UTC).</param>
 /// <param name="Type">The publisher's.</param>
 /// <param name="Key">The publisher's.</param>
 /// <param name="Data">The publisher's, shared with the command that brought it.</param>

@@ -20,6 +20,8 @@ public sealed partial class EventStore
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format { get; set; }
 
+    internal IEnumerable<Topic> AllTopics => _topics.Values;
+
     internal ProjectionPositions Projections { get; } = new();
 
     /// <summary>How many topics exist; each <see cref="Topic"/> counts itself. Any thread may read it.</summary>

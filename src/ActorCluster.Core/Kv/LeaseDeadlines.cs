@@ -30,7 +30,7 @@ public sealed class LeaseDeadlines
         }
     }
 
-    /// <summary>A snapshot has replaced the state. It does not say how old its leases are, so each gets its whole time.</summary>
+    /// <summary>A snapshot has replaced the state. Each lease gets its whole time.</summary>
     public void Replaced(IReadOnlyList<KeyLease> leases, TimeSpan now)
     {
         _leases.Clear();
@@ -54,6 +54,26 @@ public sealed class LeaseDeadlines
     /// <summary>The time that a lease has left; zero if it has run out or ended.</summary>
     public TimeSpan Remaining(long id, TimeSpan now) =>
         _leases.TryGetValue(id, out var known) && known.Deadline > now ? known.Deadline - now : TimeSpan.Zero;
+
+    /// <summary>Moves deadlines forward to those that were recorded at a time.</summary>
+    internal void Shorten(IEnumerable<LeaseRest> rests, TimeSpan recordedAt)
+    {
+        foreach (var (id, stamp, leftMs) in rests)
+        {
+            var deadline = recordedAt + TimeSpan.FromMilliseconds(leftMs);
+            if (_leases.TryGetValue(id, out var known) && known.Lease.Stamp == stamp && deadline < known.Deadline)
+            {
+                Remove(id);
+                Add(known.Lease, deadline);
+            }
+        }
+    }
+
+    /// <summary>Leaves out short leases, which the election after a restart renews anyway.</summary>
+    internal IEnumerable<LeaseRest> UnrenewedFor(TimeSpan age, TimeSpan now) =>
+        from known in _leases.Values
+        where TtlOf(known.Lease) > Grace && known.Deadline - now <= TtlOf(known.Lease) - age
+        select new LeaseRest(known.Lease.Id, known.Lease.Stamp, (long)Math.Ceiling(Remaining(known.Lease.Id, now).TotalMilliseconds));
 
     private static TimeSpan TtlOf(KeyLease lease) => TimeSpan.FromSeconds(lease.TtlSeconds);
 

@@ -191,7 +191,7 @@ public sealed class SagaStore
         }
     }
 
-    private void Move(SagaState? before, SagaState after)
+    internal void Move(SagaState? before, SagaState after)
     {
         Replace(before, after);
         (_touched ??= []).Add(after.Id);

@@ -16,7 +16,7 @@ namespace ActorCluster.Core.Machine;
 /// <list type="number">
 /// <item>Entries are applied in order, without gaps.</item>
 /// <item>A rejected command changes nothing but <see cref="Applied"/> and the clock.</item>
-/// <item>The clock never goes back.</item>
+/// <item>Only <see cref="ResetTime"/> sets the clock back.</item>
 /// <item>A command makes at most one revision.</item>
 /// </list>
 /// </summary>
@@ -53,6 +53,7 @@ public sealed class ReplicatedState
         Context = CreateContext(store);
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         events.Projections.SetMembers(Configuration);
+        EventTimes.Restore(events, store);
     }
 
     internal RuleContext Context { get; }

@@ -20,6 +20,7 @@ internal static class CommandTree
         ["register"] = RegisterCommand.Create,
         ["status"] = StatusCommand.Create,
         ["leader"] = LeaderCommand.Create,
+        ["time"] = TimeCommand.Create,
         ["member"] = MemberCommand.Create,
         ["snapshot"] = SnapshotCommand.Create,
         ["user"] = UserCommand.Create,

@@ -80,6 +80,7 @@ internal static class HttpApi
         new ReadModelsApi(node).Map(web);
         new SharedApi(node).Map(web);
         new BreakersApi(node).Map(web);
+        new Time.TimeApi(node).Map(web);
         web.Route("POST", "/v1/commands", new CommandsApi(node).ExecuteAsync, Request(CheckCommandAsync),
             new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
     }

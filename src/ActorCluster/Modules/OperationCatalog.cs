@@ -9,7 +9,10 @@ namespace ActorCluster.Modules;
 internal static class OperationCatalog
 {
     private static readonly IFeatureModule[] All =
-        [new KeyModule(), new EventModule(), new SagaModule(), new ActorStoreModule(), new AuthModule(), new FormatModule()];
+    [
+        new KeyModule(), new EventModule(), new SagaModule(), new ActorStoreModule(), new AuthModule(), new FormatModule(),
+        new TimeModule(),
+    ];
 
     private static readonly Dictionary<int, OperationKind> ByNumber = All.SelectMany(each => each.Kinds).ToDictionary(kind => kind.Number);
 

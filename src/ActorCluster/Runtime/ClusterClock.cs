@@ -5,8 +5,8 @@ using Akka.Actor;
 namespace ActorCluster;
 
 /// <summary>
-/// A node's time of day: the machine's time, or the cluster's if the two are far apart. The log's time never goes back, so one command from
-/// a machine that is a month ahead would expire events early and then stop all timers for a month.
+/// A node's time of day: the machine's time, or the cluster's if the two are far apart. Only an operator sets the log's time back, so
+/// one command from a machine that is a month ahead would expire events early and then stop all timers for a month.
 /// </summary>
 /// <param name="machine">This machine's clocks.</param>
 internal sealed class ClusterClock(TimeProvider machine)
@@ -60,6 +60,12 @@ internal sealed class ClusterClock(TimeProvider machine)
     /// <summary>Warnings for an operator about this machine's clock and the log's time.</summary>
     public IEnumerable<string> Warnings(long logUnixMs)
     {
+        if (machine is Runtime.SteadyTime { IgnoredJump: { } jump })
+        {
+            yield return $"the clock of this machine has jumped {jump.TotalSeconds:0} s ahead, which the node ignores for up to an hour: "
+                + "correct the clock, or restart the node if the new time is right";
+        }
+
         if (AheadMs is var ahead and not 0)
         {
             yield return $"the clock of this machine is more than {ToleranceMs / 1000} s {(ahead > 0 ? "ahead of" : "behind")} "
@@ -70,7 +76,8 @@ internal sealed class ClusterClock(TimeProvider machine)
         if (logUnixMs - Now.ToUnixTimeMilliseconds() > 2 * ToleranceMs)
         {
             yield return "the log's time is ahead of the members' clocks, so retention and redelivery wait until "
-                + $"{DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(logUnixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())):u}";
+                + $"{DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(logUnixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())):u}"
+                + ": if the clocks are right, run 'actorcluster time reset'";
         }
     }
 }

@@ -4,6 +4,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
+using ActorCluster.Modules;
 using ActorCluster.Replication;
 using Akka.Actor;
 using Operation = ActorCluster.Machine.Wire.Operation;
@@ -22,6 +23,8 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
 
     private readonly LeaseDeadlines _deadlines = view.LeaseDeadlines;
     private readonly List<Task> _proposed = [];
+    private readonly LeaseAging _aging = new(view.LeaseDeadlines);
+    private Task? _advancing;
     private bool _isLookDue;
 
     public void Applied(ApplyResult applied)
@@ -32,13 +35,30 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
             {
                 Applied(result);
             }
+            else if (applied.Results[i] is LeaseClockAdvanced advanced)
+            {
+                Applied(advanced);
+            }
         }
     }
 
-    public void Replaced(ReplicatedState state) =>
-        Change(now => _deadlines.Replaced(((LeasesQueryResult)state.Ask(new LeasesQuery()).Result!).Leases, now));
+    public void Replaced(ReplicatedState state) => Change(now => _aging.Replaced(state.Context.Store, now));
 
-    public void Elected() => Change(_deadlines.Elected);
+    public void Elected()
+    {
+        // The grace period comes last, so that no recorded deadline shortens it.
+        CatchUp();
+        Change(_deadlines.Elected);
+    }
+
+    /// <summary>Takes over the deadlines that replayed entries have recorded.</summary>
+    public void CatchUp()
+    {
+        if (_aging.IsBehind)
+        {
+            Change(_ => _aging.CatchUp());
+        }
+    }
 
     /// <summary>
     /// Each lease ends in its own entry, and so with its own revision. A lease whose entry fails is still due at the next check.
@@ -54,12 +74,24 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
         if (_proposed.Count == 0 && view.Member is { LeaderRules: not null } member && member.Term == applied)
         {
             _proposed.AddRange(_deadlines.Due(scheduler.HighResMonotonicClock).Take(MaxEndedAtOnce).Select(ProposeEndAsync));
+            Change(ProposeAdvance);
         }
 
         LookLater();
     }
 
     private void Applied(LeaseResult result) => Change(now => _deadlines.Applied(result, now));
+
+    private void Applied(LeaseClockAdvanced advanced) => Change(now => _aging.Applied(advanced, now));
+
+    /// <summary>Admission refuses the entry while a member is of an earlier release. The next one then counts its time.</summary>
+    private void ProposeAdvance(TimeSpan now)
+    {
+        if (_advancing is not { IsCompleted: false } && _aging.Next(now) is { } advance)
+        {
+            _advancing = view.Replica?.ExecuteAsync(CommandBytes.Of(scheduler.Now, TimeModule.ToWire(advance)), CancellationToken.None);
+        }
+    }
 
     private Task ProposeEndAsync(KeyLease lease)
     {

@@ -176,6 +176,7 @@ internal sealed class StateMachineActor(
     {
         view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas) { UnixMs = _state.NowUnixMs };
         _keys.Publish(_state.Keys);
+        _leases.CatchUp();
         _news.Publish(_state);
         _reads.Applied(_state);
     }

@@ -90,6 +90,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>The deadlines of leases, guarded by their own lock. Written by the state machine's actor.</summary>
     public LeaseDeadlines LeaseDeadlines { get; } = new();
 
+    /// <summary>Admits the commands that the state machine proposes in the latest log format.</summary>
+    public IReplica? Replica { get; set; }
+
     /// <summary>How much room the keys take. Written by the state machine's actor.</summary>
     public KeySpace KeySpace { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new(0, []);
 

@@ -163,6 +163,7 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("POST /ui/api/breakers/isolate", Root),
         new("POST /ui/api/breakers/reset", Root),
 
+        new("POST /v1/time/reset", Root),
         new("GET /v1/breakers", AnyUser),
         new("POST /v1/breakers/{name}/isolate", Root),
         new("POST /v1/breakers/{name}/reset", Root),

@@ -38,10 +38,12 @@ internal sealed class ServedNode(string name, string settings) : IAsyncDisposabl
         return node;
     }
 
-    public async Task StartAsync(string more = "")
+    public async Task StartAsync(string more = "", TimeProvider? time = null)
     {
         var config = HoconFile.Parse($"{settings}\n{more}\nactorcluster.data-directory = {ConfigFile.Quote(_folder)}");
-        Node = ClusterNode.Start(config, new NodeId(name));
+        Node = time is null
+            ? ClusterNode.Start(config, new NodeId(name))
+            : ClusterNode.Start(config, new NodeId(name), null, [], [], [new TimeSetup(time)]);
         _listener = await ClientListener.StartAsync(Node);
     }
 

@@ -87,6 +87,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 POST /v3/lease/keepalive {"ID": "7"}
         200 POST /v3/cluster/member/list {}
         200 POST /v3/maintenance/status {}
+        409 POST /v1/time/reset {"nowUnixMs": 0}
         200 GET /livez
         ANY GET /readyz
         200 GET /health?serializable=true

@@ -62,7 +62,7 @@ public sealed class NodeCapacityTests
     }
 
     [Fact]
-    public async Task A_compaction_that_has_waited_for_a_backup_lets_puts_in_without_a_further_write()
+    public async Task A_compaction_lets_puts_in_while_a_backup_is_written()
     {
         await using var cluster = await StartOneAsync("keys.quota-bytes = 1MiB");
         var node = cluster.Nodes[0];
@@ -75,14 +75,12 @@ public sealed class NodeCapacityTests
             return resumed.Task;
         });
         await begun.Task;
+        await Assert.ThrowsAsync<CommandFailedException>(() => node.Keys.PutAsync("b", "1"));
         (await node.Sagas.ExecuteAsync([new() { Compact = new() { Revision = revision } }])).EnsureSuccess();
-        var refusal = await Assert.ThrowsAsync<CommandFailedException>(() => node.Keys.PutAsync("b", "1"));
-
-        resumed.SetResult();
-        await backup;
 
         await node.Keys.PutAsync("b", "1");
-        Assert.Contains("when the backup or snapshot", refusal.Message);
+        resumed.SetResult();
+        await backup;
     }
 
     [Fact]

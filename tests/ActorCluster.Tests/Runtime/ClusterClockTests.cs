@@ -96,7 +96,7 @@ public sealed class ClusterClockTests
         Assert.Equal(-60_000, ErrorMs);
     }
 
-    private sealed class Machine : TimeProvider
+    internal sealed class Machine : TimeProvider
     {
         public long PassedMs { get; set; }
 

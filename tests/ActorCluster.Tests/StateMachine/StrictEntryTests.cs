@@ -13,7 +13,7 @@ public sealed class StrictEntryTests
     private const int Unknown = 99;
 
     public static TheoryData<int> Kinds =>
-        [.. OperationCatalog.Kinds.Select(kind => kind.Number).Where(number => number != LogFormat.ProjectionsKind)];
+        [.. OperationCatalog.Kinds.Where(kind => kind.Parser is not null).Select(kind => kind.Number)];
 
     [Fact]
     public void Every_published_operation_is_declared_with_its_schema() =>
@@ -47,6 +47,8 @@ public sealed class StrictEntryTests
     [Theory]
     [InlineData(Operation.TopicChangeFieldNumber, "7A00")] // a new case of a oneof
     [InlineData(Operation.AdvanceSagaFieldNumber, "7A020863")] // a new kind of wait
+    [InlineData(1530, "000007")]
+    [InlineData(1531, "0007")]
     [InlineData(LogFormat.ProjectionsKind, "0A007A00")]
     [InlineData(LogFormat.ProjectionsKind, "0A00120A0A001200180020007801")]
     [InlineData(LogFormat.QualifiedChangeKind, "0A0252007801")]

@@ -40,7 +40,11 @@ internal sealed class LeaseTable(IStore store)
     public KeyLease[] Renew(IEnumerable<long> ids) =>
         [.. ids.Select(id => Find(id)).OfType<KeyLease>().Select(lease => Grant(lease.Id, lease.TtlSeconds))];
 
-    public void Remove(long id) => store.Delete(KeyTables.Leases, _key.Clear().Number(id));
+    public void Remove(long id)
+    {
+        store.Delete(KeyTables.Leases, _key.Clear().Number(id));
+        store.Delete(LeaseClock.Table, _key);
+    }
 
     private static KeyLease Read(long id, byte[] row)
     {

@@ -91,6 +91,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
     /// <summary>Starts the actors. Subscribe to their notifications first.</summary>
     public void Start()
     {
+        View.Replica = this;
         var parts = _parts;
         _member = System.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
     }

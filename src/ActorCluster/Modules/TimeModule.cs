@@ -1,0 +1,63 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Machine;
+using ActorCluster.Machine;
+using ActorCluster.Modules.Declaring;
+using Google.Protobuf;
+using WireOperation = ActorCluster.Machine.Wire.Operation;
+
+namespace ActorCluster.Modules;
+
+/// <summary>The clocks of the log and of the leases. Each operation is a list of varints.</summary>
+internal sealed class TimeModule : IFeatureModule
+{
+    private const int AdvanceLeaseClockKind = 1530;
+    private const int ResetTimeKind = 1531;
+
+    public IEnumerable<OperationKind> Kinds =>
+    [
+        new HandCodedKind<AdvanceLeaseClock>(AdvanceLeaseClockKind, DecodeAdvance) { Format = LogFormat.CheckedOutcomes },
+        new HandCodedKind<ResetTime>(ResetTimeKind, DecodeReset) { Format = LogFormat.CheckedOutcomes },
+    ];
+
+    public static WireOperation ToWire(AdvanceLeaseClock advance) => OperationOf(
+        AdvanceLeaseClockKind,
+        [advance.FromMs, advance.ElapsedMs, .. advance.Leases.SelectMany(rest => (long[])[rest.Id, rest.Stamp, rest.LeftMs])]);
+
+    public static WireOperation ToWire(ResetTime reset) => OperationOf(ResetTimeKind, [reset.ToUnixMs]);
+
+    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
+
+    private static WireOperation OperationOf(int kind, long[] numbers)
+    {
+        var (content, field) = (new RecordWriter(), new RecordWriter());
+        Array.ForEach(numbers, content.Number);
+        field.Number(WireFormat.MakeTag(kind, WireFormat.WireType.LengthDelimited));
+        field.Bytes(content.Written.Span);
+        return WireOperation.Parser.ParseFrom(field.Written.Span);
+    }
+
+    private static AdvanceLeaseClock DecodeAdvance(ReadOnlyMemory<byte> content)
+    {
+        var reader = new CompactReader(content);
+        var (fromMs, elapsedMs, leases) = (Milliseconds(ref reader), Milliseconds(ref reader), new List<LeaseRest>());
+        while (!reader.IsAtEnd)
+        {
+            leases.Add(new(reader.Number(), reader.Number(), Milliseconds(ref reader)));
+        }
+
+        return new(fromMs, elapsedMs, leases);
+    }
+
+    private static ResetTime DecodeReset(ReadOnlyMemory<byte> content)
+    {
+        var reader = new CompactReader(content);
+        var reset = new ResetTime(Milliseconds(ref reader));
+        return reader.IsAtEnd ? reset : throw new FormatException("a reset of the time has an unknown part");
+    }
+
+    private static long Milliseconds(ref CompactReader reader) =>
+        reader.Number() is >= 0 and var ms && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? ms
+            : throw new FormatException("a time is out of range");
+}

@@ -1,0 +1,45 @@
+using ActorCluster.Runtime;
+using Xunit;
+
+namespace ActorCluster.Tests.Runtime;
+
+public sealed class SteadyTimeTests
+{
+    private const long Hour = 3_600_000;
+    private const long Year = 365 * 24 * Hour;
+
+    private readonly ClusterClockTests.Machine _machine = new();
+    private readonly ClusterClock _clock;
+
+    public SteadyTimeTests() => _clock = new ClusterClock(new SteadyTime(_machine));
+
+    [Fact]
+    public void A_lone_node_ignores_a_short_jump_ahead_and_warns_meanwhile()
+    {
+        Assert.Equal((0, 0), (ErrorAt(0, Year), ErrorAt(6_000, Year)));
+        Assert.Contains("has jumped 31536000 s ahead", Assert.Single(_clock.Warnings(0)));
+        Assert.Equal(0, ErrorAt(7_000, 0));
+        Assert.Empty(_clock.Warnings(0));
+        Assert.Equal(0, ErrorAt(2 * Hour, Year));
+    }
+
+    [Theory]
+    [InlineData(30_000, 30_000)]
+    [InlineData(Year, Hour)]
+    public void A_jump_ahead_counts_once_it_has_lasted(long jumpMs, long afterMs) =>
+        Assert.Equal((0, 0, jumpMs), (ErrorAt(0, jumpMs), ErrorAt(afterMs - 1, jumpMs), ErrorAt(afterMs, jumpMs)));
+
+    [Fact]
+    public void A_second_jump_does_not_inherit_the_time_that_the_first_has_lasted() =>
+        Assert.Equal((0, 0), (ErrorAt(0, 30_000), ErrorAt(30_000, Year)));
+
+    [Fact]
+    public void Small_corrections_a_jump_back_and_its_return_count_at_once() =>
+        Assert.Equal((5_000, -Year, 0), (ErrorAt(0, 5_000), ErrorAt(1, -Year), ErrorAt(6_000, 0)));
+
+    private long ErrorAt(long passedMs, long offMs)
+    {
+        (_machine.PassedMs, _machine.OffMs) = (passedMs, offMs);
+        return _clock.Now.ToUnixTimeMilliseconds() - _machine.TrueUnixMs;
+    }
+}
