@@ -17,7 +17,7 @@ public sealed class ColdKeysTests
 
     private static readonly ByteString All = ByteString.CopyFrom(0);
 
-    [Fact]
+    [Fact, Long]
     public async Task Ranges_and_watches_read_the_store_and_an_idle_node_finishes_a_compaction()
     {
         await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], "");

@@ -4,7 +4,7 @@ namespace ActorCluster.Tests.Seeded;
 
 public sealed class SeededLeaseRestartTests
 {
-    [Fact]
+    [Fact, Long]
     public void A_lease_keeps_its_remaining_time_when_all_nodes_restart() => SeededThread.Run(1, random =>
     {
         var cluster = new SeededCluster(SeededProfile.Draw(SeededScenario.LeaderCrash, random), random, new SeededTrace(null));
