@@ -1,8 +1,6 @@
 namespace ActorCluster.Core.Sagas;
 
-/// <summary>
-/// Holds the records of ended sagas outside the memory. It need not outlast the process: snapshots and the log have them too.
-/// </summary>
+/// <summary>No longer used, because the store holds all sagas.</summary>
 public interface ISagaArchive
 {
     /// <summary>Keeps a record for as long as the result is referenced.</summary>

@@ -1,19 +1,23 @@
+using ActorCluster.Core.Sagas.Rows;
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
-/// Writes sagas out as they were at this cursor's making: each is a record that never changes.
+/// Writes sagas out from a snapshot of the store, the oldest first.
 /// <code>
 /// record := id definition definition-json input count step-name… status step attempt due
 ///           count output… count (at step attempt compensating outcome error)… started changed flow? baseline?
 /// </code>
 /// The highest bit of the status says that a <see cref="FlowCoding">flow</see> follows, and the next bit that a baseline does.
 /// </summary>
-internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sagas) : IRecordSource
+internal sealed class SagaCursor(TraceRecords traces, IStoreSnapshot rows) : IRecordSource
 {
     private const int HasFlow = 0x80;
     private const int HasBaseline = 0x40;
 
-    private readonly IEnumerator<SagaState> _rest = sagas.GetEnumerator();
+    private readonly IEnumerator<SagaState> _rest =
+        rows.Summaries(SagaTables.ByAge).Select(saga => rows.FindSaga(saga.Outline.Id)!).GetEnumerator();
     private bool _hasCurrent;
 
     /// <inheritdoc/>
@@ -38,9 +42,13 @@ internal sealed class SagaCursor(TraceRecords traces, IEnumerable<SagaState> sag
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _rest.Dispose();
+    public void Dispose()
+    {
+        _rest.Dispose();
+        rows.Dispose();
+    }
 
-    /// <summary>One saga with its trace, for an <see cref="ISagaArchive"/>.</summary>
+    /// <summary>One saga with its trace, as the store has it.</summary>
     internal static ReadOnlyMemory<byte> Pack(SagaState saga)
     {
         var record = new RecordWriter();

@@ -11,13 +11,13 @@ public sealed record SagaHeadQuery : SagaFeedQuery;
 /// <summary>No saga has changed after this entry of the log.</summary>
 public sealed record SagaHead(LogIndex Index) : QueryResult;
 
-/// <summary>Asks for <see cref="SagaOutlines"/>, which reads no archived saga.</summary>
+/// <summary>Asks for <see cref="SagaOutlines"/>.</summary>
 public sealed record SagaOutlinesQuery : SagaFeedQuery;
 
 /// <summary>All sagas.</summary>
 public sealed record SagaOutlines(IReadOnlyList<SagaOutline> Sagas) : QueryResult;
 
-/// <summary>The fields of a saga that stay in memory.</summary>
+/// <summary>The main fields of a saga.</summary>
 public sealed record SagaOutline(
     string Id, string Definition, int Version, SagaStatus Status, string? Parent, long StartedUnixMs, long ChangedUnixMs);
 

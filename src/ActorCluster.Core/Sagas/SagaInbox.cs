@@ -1,10 +1,13 @@
+using ActorCluster.Core.Sagas.Rows;
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
 /// Which signals and events sagas receive. A step keeps the first one that fits, also before the saga has reached that step: a reply that
 /// overtakes the answer to its request is not lost.
 /// </summary>
-internal sealed class SagaInbox
+internal sealed class SagaInbox(IStore store)
 {
     /// <summary>The most that one event may add to all its listeners: each writes the data to the log again, as a step's output.</summary>
     private const long MaxDeliveredBytes = 64 << 20;
@@ -14,9 +17,7 @@ internal sealed class SagaInbox
 
     private const string Missed = "missed";
 
-    private readonly Dictionary<(string Topic, string Type, string Key), SortedSet<string>> _listeners = [];
-
-    public bool HasListeners => _listeners.Count > 0;
+    public bool HasListeners(string topic) => store.Count(SagaTables.Listening, new StoreKey().Text(topic)) > 0;
 
     public static Rejection? Check(SignalSaga signal, SagaState saga)
     {
@@ -69,14 +70,16 @@ internal sealed class SagaInbox
 
     /// <summary>Why an event of this size cannot be delivered to its listeners; null if it can.</summary>
     public string? ProblemWith((string Topic, string Type, string Key) subject, long bytes) =>
-        bytes > SmallBytes && _listeners.TryGetValue(subject, out var ids) && bytes * ids.Count > MaxDeliveredBytes
-            ? $"an event of {bytes} bytes is too large for {ids.Count} sagas: "
-                + $"publish one of at most {Math.Max(SmallBytes, MaxDeliveredBytes / ids.Count)} bytes"
+        bytes > SmallBytes && CountOf(subject) is var count && bytes * count > MaxDeliveredBytes
+            ? $"an event of {bytes} bytes is too large for {count} sagas: "
+                + $"publish one of at most {Math.Max(SmallBytes, MaxDeliveredBytes / count)} bytes"
             : null;
 
     /// <summary>The ids of the sagas that want an event.</summary>
-    public string[] ListenersOf((string Topic, string Type, string Key) subject) =>
-        _listeners.TryGetValue(subject, out var ids) ? [.. ids] : [];
+    public IEnumerable<string> ListenersOf((string Topic, string Type, string Key) subject) =>
+        CountOf(subject) > 0 && KeyOf(subject) is var key
+            ? store.RowsWithPrefix(SagaTables.Listeners, key).Select(row => SagaTables.IdOf(row.Key.AsSpan(key.Span.Length)))
+            : [];
 
     /// <summary>Keeps the index of listeners right when a saga changes.</summary>
     public void Replace(SagaState? before, SagaState after)
@@ -86,23 +89,29 @@ internal sealed class SagaInbox
             return;
         }
 
-        foreach (var subject in before is null ? [] : Events(before))
+        List<(string, string, string)> earlier = [.. before is null ? [] : Events(before)], later = [.. Events(after)];
+        foreach (var subject in earlier.Except(later))
         {
-            if (_listeners.TryGetValue(subject, out var ids) && ids.Remove(after.Id) && ids.Count == 0)
-            {
-                _listeners.Remove(subject);
-            }
+            store.Delete(SagaTables.Listeners, KeyOf(subject).Raw(SagaTables.KeyOf(after.Id)));
+            Count(subject, -1);
         }
 
-        foreach (var subject in Events(after))
+        foreach (var subject in later.Except(earlier))
         {
-            if (!_listeners.TryGetValue(subject, out var ids))
-            {
-                _listeners[subject] = ids = new(StringComparer.Ordinal);
-            }
-
-            ids.Add(after.Id);
+            store.Put(SagaTables.Listeners, KeyOf(subject).Raw(SagaTables.KeyOf(after.Id)), []);
+            Count(subject, 1);
         }
+    }
+
+    private static StoreKey KeyOf((string Topic, string Type, string Key) subject) =>
+        new StoreKey().Text(subject.Topic).Text(subject.Type).Text(subject.Key);
+
+    private long CountOf((string, string, string) subject) => store.Count(SagaTables.Listening, KeyOf(subject));
+
+    private void Count((string Topic, string, string) subject, int change)
+    {
+        store.AddCount(SagaTables.Listening, KeyOf(subject), change);
+        store.AddCount(SagaTables.Listening, new StoreKey().Text(subject.Topic), change);
     }
 
     private static IEnumerable<(string, string, string)> Events(SagaState saga) =>

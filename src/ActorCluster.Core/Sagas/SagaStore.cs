@@ -1,14 +1,17 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Sagas.Rows;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>All sagas, and what one saga's move means for others: its parent hears of its end, and a queued one takes its place.</summary>
 public sealed class SagaStore
 {
-    private readonly SagaTable _table = new();
-    private readonly SagaInbox _inbox = new();
-    private readonly Dictionary<string, SagaLimits> _limits = [];
+    private readonly SagaTable _table;
+    private readonly SagaInbox _inbox;
+    private readonly SagaLimits _limits;
+    private readonly SagaFollowers _followers;
 
     /// <summary>The definitions of which a queued saga may be able to begin at the end of this command.</summary>
     private readonly SortedSet<string> _unsettled = new(StringComparer.Ordinal);
@@ -19,13 +22,25 @@ public sealed class SagaStore
     /// <summary>No saga has changed after this entry. Null while that is not known: snapshots do not have it.</summary>
     private LogIndex? _lastChange;
 
+    /// <summary>Creates an empty store in memory.</summary>
+    public SagaStore()
+        : this(new MemoryStore())
+    {
+    }
+
+    internal SagaStore(IStore store)
+    {
+        (_table, _inbox) = (new(store), new(store));
+        (_limits, _followers) = (new(store, _table), new(_table));
+    }
+
     /// <summary>How many sagas are stuck.</summary>
     public int Stuck => CountOf(SagaStatus.Stuck);
 
     /// <summary>How many sagas have a status. Any thread may ask, while the store changes.</summary>
     public int CountOf(SagaStatus status) => _table.CountOf(status);
 
-    internal bool IsUnderWay(string id) => _table.IsUnderWay(id);
+    internal bool IsUnderWay(string id) => _table.Find(id) is { IsEnded: false };
 
     /// <summary>What is wrong with an operation in the present state, or null.</summary>
     public Rejection? Check(SagaOperation operation) => Check(operation, default);
@@ -43,12 +58,9 @@ public sealed class SagaStore
         : (null, SagaRules.NotFound(query.Id));
 
     /// <summary>Lists sagas.</summary>
-    public (SagasQueryResult? Result, Rejection? Rejection) Ask(SagasQuery query) => query switch
-    {
-        { Limit: < 1 } => (null, new(RejectionReason.Invalid, $"limit is {query.Limit}: ask for at least one saga")),
-        { IsNewestFirst: true, After: { } after } when !_table.IsPlace(after) => (null, SagaRules.NotFound(after)),
-        _ => (_table.List(query), null),
-    };
+    public (SagasQueryResult? Result, Rejection? Rejection) Ask(SagasQuery query) => new SagaLists(_table.Flush(), query).Read();
+
+    internal DeferredResult Begin(SagasQuery query) => new(_table.Flush(), rows => new SagaLists(rows, query).Read());
 
     /// <summary>What is wrong with an operation in an entry of this term, or null.</summary>
     internal Rejection? Check(SagaOperation operation, Term term) => (operation, _table.Find(operation.Id)) switch
@@ -61,7 +73,7 @@ public sealed class SagaStore
         (SignalSaga signal, var saga) => SagaInbox.Check(signal, saga),
         (DeleteSaga, { IsFinal: false }) =>
             new(RejectionReason.Conflict, $"saga '{operation.Id}' is neither completed nor compensated: bring it to its end first"),
-        (DeleteSaga, { Flow.Plan.Parent: { } parent }) when _table.Contains(parent) =>
+        (DeleteSaga, { Flow.Plan.Parent: { } parent }) when _table.Find(parent) is not null =>
             new(RejectionReason.Conflict, $"saga '{operation.Id}' is a step of saga '{parent}', and is deleted with it"),
         (DeleteSaga { EndedBeforeUnixMs: > 0 } delete, var saga) when saga.ChangedUnixMs >= delete.EndedBeforeUnixMs =>
             new(RejectionReason.Conflict, $"saga '{operation.Id}' has ended too recently to be deleted"),
@@ -102,15 +114,19 @@ public sealed class SagaStore
     /// <returns>The ids of the sagas that the command concerns; null for none.</returns>
     internal List<string>? Seal(long nowUnixMs, LogIndex? index = null)
     {
-        for (var i = 0; i < _published.Count && _inbox.HasListeners; i++)
+        foreach (var publish in _published)
         {
-            Deliver(_published[i], nowUnixMs);
+            if (CountOf(SagaStatus.Running) + Stuck > 0 && _inbox.HasListeners(publish.Topic))
+            {
+                Deliver(publish, nowUnixMs);
+            }
         }
 
         _published.Clear();
         while (_deleted.TryDequeue(out var saga))
         {
-            _table.Remove(saga.Id);
+            _table.Set(saga.Id, null);
+            _followers.Tell(saga);
             (_touched ??= []).Add(saga.Id);
             ChildrenOf(saga).FindAll(child => child.IsFinal).ForEach(_deleted.Enqueue);
         }
@@ -129,27 +145,34 @@ public sealed class SagaStore
     internal QueryResult Ask(SagaFeedQuery query, LogIndex applied) => query switch
     {
         SagaHeadQuery => new SagaHead(_lastChange ??= applied),
-        SagaOutlinesQuery => _table.Outlines(),
-        SagaChangesQuery(var follower, var maxSagas) => _table.ChangesFor(follower, maxSagas),
+        SagaOutlinesQuery => new DeferredResult(
+            _table.Flush(), rows => (new SagaOutlines([.. rows.Summaries(SagaTables.ByAge).Select(saga => saga.Outline)]), null)),
+        DueSagasQuery due => _table.Ask(due),
+        SagaChangesQuery(var follower, var maxSagas) => _followers.ChangesFor(follower, maxSagas),
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about sagas"),
     };
 
-    /// <summary>Moves ended sagas to an archive, now and from now on.</summary>
-    internal void Use(ISagaArchive archive) => _table.Use(archive);
+    /// <summary>The IDs of sagas that are new, changed or gone. This reads all sagas of both stores.</summary>
+    internal IEnumerable<string> ChangedSince(SagaStore earlier)
+    {
+        var (before, after) = (earlier._table.Flush().Summaries(SagaTables.ByAge), _table.Flush().Summaries(SagaTables.ByAge));
+        return after.Except(before).Concat(before.Except(after).Reverse()).Select(saga => saga.Outline.Id).Distinct();
+    }
 
-    internal IEnumerable<string> ChangedSince(SagaStore earlier) => _table.ChangedSince(earlier._table);
-
-    /// <summary>Begins to write the store out as it is now.</summary>
-    /// <param name="traces">Takes the sagas' traces.</param>
-    internal SagaCursor BeginSnapshot(TraceRecords traces) => new(traces, _table.Capture());
+    /// <summary>Begins to write the sagas out as they are now; null for a checkpoint, whose store has them.</summary>
+    internal SagaCursor? BeginSnapshot(TraceRecords traces, bool isCheckpoint)
+    {
+        var store = _table.Flush();
+        return isCheckpoint ? null : new(traces, store.Snapshot());
+    }
 
     /// <summary>A saga, from a snapshot.</summary>
     internal void Restore(SagaState saga) => Replace(null, saga);
 
     /// <summary>The trace of a saga that is there, from a snapshot.</summary>
     /// <exception cref="FormatException">It is not there.</exception>
-    internal void Restore(string id, TraceContext? trace) =>
-        _table.Set((_table.Find(id) ?? throw new FormatException($"there is no saga '{id}', but a trace of it")) with { Trace = trace });
+    internal void Restore(string id, TraceContext? trace) => _table.Set(
+        id, (_table.Find(id) ?? throw new FormatException($"there is no saga '{id}', but a trace of it")) with { Trace = trace });
 
     private List<SagaState> ChildrenOf(SagaState saga) =>
         [.. (saga.Flow?.Children ?? []).Select(_table.Find).OfType<SagaState>().Where(child => child.Flow?.Plan.Parent == saga.Id)];
@@ -184,9 +207,8 @@ public sealed class SagaStore
 
     private void Admit(string definition, long nowUnixMs)
     {
-        while (_limits.GetValueOrDefault(definition)?.Next is { } next)
+        while (_limits.Next(definition) is { } saga)
         {
-            var saga = _table.Find(next.Id)!;
             Move(saga, FlowRules.OpenStage(SagaRules.Note(saga, new SagaHistoryEntry(nowUnixMs, 0, 1, false, "admitted", "")), 0));
         }
     }
@@ -208,22 +230,12 @@ public sealed class SagaStore
 
     private void Replace(SagaState? before, SagaState after)
     {
-        _table.Set(after);
+        _table.Set(after.Id, after);
+        _followers.Tell(after);
         _inbox.Replace(before, after);
-        if (!SagaLimits.AppliesTo(after))
+        if (SagaLimits.AppliesTo(after))
         {
-            return;
-        }
-
-        if (!_limits.TryGetValue(after.Definition, out var limits))
-        {
-            _limits[after.Definition] = limits = new SagaLimits();
-        }
-
-        limits.Replace(before, after);
-        if (limits.IsEmpty)
-        {
-            _limits.Remove(after.Definition);
+            _limits.Replace(before, after);
         }
     }
 }

@@ -38,7 +38,7 @@ public sealed class ReplicatedState
     {
         _kv = new KvStore(store);
         _events = new EventStore();
-        _sagas = new SagaStore();
+        _sagas = new SagaStore(store);
         _actors = new ActorState(_events.Archive);
         Counts = new StateCounts(_events, _sagas);
         Context = CreateContext(store);
@@ -85,8 +85,8 @@ public sealed class ReplicatedState
     /// <summary>Whether a saga exists, and is running or compensating.</summary>
     public bool IsSagaUnderWay(string id) => _sagas.IsUnderWay(id);
 
-    /// <summary>Keeps finished sagas in an archive instead of in memory. Query results are not affected.</summary>
-    public void Use(ISagaArchive archive) => _sagas.Use(archive);
+    /// <summary>Has no effect, because the store holds all sagas.</summary>
+    public void Use(ISagaArchive archive) => ArgumentNullException.ThrowIfNull(archive);
 
     /// <summary>Applies a no-op entry, which a leader appends at the start of its term.</summary>
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>
@@ -141,7 +141,7 @@ public sealed class ReplicatedState
             traces,
             (StateFormat.Block.Keys, keyCursor),
             (StateFormat.Block.Events, eventCursor),
-            (StateFormat.Block.Sagas, _sagas.BeginSnapshot(traces)),
+            (StateFormat.Block.Sagas, _sagas.BeginSnapshot(traces, isCheckpoint)),
             (StateFormat.Block.Leases, new LeaseCursor(_kv, isCheckpoint)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
             (StateFormat.Block.Actors, new ActorCursor(_actors, _events.Archive, eventFiles)),
@@ -218,7 +218,7 @@ public sealed class ReplicatedState
             case SagaFeedQuery feed:
                 return (_sagas.Ask(feed, Applied.Index), null);
             case SagasQuery sagas:
-                return _sagas.Ask(sagas);
+                return (_sagas.Begin(sagas), null);
             default:
                 throw new ArgumentOutOfRangeException(nameof(query), query, "no part of the state answers it");
         }
@@ -227,6 +227,8 @@ public sealed class ReplicatedState
     /// <summary>The changes to notify readers of, relative to an earlier or empty state.</summary>
     public Changes ChangesSince(ReplicatedState earlier) =>
         new([.. _events.AdvancedSince(earlier._events)], [.. _sagas.ChangedSince(earlier._sagas)]);
+
+    internal Changes TopicChangesSince(ReplicatedState earlier) => new([.. _events.AdvancedSince(earlier._events)], []);
 
     private RuleContext CreateContext(IStore store)
     {

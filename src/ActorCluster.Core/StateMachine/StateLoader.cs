@@ -22,7 +22,7 @@ public sealed class StateLoader
 {
     private readonly IStore _store;
     private readonly EventStore _events = new();
-    private readonly SagaStore _sagas = new();
+    private readonly SagaStore _sagas;
     private StateHead? _head;
     private ActorLoader? _actors;
     private KvLoader? _keys;
@@ -43,6 +43,7 @@ public sealed class StateLoader
     internal StateLoader(IStore store)
     {
         _store = store;
+        _sagas = new SagaStore(store);
     }
 
     private enum Phase
@@ -71,8 +72,8 @@ public sealed class StateLoader
     /// <summary>The state; null before it is complete.</summary>
     public ReplicatedState? State { get; private set; }
 
-    /// <summary>Moves finished sagas to an archive as they are read. The loaded state keeps using the archive.</summary>
-    public void Use(ISagaArchive archive) => _sagas.Use(archive);
+    /// <summary>Has no effect, because the store holds all sagas.</summary>
+    public void Use(ISagaArchive archive) => ArgumentNullException.ThrowIfNull(archive);
 
     /// <summary>Takes the next <see cref="Needed"/> bytes; they must not change afterwards.</summary>
     /// <exception cref="FormatException">The bytes are not a state in a known format version.</exception>

@@ -21,6 +21,11 @@ internal sealed class TimerQueue(IStore store, Table table)
 
     public void Remove(long dueUnixMs, ReadOnlySpan<byte> id) => store.Delete(table, _key.Clear().Number(dueUnixMs).Raw(id));
 
+    /// <summary>The timers from a position on.</summary>
+    public IEnumerable<StoredTimer> From(long dueUnixMs, byte[] id) =>
+        store.Rows(table, _key.Clear().Number(dueUnixMs).Raw(id).Span.ToArray(), [])
+            .Select(row => new StoredTimer(new StoreKeyReader(row.Key).Number(), row.Key[sizeof(long)..], row.Value));
+
     /// <summary>The earliest timers that are due by this time. They stay in the queue until they are removed.</summary>
     public List<StoredTimer> Due(long nowUnixMs, int limit)
     {

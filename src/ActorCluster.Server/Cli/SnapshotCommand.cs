@@ -53,9 +53,8 @@ internal static class SnapshotCommand
                 throw new FormatException($"{path} exists, and may hold more than this member has: give a new name");
             }
 
-            var scratch = Path.GetDirectoryName(path)!;
-            using var stores = ScratchIn(scratch);
-            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, scratch, stores, loss => Stdio.Error.WriteLine(
+            using var stores = ScratchIn(Path.GetDirectoryName(path)!);
+            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, stores, loss => Stdio.Error.WriteLine(
                 parsed.GetValue(force) ? $"warning: {loss}" : throw new FormatException($"{loss}. --force takes what is left")));
             var backup = await Interruption.AllowCleanupAsync(
                 stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask())));

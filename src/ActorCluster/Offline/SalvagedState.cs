@@ -18,13 +18,12 @@ namespace ActorCluster;
 internal static class SalvagedState
 {
     /// <param name="nodeFolder">The stopped node's folder. Its data are not changed.</param>
-    /// <param name="scratchFolder">A folder for finished sagas, so that they need not fit in memory.</param>
     /// <param name="stores">Holds the state's store; null for memory.</param>
     /// <param name="onLoss">
     /// Called with the reason if the recovered state will be older than the node's was. The callback can throw to abort the recovery.
     /// </param>
     /// <exception cref="FormatException">The folder is in use, or does not hold a complete state.</exception>
-    public static ReplicatedState Read(string nodeFolder, string scratchFolder, Storage.StoreFolder? stores, Action<string> onLoss)
+    public static ReplicatedState Read(string nodeFolder, Storage.StoreFolder? stores, Action<string> onLoss)
     {
         if (OfflineDataDirectory.IsInUse(nodeFolder) is true)
         {
@@ -38,9 +37,7 @@ internal static class SalvagedState
             throw new FormatException(problem);
         }
 
-        var sagas = new SagaArchive(scratchFolder, Akka.Event.NoLogger.Instance);
-        var state = NewestSnapshot(journal?.Log, files, sagas, onLoss);
-        state.Use(sagas);
+        var state = NewestSnapshot(journal?.Log, files, onLoss);
         var rest = journal?.Log is { } log && log.Holds(state.Applied) ? log.Slice(state.Applied.Index.Next, log.Last.Index) : [];
         foreach (var entry in rest)
         {
@@ -90,7 +87,7 @@ internal static class SalvagedState
     /// Loads the newest intact snapshot that the log continues from, or that is ahead of the log. Falling back to an older snapshot is
     /// reported as a loss.
     /// </summary>
-    private static ReplicatedState NewestSnapshot(RaftLog? log, SnapshotFiles files, SagaArchive sagas, Action<string> onLoss)
+    private static ReplicatedState NewestSnapshot(RaftLog? log, SnapshotFiles files, Action<string> onLoss)
     {
         var (problem, damage) = ($"{files.Path} has no whole snapshot that fits the journal", "");
         var fits = files.List().ToLookup(id => log is null || log.Holds(id.Last) || id.Last.CompareTo(log.Last) > 0);
@@ -114,7 +111,7 @@ internal static class SalvagedState
             {
                 try
                 {
-                    return files.Load(id, sagas: sagas).State;
+                    return files.Load(id).State;
                 }
                 catch (Exception cause) when (cause is IOException or FormatException)
                 {

@@ -37,6 +37,7 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         if (models.Any(state => state.Model.Source.Kind == SourceKind.Sagas))
         {
             Context.System.EventStream.Subscribe(Self, typeof(SagaTouched));
+            Context.System.EventStream.Subscribe(Self, typeof(Contracts.StateReplaced));
         }
 
         if (parts.Store.IsShared && models.Count > 0)
@@ -61,7 +62,7 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             case TopicAdvanced advanced:
                 Wake(SourceKind.Topic, advanced.Topic);
                 break;
-            case SagaTouched:
+            case SagaTouched or Contracts.StateReplaced:
                 Wake(SourceKind.Sagas, null);
                 break;
             case byte[] question:

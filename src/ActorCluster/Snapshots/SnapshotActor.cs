@@ -122,9 +122,8 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         }
     }
 
-    // An archive is for one thread at a time, so each state gets its own and takes it along.
     private (SnapshotInfo Info, ReplicatedState State) Read(SnapshotId id) =>
-        new SnapshotFiles(folder) { Progress = LogProgress }.Load(id, Unload, new SagaArchive(folder.Path, _log));
+        new SnapshotFiles(folder) { Progress = LogProgress }.Load(id, Unload);
 
     private void LogProgress(long read, long size) =>
         _log.Info("Loading a snapshot into the store: {0} of {1} MiB", read >> 20, size >> 20);

@@ -50,9 +50,8 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     /// <summary>Reads a snapshot and makes a state of it; its checksum first, so that nothing is made of what is damaged.</summary>
     /// <param name="id">Which one.</param>
     /// <param name="unload">Moves events to files while a large snapshot is read that holds them itself, as a backup does.</param>
-    /// <param name="sagas">Takes ended sagas as they are read.</param>
     /// <exception cref="FormatException">It is damaged, or of a version that is not known here.</exception>
-    public (SnapshotInfo Info, ReplicatedState State) Load(SnapshotId id, Action<EventArchive>? unload = null, SagaArchive? sagas = null)
+    public (SnapshotInfo Info, ReplicatedState State) Load(SnapshotId id, Action<EventArchive>? unload = null)
     {
         using var file = folder.Open(NameOf(id));
         var checksum = ChecksumOf(file) ?? throw new FormatException("its checksum is wrong");
@@ -70,7 +69,7 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         try
         {
             var loader = new StateLoader(store) { EventFiles = [.. eventFiles.Where(each => each.StoreName is null)] };
-            var state = Read(file, loader, unload, sagas);
+            var state = Read(file, loader, unload);
             var storedIndex = store is Storage.RocksStore { OpenedBytes: > 0 } opened ? opened.StoredIndex : id.Last.Index.Value;
             return state.Applied == id.Last && storedIndex == id.Last.Index.Value
                 ? (new SnapshotInfo(id, state.Configuration, file.Length + eventFiles.Sum(each => each.Length), checksum), state)
@@ -83,13 +82,8 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         }
     }
 
-    private ReplicatedState Read(Stream file, StateLoader loader, Action<EventArchive>? unload, SagaArchive? sagas)
+    private ReplicatedState Read(Stream file, StateLoader loader, Action<EventArchive>? unload)
     {
-        if (sagas is not null)
-        {
-            loader.Use(sagas);
-        }
-
         var unloaded = 0L;
         while (!loader.IsComplete)
         {

@@ -136,7 +136,7 @@ internal sealed class StateMachineActor(
     private void Replace(ReplicatedState state, long bytes)
     {
         _pump.Replaced(bytes, state);
-        _news.Note(state.ChangesSince(_state), default);
+        _news.Note(state.TopicChangesSince(_state), default);
         (_state.Context.Store as IDisposable)?.Dispose();
         (_state, _term) = (state, state.Applied.Term);
         view.Counts = state.Counts;
@@ -144,11 +144,6 @@ internal sealed class StateMachineActor(
         view.QuerySignals.Replaced();
         _keys.Adopt(state.Keys);
         _leases.Replaced(state);
-        if (view.SagaArchive is { } archive)
-        {
-            state.Use(archive);
-        }
-
         SayWhatIsApplied();
         Context.System.EventStream.Publish(new StateReplaced());
     }

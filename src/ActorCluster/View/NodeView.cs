@@ -113,9 +113,6 @@ internal sealed class NodeView(NodeId name)
     /// <summary>The heap for recently used keys.</summary>
     public long KeyCacheBytes { get; init; } = Settings.StoreSettings.InMemory.HeapBytes;
 
-    /// <summary>Stores finished sagas; if null, they stay in memory. Used only by the state machine's actor.</summary>
-    public Core.Sagas.ISagaArchive? SagaArchive { get; init; }
-
     /// <summary>How long the journal takes to write a batch to disk.</summary>
     public DurationHistogram Writes { get; } = new();
 

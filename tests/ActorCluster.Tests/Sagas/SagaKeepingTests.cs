@@ -56,35 +56,8 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
         Assert.NotNull(await sagas.FindAsync("o-1", Consistency.Local));
     }
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("missing")]
-    public void An_archive_changes_no_answer_and_no_snapshot_even_if_it_cannot_write(string below)
-    {
-        var folder = Directory.CreateTempSubdirectory("actorcluster-archive-");
-        var (plain, archived) = (new ReplicatedState(), new ReplicatedState());
-        archived.Use(new SagaArchive(Path.Combine(folder.FullName, below), Sys.Log));
-        for (var i = 0; i < 100; i++)
-        {
-            var trace = TraceContext.Parse($"00-{i + 1:x32}-{i + 1:x16}-01", "");
-            Apply(new StartSaga($"s{i}", "order", default, Encoding.UTF8.GetBytes(new string('1', i * 1000)), ["a"]) { Trace = trace });
-            Apply(new AdvanceSaga($"s{i}", 0, 1, false, new StepOutcome.Succeeded("7"u8.ToArray())));
-        }
-
-        Assert.Equal(SimulatedLog.Snapshot(plain), SimulatedLog.Snapshot(archived));
-        Assert.Equal(SagaJson.Of(Find(plain)).ToJsonString(), SagaJson.Of(Find(archived)).ToJsonString());
-        Assert.NotSame(Find(archived), Find(archived));
-        Assert.Empty(folder.GetFiles());
-        folder.Delete();
-
-        static SagaState Find(ReplicatedState state) => ((SagaQueryResult)state.Ask(new SagaQuery("s5")).Result!).Saga;
-
-        void Apply(Operation operation) => Assert.All([plain, archived], state =>
-            Assert.Null(state.Apply(new EntryId(new Term(1), state.Applied.Index.Next), new Command(1, [operation])).Rejection));
-    }
-
     [Fact]
-    public async Task Ended_sagas_leave_memory_while_a_snapshot_is_read()
+    public async Task An_ended_saga_keeps_its_trace_through_a_snapshot()
     {
         var folder = new DiskFolder(Folder);
         var state = new ReplicatedState();
@@ -100,7 +73,7 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
         {
             ChildActorOf(SnapshotActor.Props(folder)).Tell(request, TestActor);
             var loaded = (await ExpectMsgAsync<SnapshotMessage.Loaded>()).State!;
-            Assert.NotSame(Find(loaded), Find(loaded));
+            Assert.Equal(trace, Find(loaded).Trace);
             Assert.Equal(SimulatedLog.Snapshot(state), SimulatedLog.Snapshot(loaded));
         }
 

@@ -269,14 +269,14 @@ internal sealed class SagaActor(
 
     private void Rest(long? untilUnixMs)
     {
-        Context.Parent.Tell(new Resting(first.Saga.Id, untilUnixMs, [.. _run.Doubts]));
+        Context.Parent.Tell(new Resting(_run.Saga, untilUnixMs, [.. _run.Doubts]));
 
         // The parent stops it: hints that are on their way are no dead letters then, and the parent looks at the saga again for them.
         Become(_ => { });
     }
 
     /// <summary>To the parent: there is nothing to do before this time. Without a time: this run is over.</summary>
-    internal sealed record Resting(string Id, long? UntilUnixMs, OpenStep[] Doubts);
+    internal sealed record Resting(SagaState Saga, long? UntilUnixMs, OpenStep[] Doubts);
 
     private sealed record CallSucceeded(SagaTask.Call Call, StepOutcome Outcome, IDisposable? Room);
 

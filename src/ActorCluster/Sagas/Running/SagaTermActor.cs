@@ -1,5 +1,6 @@
 using ActorCluster.Breakers;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Sagas.Rows;
 using ActorCluster.Machine;
 using Akka.Actor;
 using Akka.Event;
@@ -9,6 +10,7 @@ namespace ActorCluster.Sagas;
 /// <summary>
 /// Runs all sagas for one term of leadership: a <see cref="SagaActor"/> for each one that has work to do, and one timer for all that wait.
 /// It finds them by a linearizable read, which is answered only after an entry of its own term is applied, and hears of later ones.
+/// It forgets a saga that only waits, until a transition or the store's timers bring it back.
 /// </summary>
 internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 {
@@ -22,19 +24,25 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     private const int ReadAtOnce = 1024;
 
     private const int WarnEveryMs = 60_000;
+    private const int TimersPauseMs = 50;
 
-    private readonly Queue<Tracked> _inherited = [];
-    private readonly Queue<(Tracked Saga, Consistency Level)> _unread = [];
-    private readonly ActorPlaces<Tracked> _places;
+    private readonly Queue<TrackedSaga> _inherited = [];
+    private readonly Queue<(TrackedSaga Saga, Consistency Level)> _unread = [];
+    private readonly ActorPlaces<TrackedSaga> _places;
     private readonly IReplica _replica;
     private readonly SagaLeader _leader;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<string, Tracked> _sagas = [];
-    private readonly SortedSet<Tracked> _alarms = new(Comparer<Tracked>.Create((one, other) =>
+    private readonly Dictionary<string, TrackedSaga> _sagas = [];
+    private readonly SortedSet<TrackedSaga> _alarms = new(Comparer<TrackedSaga>.Create((one, other) =>
         one.AlarmUnixMs.CompareTo(other.AlarmUnixMs) is not 0 and var order ? order : string.CompareOrdinal(one.Id, other.Id)));
 
     /// <summary>The moves heard of before the first read was answered; null after it.</summary>
     private Dictionary<string, SagaTouched>? _early = [];
+
+    /// <summary>The earliest timer in the store that may belong to a forgotten saga.</summary>
+    private SagaTimer _nextTimer = SagaTimer.None;
+    private long _timersPausedUntilUnixMs;
+    private bool _isReadingTimers;
     private int _reads;
     private int _stopping;
     private long _warnAtUnixMs;
@@ -55,6 +63,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         });
         Receive<SagaActor.Resting>(Retire);
         Receive<Terminated>(terminated => Stopped(_sagas[terminated.ActorRef.Path.Name]));
+        Receive<DueSagas>(TakeTimers);
         Receive<Alarm>(_ => Wake());
         Receive<SagaProbe>(_ => Sender.Tell(Probe()));
         Receive<Find>(_ => Search());
@@ -75,6 +84,10 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private long TimersDueUnixMs => _isReadingTimers ? long.MaxValue : Math.Max(_nextTimer.DueUnixMs, _timersPausedUntilUnixMs);
+
+    private long NextAlarmUnixMs => Math.Min(TimersDueUnixMs, _alarms.Min?.AlarmUnixMs ?? long.MaxValue);
+
     protected override void PreStart() => Search();
 
     // A failed actor's knowledge of its calls is lost: its saga is taken over as another leader's would be.
@@ -83,13 +96,13 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     // The answer goes by way of the parent, so that it comes after the news of the moves that it shows.
     private void Search()
     {
-        var query = new SagasQuery(null, int.MaxValue) { IsUnderWay = true, IsNewestFirst = true };
+        var query = new DueSagasQuery(new(SagaTimer.AtOnce), SagaTimer.AtOnce, int.MaxValue);
         _replica.ReadAsync(query, Consistency.Linearizable, default).PipeTo(Context.Parent, useConfigureAwait: true, sender: Self);
     }
 
     private void TakeOver(ReadAnswer answer)
     {
-        var (found, early) = (((SagasQueryResult)answer.Result!).Sagas, _early!);
+        var ((found, next), early) = ((DueSagas)answer.Result!, _early!);
         if (answer.Term.Value > _leader.Term)
         {
             return;
@@ -100,26 +113,18 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
             _log.Info("This node leads in term {0} and goes on with {1} sagas", _leader.Term, found.Count);
         }
 
-        _early = null;
-        foreach (var state in found.Reverse().Where(state => !early.ContainsKey(state.Id)))
+        (_early, _nextTimer) = (null, next);
+        foreach (var id in found.Where(id => !early.ContainsKey(id)))
         {
-            var saga = _sagas[state.Id] = new Tracked(state.Id);
-            if (state.Flow is { Children.Count: > 0 } || FlowRules.IdleUntil(state) <= _leader.NowUnixMs)
-            {
-                saga.IsBusy = true;
-                _inherited.Enqueue(saga);
-            }
-            else
-            {
-                Run(saga, new SagaQueryResult(state));
-            }
+            _inherited.Enqueue(_sagas[id] = new TrackedSaga(id) { IsBusy = true });
         }
 
-        foreach (var touched in early.Values)
+        foreach (var touched in early.Values.Where(touched => !touched.IsOver))
         {
-            Touch(touched);
+            Look(_sagas[touched.Id] = new TrackedSaga(touched.Id) { IsOfThisTerm = touched.Term.Value == _leader.Term });
         }
 
+        SetAlarm();
         for (var i = 0; i < TakenOverAtOnce; i++)
         {
             LookAtInherited();
@@ -135,7 +140,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void PassTurn(Tracked saga)
+    private void PassTurn(TrackedSaga saga)
     {
         if (saga.HoldsTurn)
         {
@@ -154,7 +159,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         {
             if (!touched.IsOver)
             {
-                Look(_sagas[touched.Id] = new Tracked(touched.Id) { IsOfThisTerm = touched.Term.Value == _leader.Term });
+                Look(_sagas[touched.Id] = new TrackedSaga(touched.Id) { HadNoCall = touched.Term.Value == _leader.Term });
             }
         }
         else if (_places.StopWaiting(saga))
@@ -174,7 +179,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Look(Tracked saga, Consistency level = Consistency.Local)
+    private void Look(TrackedSaga saga, Consistency level = Consistency.Local)
     {
         _alarms.Remove(saga);
         (saga.IsBusy, saga.IsTouched) = (true, false);
@@ -199,7 +204,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Take(Tracked saga, ReadAnswer answer)
+    private void Take(TrackedSaga saga, ReadAnswer answer)
     {
         PassTurn(saga);
         if (saga.IsTouched)
@@ -217,13 +222,14 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Run(Tracked saga, SagaQueryResult found)
+    private void Run(TrackedSaga saga, SagaQueryResult found)
     {
         var isNew = saga.IsOfThisTerm && found.Saga.History.All(entry => entry.Outcome == "admitted");
-        var doubts = saga.Doubts ??= isNew ? [] : EarlierCalls.DoubtsOf(found.Saga, _leader.NowUnixMs);
+        var isWoken = saga.HadNoCall && found.Saga.History is not [.., { Outcome: "resumed" }];
+        var doubts = saga.Doubts ??= isNew || isWoken ? [] : EarlierCalls.DoubtsOf(found.Saga, _leader.NowUnixMs);
         if (FlowRules.IdleUntil(found.Saga) is var until && until - _leader.NowUnixMs > SagaActor.RestAfterMs)
         {
-            Park(saga, until);
+            Park(saga, until, CanForget(found.Saga, until));
             return;
         }
 
@@ -233,12 +239,12 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
             return;
         }
 
-        (saga.IsOfThisTerm, saga.Doubts) = (false, null);
+        (saga.IsOfThisTerm, saga.HadNoCall, saga.Doubts) = (false, false, null);
         var props = Props.CreateBy(new Producer(() => new SagaActor(_replica, _leader, found, doubts, _log))).WithDeploy(Deploy.Local);
         saga.Actor = Context.Watch(Context.ActorOf(props, saga.Id));
     }
 
-    private bool TryTakePlace(Tracked saga, SagaLine line)
+    private bool TryTakePlace(TrackedSaga saga, SagaLine line)
     {
         saga.Line = line;
         var hasPlace = _places.TryTake(line, saga);
@@ -251,7 +257,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         return hasPlace;
     }
 
-    private void LeavePlace(Tracked saga)
+    private void LeavePlace(TrackedSaga saga)
     {
         if (saga.Line is { } line && _places.Leave(line) is { } next)
         {
@@ -264,14 +270,17 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private void Retire(SagaActor.Resting resting)
     {
-        var saga = _sagas[resting.Id];
+        var saga = _sagas[resting.Saga.Id];
         saga.Actor.Tell(PoisonPill.Instance);
         _stopping++;
-        (saga.Actor, saga.AlarmUnixMs) = (null, resting.UntilUnixMs ?? 0);
+
+        // A saga that cannot run here stays known, so that its calls stay in doubt.
+        (saga.Actor, saga.AlarmUnixMs) = (null, resting.UntilUnixMs ?? (resting.Saga.IsEnded ? 0 : long.MaxValue));
+        saga.CanForget = CanForget(resting.Saga, saga.AlarmUnixMs);
         saga.Doubts = resting.UntilUnixMs is null ? null : resting.Doubts;
     }
 
-    private void Stopped(Tracked saga)
+    private void Stopped(TrackedSaga saga)
     {
         _stopping -= saga.Actor is null ? 1 : 0;
         LeavePlace(saga);
@@ -286,7 +295,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
         else if (!saga.IsTouched && saga.AlarmUnixMs > 0)
         {
-            Park(saga, saga.AlarmUnixMs);
+            Park(saga, saga.AlarmUnixMs, saga.CanForget);
         }
         else
         {
@@ -294,18 +303,30 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void LookLater(Tracked saga, string why)
+    private void LookLater(TrackedSaga saga, string why)
     {
         PassTurn(saga);
         _log.Info("Saga {0} waits {1} ms: {2}", saga.Id, SagaActor.Pause.TotalMilliseconds, why);
         Park(saga, _leader.NowUnixMs + (long)SagaActor.Pause.TotalMilliseconds);
     }
 
-    private void Park(Tracked saga, long untilUnixMs)
+    private static bool CanForget(SagaState saga, long untilUnixMs) =>
+        SagaTimer.OnlyWaits(saga) && (untilUnixMs == long.MaxValue || untilUnixMs == SagaTimer.DueOf(saga));
+
+    private void Park(TrackedSaga saga, long untilUnixMs, bool canForget = false)
     {
         LeavePlace(saga);
         (saga.IsBusy, saga.AlarmUnixMs) = (false, untilUnixMs);
-        if (untilUnixMs < long.MaxValue && _alarms.Add(saga) && _alarms.Min == saga)
+        if (canForget)
+        {
+            _sagas.Remove(saga.Id);
+            if (_nextTimer.OrEarlier(new(untilUnixMs)) is var earliest && earliest != _nextTimer)
+            {
+                _nextTimer = earliest;
+                SetAlarm();
+            }
+        }
+        else if (untilUnixMs < long.MaxValue && _alarms.Add(saga) && _alarms.Min == saga)
         {
             SetAlarm();
         }
@@ -318,6 +339,27 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
             Look(due);
         }
 
+        if (TimersDueUnixMs <= _leader.NowUnixMs)
+        {
+            // After a failed read, the same timers are read again.
+            var from = _nextTimer;
+            (_nextTimer, _isReadingTimers) = (SagaTimer.None, true);
+            _replica.ReadAsync(new DueSagasQuery(from, _leader.NowUnixMs, ReadAtOnce), Consistency.Local, default)
+                .PipeTo(Self, useConfigureAwait: true, success: answer => answer.Result!, failure: _ => new DueSagas([], from));
+        }
+
+        SetAlarm();
+    }
+
+    private void TakeTimers(DueSagas due)
+    {
+        (_nextTimer, _isReadingTimers) = (_nextTimer.OrEarlier(due.Next), false);
+        _timersPausedUntilUnixMs = due.Ids.Count == 0 || _unread.Count > 0 ? _leader.NowUnixMs + TimersPauseMs : 0;
+        foreach (var id in due.Ids.Where(id => !_sagas.ContainsKey(id)))
+        {
+            Look(_sagas[id] = new TrackedSaga(id) { HadNoCall = true });
+        }
+
         SetAlarm();
     }
 
@@ -325,46 +367,16 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     {
         Wake();
         IActorRef[] actors = [.. _sagas.Values.Select(saga => saga.Actor).OfType<IActorRef>()];
-        var isBusy = _early is not null || _reads > 0 || _stopping > 0;
-        return new SagaProbe.All(isBusy, _alarms.Min?.AlarmUnixMs ?? long.MaxValue, actors);
+        var isBusy = _early is not null || _reads > 0 || _stopping > 0 || _isReadingTimers;
+        return new SagaProbe.All(isBusy, Math.Min(NextAlarmUnixMs, _nextTimer.DueUnixMs), actors);
     }
 
     private void SetAlarm()
     {
-        if (_alarms.Min is { } next)
+        if (NextAlarmUnixMs is < long.MaxValue and var next)
         {
-            Timers.StartSingleTimer(nameof(Alarm), new Alarm(), SagaActor.TimeUntil(next.AlarmUnixMs, _leader));
+            Timers.StartSingleTimer(nameof(Alarm), new Alarm(), SagaActor.TimeUntil(next, _leader));
         }
-    }
-
-    private sealed class Tracked(string id)
-    {
-        public string Id => id;
-
-        public IActorRef? Actor { get; set; }
-
-        /// <summary>Where it has a place or waits for one; null for nowhere.</summary>
-        public SagaLine? Line { get; set; }
-
-        /// <summary>It is being read, waits for a place, or its actor has not stopped yet.</summary>
-        public bool IsBusy { get; set; }
-
-        /// <summary>It has moved since it was last read here.</summary>
-        public bool IsTouched { get; set; }
-
-        /// <summary>The last of those moves has ended it.</summary>
-        public bool IsOver { get; set; }
-
-        /// <summary>It was first heard of by a move in this term, and has had no actor since.</summary>
-        public bool IsOfThisTerm { get; set; }
-
-        /// <summary>It is one of the inherited sagas that are being read.</summary>
-        public bool HoldsTurn { get; set; }
-
-        public long AlarmUnixMs { get; set; }
-
-        /// <summary>The steps that may have been called without a trace in the log; null: all that are open.</summary>
-        public OpenStep[]? Doubts { get; set; }
     }
 
     /// <summary>Spares each saga the reflection of <c>Props.Create</c>.</summary>
@@ -383,7 +395,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private sealed record Alarm;
 
-    private sealed record Looked(Tracked Saga, ReadAnswer Answer);
+    private sealed record Looked(TrackedSaga Saga, ReadAnswer Answer);
 
-    private sealed record NotLooked(Tracked Saga, Exception Cause);
+    private sealed record NotLooked(TrackedSaga Saga, Exception Cause);
 }

@@ -62,6 +62,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 _running?.Tell(changed);
             }
         });
+        Receive<Contracts.StateReplaced>(_ => signals.RaiseAll());
         Receive<SagaProbe>(probe => _running?.Forward(probe));
         Receive<ReadAnswer>(answer => Sender.Tell(answer));
         Receive<Status.Failure>(failure => Sender.Tell(failure));
@@ -90,6 +91,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(LeadershipChanged));
         Context.System.EventStream.Subscribe(Self, typeof(SagaTouched));
+        Context.System.EventStream.Subscribe(Self, typeof(Contracts.StateReplaced));
         Context.System.EventStream.Subscribe(Self, typeof(BreakerStateChanged));
     }
 
