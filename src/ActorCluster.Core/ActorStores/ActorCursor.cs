@@ -1,111 +1,94 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.ActorStores;
 
 /// <summary>
-/// Writes the actors out as they were when it was made. Each of the records 1 to 4 begins a log, whose segments follow it.
+/// Writes the actors out from a snapshot of the store. Each of the records 1 to 4 begins a list of rows, whose segments follow it. Only
+/// earlier releases read the indexes, and only they wrote record 6.
 /// <code>
-/// record := 1 store last-offset dead-pointers             the index of all its events
-///         | 2 tag
-///         | 3 id marks(6 numbers) bytes snapshot-bytes    the actor's events
-///         | 4 identity sequence-number ticks parts arrived     a snapshot of that actor
-///         | 5 last content | 6 last file position length skip
+/// record  := 1 store last-offset dead-pointers             the index of all its events
+///          | 2 tag
+///          | 3 id marks(6 numbers) bytes snapshot-bytes    the actor's events
+///          | 4 identity sequence-number ticks parts arrived     a snapshot of that actor
+///          | 5 last content | 6 last file position length skip
+/// content := (number value)…
 /// </code>
 /// </summary>
-internal sealed class ActorCursor : IRecordSource
+internal sealed class ActorCursor(IStoreSnapshot snapshot, (string Name, long LastOffset)[] stores) : IRecordSource
 {
-    private readonly Queue<(ActorRecord Kind, string? Name, long[] Numbers, Segment[] Segments)> _logs = [];
-    private readonly Dictionary<IEventFile, int>? _fileNumbers;
-    private readonly List<IDisposable> _holds;
-    private int _segment = -1;
+    private const int SegmentBytes = 32 << 10;
 
-    /// <param name="files">Those that the stream may refer to; null: it holds all bytes itself.</param>
-    public ActorCursor(ActorState state, EventArchive archive, IReadOnlyList<IEventFile>? files)
-    {
-        IsUnused = state.Stores.Count == 0;
-        _fileNumbers = files?.Index().ToDictionary(file => file.Item, file => file.Index);
-
-        // The cursor of topics has opened the files, so this cannot fail; but it lets go of them before this one begins.
-        _holds = files is null && !IsUnused ? [.. archive.Files.Select(file => file.Hold())] : [];
-        foreach (var (name, store) in state.Stores)
-        {
-            _logs.Enqueue((ActorRecord.Store, name, [store.LastOffset, store.DeadPointers], store.All.Capture()));
-            foreach (var (tag, index) in store.Tags)
-            {
-                _logs.Enqueue((ActorRecord.Tag, tag, [], index.Capture()));
-            }
-
-            foreach (var actor in store.Actors)
-            {
-                Capture(actor);
-            }
-        }
-    }
-
-    public bool IsUnused { get; }
+    private readonly IEnumerator<RecordWriter> _records =
+        stores.SelectMany(store => RecordsOf(new ActorRows(snapshot, store.Name), store.Name, store.LastOffset)).GetEnumerator();
 
     public bool Write(RecordWriter block, int size)
     {
-        while (block.Length < size && _logs.TryPeek(out var log))
+        while (block.Length < size)
         {
-            if (_segment < 0)
+            if (!_records.MoveNext())
             {
-                WriteHead(block, log.Kind, log.Name, log.Numbers);
-            }
-            else
-            {
-                Write(block, log.Segments[_segment]);
+                return false;
             }
 
-            if (++_segment == log.Segments.Length)
-            {
-                _logs.Dequeue();
-                _segment = -1;
-            }
+            block.Raw(_records.Current.Written.Span);
         }
 
-        return _logs.Count > 0;
+        return true;
     }
 
     public void Dispose()
     {
-        _holds.ForEach(hold => hold.Dispose());
-        _holds.Clear();
+        _records.Dispose();
+        snapshot.Dispose();
     }
 
-    private static void WriteHead(RecordWriter block, ActorRecord kind, string? name, params ReadOnlySpan<long> numbers)
+    private static IEnumerable<RecordWriter> RecordsOf(ActorRows rows, string name, long lastOffset) =>
+        List(Head(ActorRecord.Store, name, lastOffset, 0), rows.Pointers(null, 0, lastOffset))
+            .Concat(rows.Tags().SelectMany(tag => List(Head(ActorRecord.Tag, tag), rows.Pointers(tag, 0, lastOffset))))
+            .Concat(rows.IdsFrom(0).SelectMany(id => RecordsOf(rows, rows.Find(id)!)));
+
+    private static IEnumerable<RecordWriter> RecordsOf(ActorRows rows, StoredActor actor)
     {
-        block.Octet((byte)kind);
+        var head = Head(ActorRecord.Actor, actor.Id);
+        actor.Marks.Write(head);
+        head.Numbers(actor.Bytes, actor.SnapshotBytes);
+        var snapshots = rows.SnapshotsOf(actor).Reverse().Append(actor.Unfinished).OfType<StoredSnapshot>();
+        return List(head, rows.EventsOf(actor, 0, long.MaxValue)).Concat(snapshots.SelectMany(each => List(
+            Head(ActorRecord.Snapshot, null, each.Head.Identity, each.Head.SequenceNr, each.Head.Ticks, each.Head.Parts, each.Arrived),
+            rows.PartsOf(each))));
+    }
+
+    private static IEnumerable<RecordWriter> List(RecordWriter head, IEnumerable<(long Number, byte[] Value)> rows)
+    {
+        yield return head;
+        using var row = rows.GetEnumerator();
+        for (var hasRow = row.MoveNext(); hasRow;)
+        {
+            var (content, last) = (new RecordWriter(), 0L);
+            for (; hasRow && content.Length < SegmentBytes; hasRow = row.MoveNext())
+            {
+                content.Number(last = row.Current.Number);
+                content.Bytes(row.Current.Value);
+            }
+
+            var segment = Head(ActorRecord.Segment, null, last);
+            segment.Bytes(content.Written.Span);
+            yield return segment;
+        }
+    }
+
+    private static RecordWriter Head(ActorRecord kind, string? name, params ReadOnlySpan<long> numbers)
+    {
+        var record = new RecordWriter();
+        record.Octet((byte)kind);
         if (name is not null)
         {
-            block.Text(name);
+            record.Text(name);
         }
 
-        block.Numbers(numbers);
-    }
-
-    private void Capture(StoredActor actor)
-    {
-        var (highest, deleted, writer, formerWriter, eventWrite, snapshotWrite) = actor.Marks;
-        long[] numbers = [highest, deleted, writer, formerWriter, eventWrite, snapshotWrite, actor.Bytes, actor.SnapshotBytes];
-        _logs.Enqueue((ActorRecord.Actor, actor.Id, numbers, actor.Events.Capture()));
-        foreach (var (head, arrived, parts) in actor.AllSnapshots)
-        {
-            _logs.Enqueue((ActorRecord.Snapshot, null, [head.Identity, head.SequenceNr, head.Ticks, head.Parts, arrived], parts.Capture()));
-        }
-    }
-
-    private void Write(RecordWriter block, Segment segment)
-    {
-        if (_fileNumbers is not null && segment is { Memory: null, Place: var (file, position, length) })
-        {
-            WriteHead(block, ActorRecord.FiledSegment, null, segment.Last, _fileNumbers[file], position, length, segment.Skip);
-        }
-        else
-        {
-            WriteHead(block, ActorRecord.Segment, null, segment.Last);
-            block.Bytes(segment.Content().Span);
-        }
+        record.Numbers(numbers);
+        return record;
     }
 }
 

@@ -1,14 +1,16 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.ActorStores;
 
-/// <summary>Reads the records of an <see cref="ActorCursor"/>.</summary>
-internal sealed class ActorLoader(EventArchive archive)
+/// <summary>Reads the records of an <see cref="ActorCursor"/>. Indexes and sizes are rebuilt from the events and snapshots.</summary>
+internal sealed class ActorLoader(IStore rows)
 {
     private ActorStore? _store;
-    private RecordLog? _log;
+    private StoredActor? _actor;
+    private SnapshotHead? _snapshot;
 
-    public ActorState State { get; } = new(archive);
+    public ActorState State { get; } = new(rows);
 
     public void Read(ref CompactReader reader, IReadOnlyList<IEventFile> files)
     {
@@ -16,30 +18,53 @@ internal sealed class ActorLoader(EventArchive archive)
         switch (kind)
         {
             case ActorRecord.Store:
-                _store = State.Open(reader.Text());
-                (_store.LastOffset, _store.DeadPointers, _log) = (reader.Number(), reader.Number(), _store.All);
+                (_store, _actor) = (State.Open(reader.Text()), null);
+                (_store.LastOffset, _) = (reader.Number(), reader.Number());
                 break;
             case ActorRecord.Tag when _store is not null:
-                _log = _store.OpenTag(reader.Text());
+                (_, _actor) = (reader.Text(), null);
                 break;
             case ActorRecord.Actor when _store is not null:
-                var actor = _store.Add(reader.Text());
-                actor.Marks = new(reader.Number(), reader.Number(), reader.Number(), reader.Number(), reader.Number(), reader.Number());
-                State.Bytes += reader.Number();
-                (actor.SnapshotBytes, _log) = (reader.Number(), actor.Events);
+                (_actor, _snapshot) = (_store.Add(reader.Text()), null);
+                (_actor.Marks, _, _) = (ActorMarks.Read(ref reader), reader.Number(), reader.Number());
+                _store.Save(_actor);
                 break;
-            case ActorRecord.Snapshot when _store?.Actors is [.., var owner]:
-                var head = new SnapshotHead(reader.Number(), reader.Number(), reader.Number(), (int)reader.Number());
-                owner.Keep(new StoredSnapshot(head, (int)reader.Number(), _log = new RecordLog(archive)));
+            case ActorRecord.Snapshot when _actor is not null:
+                (_snapshot, _) = (StoredSnapshot.ReadHead(ref reader), reader.Number());
                 break;
-            case ActorRecord.Segment when _log is not null:
-                _log.Restore(new Segment(reader.Number(), reader.Bytes().ToArray()));
+            case ActorRecord.Segment when _store is not null:
+                reader.Number();
+                Add(reader.Bytes());
                 break;
-            case ActorRecord.FiledSegment when _log is not null:
-                _log.Restore(new Segment(reader.Number(), null, EventCursor.ReadPlace(ref reader, files), (int)reader.Number()));
+            case ActorRecord.FiledSegment when _store is not null:
+                var (_, place, skip) = (reader.Number(), EventCursor.ReadPlace(ref reader, files), (int)reader.Number());
+                Add(_actor is null ? default : place.File.Read(place.Position, place.Length)[skip..]);
                 break;
             default:
                 throw new FormatException($"a record of persistent actors begins with {(byte)kind}");
         }
+    }
+
+    private void Add(ReadOnlyMemory<byte> segment)
+    {
+        if (_store is null || _actor is null)
+        {
+            return;
+        }
+
+        for (var reader = new CompactReader(segment); !reader.IsAtEnd;)
+        {
+            var (number, value) = (reader.Number(), reader.Bytes());
+            if (_snapshot is { } head)
+            {
+                _store.AddPart(_actor, head, (int)number, value.Span);
+            }
+            else
+            {
+                _store.AddEvent(_actor, ActorRows.DecodeEvent(_actor.Id, number, value));
+            }
+        }
+
+        _store.Save(_actor);
     }
 }

@@ -1,28 +1,25 @@
 namespace ActorCluster.Core.ActorStores;
 
-/// <summary>Answers the queries of a store. They run between entries of the log, so each does a bounded amount of work.</summary>
-internal static class ActorPages
+/// <summary>Answers the queries of a store, a bounded page at a time.</summary>
+internal sealed class ActorPages(ActorRows rows, long lastOffset, long actorCount)
 {
     private const int MaxItems = 2000;
     private const int MaxBytes = 256 << 10;
     private const int MaxPointers = 50_000;
-    private const int MaxSegments = 128;
 
-    public static QueryResult Ask(ActorStore store, ActorQuery query) => query switch
+    public QueryResult Ask(ActorQuery query) => query switch
     {
-        EventsOfIdQuery ofId => EventsOf(store.Find(ofId.Id), ofId.Range),
-        EventsOfTagQuery ofTag => EventsOf(store, IndexOf(store, ofTag.Tag), ofTag.Range),
-        CountBackQuery back => CountBack(store, IndexOf(store, back.Tag), back.Range),
-        PersistenceIdsQuery ids => IdsOf(store, ids.Range),
-        ActorSnapshotQuery snapshot => SnapshotOf(store.Find(snapshot.Id), snapshot),
+        EventsOfIdQuery ofId => EventsOf(rows.Find(ofId.Id), ofId.Range),
+        EventsOfTagQuery ofTag => EventsOf(ofTag.Tag, ofTag.Range),
+        CountBackQuery back => CountBack(back.Tag, back.Range),
+        PersistenceIdsQuery ids => Ids(ids.Range),
+        ActorSnapshotQuery snapshot => SnapshotOf(rows.Find(snapshot.Id), snapshot),
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "no query of persistent actors"),
     };
 
-    private static RecordLog? IndexOf(ActorStore store, string? tag) => tag is null ? store.All : store.Tags.GetValueOrDefault(tag);
-
     private static long LastOf(PageRange range, long end) => Math.Max(range.After, Math.Min(range.Through, end));
 
-    private static ActorPage EventsOf(StoredActor? actor, PageRange range)
+    private ActorPage EventsOf(StoredActor? actor, PageRange range)
     {
         var marks = actor?.Marks ?? default;
         List<ActorEvent> events = [];
@@ -33,9 +30,9 @@ internal static class ActorPages
         }
 
         var bytes = 0L;
-        foreach (var (sequenceNr, record) in actor.Events.After(range.After).TakeWhile(record => record.Key <= range.Through))
+        foreach (var (sequenceNr, record) in rows.EventsOf(actor, range.After, range.Through))
         {
-            events.Add(ActorStore.DecodeEvent(actor.Id, sequenceNr, record));
+            events.Add(ActorRows.DecodeEvent(actor.Id, sequenceNr, record));
             bytes += record.Length;
             if (events.Count >= Math.Min(range.Max, MaxItems) || bytes >= MaxBytes)
             {
@@ -46,75 +43,53 @@ internal static class ActorPages
         return page;
     }
 
-    private static ActorPage EventsOf(ActorStore store, RecordLog? index, PageRange range)
+    private ActorPage EventsOf(string? tag, PageRange range)
     {
         List<ActorEvent> events = [];
-        var page = new ActorPage(LastOf(range, store.LastOffset), store.LastOffset) { Events = events };
-
-        // The pointers to one actor rise, so each of its segments is read once and from front to back.
-        Dictionary<(int Actor, int Segment), IEnumerator<(long Key, ReadOnlyMemory<byte> Value)>> open = [];
-        var (bytes, pointers) = (0L, 0);
-        foreach (var (offset, pointer) in index?.After(range.After).TakeWhile(record => record.Key <= range.Through) ?? [])
+        var page = new ActorPage(LastOf(range, lastOffset), lastOffset) { Events = events };
+        var bytes = 0L;
+        foreach (var (offset, pointer) in rows.Pointers(tag, range.After, range.Through))
         {
-            if (events.Count >= Math.Min(range.Max, MaxItems) || bytes >= MaxBytes || ++pointers > MaxPointers || open.Count >= MaxSegments)
+            if (events.Count >= Math.Min(range.Max, MaxItems) || bytes >= MaxBytes)
             {
                 return page with { Next = offset - 1 };
             }
 
-            var (number, sequenceNr) = ActorStore.DecodePointer(pointer);
-            var actor = store.Actors[number];
-            if (sequenceNr <= actor.Marks.DeletedThrough)
-            {
-                continue;
-            }
-
-            var segment = (number, actor.Events.IndexAfter(sequenceNr - 1));
-            var records = open.GetValueOrDefault(segment) ?? (open[segment] = actor.Events.After(sequenceNr - 1).GetEnumerator());
-            while (records.MoveNext() && records.Current.Key < sequenceNr)
-            {
-                // An event without this tag.
-            }
-
-            events.Add(ActorStore.DecodeEvent(actor.Id, records.Current.Key, records.Current.Value));
-            bytes += records.Current.Value.Length;
+            events.Add(rows.Follow(pointer));
+            bytes += events[^1].Body.Length + events[^1].Tags.Sum(each => each.Length);
         }
 
         return page;
     }
 
-    private static ActorPage CountBack(ActorStore store, RecordLog? index, PageRange range)
+    private ActorPage CountBack(string? tag, PageRange range)
     {
-        var (counted, pointers) = (0, 0);
-        foreach (var (offset, pointer) in index?.BackFrom(range.Through) ?? [])
+        var counted = 0;
+        foreach (var (offset, _) in rows.Pointers(tag, 0, range.Through, isDescending: true))
         {
-            if (counted >= range.Max || ++pointers > MaxPointers)
+            if (counted >= Math.Min(range.Max, MaxPointers))
             {
-                return new ActorPage(offset, store.LastOffset) { Counted = counted };
+                return new ActorPage(offset, lastOffset) { Counted = counted };
             }
 
-            var (actor, sequenceNr) = ActorStore.DecodePointer(pointer);
-            counted += sequenceNr > store.Actors[actor].Marks.DeletedThrough ? 1 : 0;
+            counted++;
         }
 
-        return new ActorPage(0, store.LastOffset) { Counted = counted };
+        return new ActorPage(0, lastOffset) { Counted = counted };
     }
 
-    private static ActorPage IdsOf(ActorStore store, PageRange range)
+    private ActorPage Ids(PageRange range)
     {
-        List<string> ids = [];
-        var next = Math.Max(0, range.After);
-        for (; next < LastOf(range, store.Actors.Count) && ids.Count < Math.Min(range.Max, MaxItems); next++)
-        {
-            ids.Add(store.Actors[(int)next].Id);
-        }
-
-        return new ActorPage(next, store.Actors.Count) { Ids = ids };
+        var first = Math.Max(0, range.After);
+        var count = (int)Math.Clamp(Math.Min(LastOf(range, actorCount) - first, range.Max), 0, MaxItems);
+        return new ActorPage(first + count, actorCount) { Ids = [.. rows.IdsFrom(first).Take(count)] };
     }
 
-    private static FoundSnapshot SnapshotOf(StoredActor? actor, ActorSnapshotQuery query)
+    private FoundSnapshot SnapshotOf(StoredActor? actor, ActorSnapshotQuery query)
     {
-        var found = actor?.Snapshots.FindLast(snapshot => query.Range.Contains(snapshot.Head));
-        var data = found is null || query.Part < 1 ? default : found.Parts.After(query.Part - 1).FirstOrDefault().Value;
+        var snapshots = actor is null ? [] : rows.SnapshotsOf(actor, query.Range.MaxSequenceNr);
+        var found = snapshots.FirstOrDefault(snapshot => query.Range.Contains(snapshot.Head));
+        var data = found is null || query.Part < 1 ? null : rows.PartsOf(found, query.Part - 1).FirstOrDefault().Value;
         return new FoundSnapshot(actor?.Marks.SnapshotWrite ?? 0, found?.Head, data);
     }
 }

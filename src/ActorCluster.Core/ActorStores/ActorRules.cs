@@ -52,13 +52,13 @@ internal static class ActorRules
     {
         var (what, used, more) = change switch
         {
-            AppendEvents append => ("events", actor?.Events.Bytes ?? 0, append.Events.Sum(SizeOf)),
+            AppendEvents append => ("events", actor?.EventBytes ?? 0, append.Events.Sum(SizeOf)),
             SaveSnapshotPart save => ("snapshots", actor?.SnapshotBytes ?? 0, save.Data.Length),
             _ => (null, 0, 0),
         };
 
         // A first part drops the unfinished snapshot.
-        var freed = change is SaveSnapshotPart { Part: 1 } ? actor?.Unfinished?.Parts.Bytes ?? 0 : 0;
+        var freed = change is SaveSnapshotPart { Part: 1 } ? actor?.Unfinished?.Bytes ?? 0 : 0;
         (used, totalBytes) = (used - freed, totalBytes - freed);
         return what is null ? null
             : limits.MaxBytesPerId > 0 && used + more > limits.MaxBytesPerId

@@ -1,81 +1,54 @@
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.ActorStores;
 
 /// <summary>
-/// The events and snapshots of applications' persistent actors. They share the files of topics, and so their way to other members.
+/// The events and snapshots of applications' persistent actors.
 /// <list type="number">
 /// <item>A sequence number of a persistence ID is used once, also after its event is deleted.</item>
 /// <item>Offsets rise in the order of the log: no event appears behind an offset that a reader has seen.</item>
 /// <item>A refused change leaves nothing behind.</item>
 /// </list>
 /// </summary>
-internal sealed class ActorState : IArchiveGuest
+internal sealed class ActorState
 {
-    private readonly EventArchive _archive;
-    private List<SegmentMove> _moves = [];
+    private readonly IStore _rows;
+    private readonly SortedDictionary<string, ActorStore> _stores = new(StringComparer.Ordinal);
 
-    public ActorState(EventArchive archive) => (_archive = archive).Guest = this;
+    public ActorState(IStore rows)
+    {
+        _rows = rows;
+        foreach (var head in rows.Rows(ActorRows.Heads, [], []))
+        {
+            Open(new StoreKeyReader(head.Key).Text());
+        }
+    }
 
-    public SortedDictionary<string, ActorStore> Stores { get; } = new(StringComparer.Ordinal);
-
-    /// <summary>Of all events and snapshots; the same on every node.</summary>
-    public long Bytes { get; set; }
-
-    public long PendingBytes => Stores.Values.Sum(store => store.PendingBytes);
-
-    public ActorStore Open(string store) => Stores.GetValueOrDefault(store) ?? (Stores[store] = new ActorStore(_archive));
+    public ActorStore Open(string name) => _stores.GetValueOrDefault(name) ?? (_stores[name] = new ActorStore(_rows, name));
 
     public ActorsChanged Apply(ChangeActors operation) => new([.. operation.Changes.Select(change => Apply(operation, change))]);
 
-    public QueryResult Ask(ActorQuery query) => ActorPages.Ask(Stores.GetValueOrDefault(query.Store) ?? new ActorStore(_archive), query);
-
-    public IEnumerable<EventChunk> Plan(IReadOnlySet<IEventFile> sparse, bool isLoading)
+    public DeferredResult Begin(ActorQuery query)
     {
-        _moves = [];
-        foreach (var store in Stores.Values)
-        {
-            store.Plan(_moves, sparse, maySweep: !isLoading);
-        }
-
-        return _moves.Select(move => move.Chunk);
+        var (lastOffset, actors) = _stores.TryGetValue(query.Store, out var store) ? (store.LastOffset, store.ActorCount) : default;
+        return new(_rows, rows => (new ActorPages(new(rows, query.Store), lastOffset, actors).Ask(query), null)) { IsBrief = true };
     }
 
-    public void Moved(IReadOnlyDictionary<EventChunk, ChunkPlace> places)
+    /// <summary>Begins to write the actors out as they are now; null if there are none, or a checkpoint's store has them.</summary>
+    public ActorCursor? BeginSnapshot(bool isCheckpoint)
     {
-        foreach (var move in _moves)
+        foreach (var store in _stores.Values)
         {
-            if (places.TryGetValue(move.Chunk, out var place))
-            {
-                move.Log.Moved(move, place);
-            }
+            store.Flush();
         }
 
-        _moves = [];
+        return isCheckpoint || _stores.Count == 0
+            ? null
+            : new(_rows.Snapshot(), [.. _stores.Select(store => (store.Key, store.Value.LastOffset))]);
     }
 
-    private ActorRefusal? Apply(ChangeActors operation, ActorChange change)
+    private static void Do(ActorStore store, StoredActor actor, ActorChange change)
     {
-        var actor = Stores.GetValueOrDefault(operation.Store)?.Find(change.Id);
-        var refusal = ActorRules.CheckForm(change);
-        if (refusal is not null || ActorRules.IsDone(actor, change))
-        {
-            return refusal;
-        }
-
-        refusal = ActorRules.CheckOrder(actor, change) ?? ActorRules.CheckSpace(actor, change, operation.Limits, Bytes);
-        if (refusal is null)
-        {
-            var store = Open(operation.Store);
-            Do(store, actor ?? store.Add(change.Id), change);
-        }
-
-        return refusal;
-    }
-
-    private void Do(ActorStore store, StoredActor actor, ActorChange change)
-    {
-        Bytes -= actor.Bytes;
         switch (change)
         {
             case AppendEvents append:
@@ -85,13 +58,34 @@ internal sealed class ActorState : IArchiveGuest
                 store.Delete(actor, delete);
                 break;
             case SaveSnapshotPart save:
-                actor.Save(save);
+                store.AddPart(actor, save.Head, save.Part, save.Data.Span);
                 break;
             case DeleteSnapshots delete:
-                actor.Delete(delete);
+                store.Delete(actor, delete.Range);
                 break;
         }
 
-        Bytes += actor.Bytes;
+        actor.Marks = change is SnapshotChange snapshots ? actor.Marks with { SnapshotWrite = snapshots.Write } : actor.Marks;
+        store.Save(actor);
+    }
+
+    private ActorRefusal? Apply(ChangeActors operation, ActorChange change)
+    {
+        var actor = _stores.GetValueOrDefault(operation.Store)?.Rows.Find(change.Id);
+        var refusal = ActorRules.CheckForm(change);
+        if (refusal is not null || ActorRules.IsDone(actor, change))
+        {
+            return refusal;
+        }
+
+        var totalBytes = operation.Limits.QuotaBytes > 0 ? _stores.Values.Sum(store => store.Bytes) : 0;
+        refusal = ActorRules.CheckOrder(actor, change) ?? ActorRules.CheckSpace(actor, change, operation.Limits, totalBytes);
+        if (refusal is null)
+        {
+            var store = Open(operation.Store);
+            Do(store, actor ?? store.Add(change.Id), change);
+        }
+
+        return refusal;
     }
 }

@@ -1,66 +1,52 @@
+using System.Text;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
+using static ActorCluster.Core.ActorStores.ActorRows;
 
 namespace ActorCluster.Core.ActorStores;
 
-/// <summary>
-/// The actors of one store. Each has its events to itself; an index of all events and one for each tag point to them.
-/// <code>
-/// event   := offset count tag… body       under its sequence number
-/// pointer := actor sequence-number        under the event's offset
-/// </code>
-/// </summary>
-internal sealed class ActorStore(EventArchive archive)
+/// <summary>Changes the <see cref="ActorRows"/> of one store. The caller saves an actor after changing it.</summary>
+internal sealed class ActorStore
 {
     private const int MaxPointerBytes = 20;
 
-    private readonly Dictionary<string, StoredActor> _byId = [];
-    private readonly List<StoredActor> _actors = [];
+    private readonly IStore _store;
+    private long _lastSlot;
 
-    public IReadOnlyList<StoredActor> Actors => _actors;
+    public ActorStore(IStore store, string name)
+    {
+        (_store, Rows) = (store, new ActorRows(store, name));
+        if (store.Get(Heads, Rows.Key()) is { } row)
+        {
+            var reader = new CompactReader(row);
+            (LastOffset, ActorCount, _lastSlot, Bytes) = (reader.Number(), reader.Number(), reader.Number(), reader.Number());
+        }
+    }
 
-    public RecordLog All { get; } = new(archive);
-
-    public Dictionary<string, RecordLog> Tags { get; } = [];
+    public ActorRows Rows { get; }
 
     public long LastOffset { get; set; }
 
-    /// <summary>About how many deleted events this node's indexes still point to. No answer depends on it.</summary>
-    public long DeadPointers { get; set; }
+    public long ActorCount { get; private set; }
 
-    public long PendingBytes => Indexes.Concat(LogsOfActors()).Sum(log => log.BytesInMemory) + (IsSweepDue ? All.Bytes : 0);
+    /// <summary>Of all events and snapshots; the same on every node.</summary>
+    public long Bytes { get; private set; }
 
-    private bool IsSweepDue =>
-        DeadPointers > 0 && DeadPointers > _actors.Sum(actor => (double)actor.Marks.Highest - actor.Marks.DeletedThrough);
-
-    private IEnumerable<RecordLog> Indexes => Tags.Values.Append(All);
-
-    public static (int Actor, long SequenceNr) DecodePointer(ReadOnlyMemory<byte> pointer)
+    /// <summary>Writes the counters for a checkpoint.</summary>
+    public void Flush()
     {
-        var reader = new CompactReader(pointer);
-        return ((int)reader.Number(), reader.Number());
+        var row = new RecordWriter();
+        row.Numbers(LastOffset, ActorCount, _lastSlot, Bytes);
+        _store.Put(Heads, Rows.Key(), row.Written.Span);
     }
-
-    public static ActorEvent DecodeEvent(string id, long sequenceNr, ReadOnlyMemory<byte> record)
-    {
-        var reader = new CompactReader(record);
-        var (offset, tags) = (reader.Number(), new string[reader.Count()]);
-        for (var i = 0; i < tags.Length; i++)
-        {
-            tags[i] = reader.Text();
-        }
-
-        return new ActorEvent(id, sequenceNr, offset, tags, reader.Bytes());
-    }
-
-    public StoredActor? Find(string id) => _byId.GetValueOrDefault(id);
 
     public StoredActor Add(string id)
     {
-        _actors.Add(_byId[id] = new StoredActor(id, _actors.Count, archive));
-        return _actors[^1];
+        _store.Put(Ids, Rows.Key().Number(ActorCount), Encoding.UTF8.GetBytes(id));
+        return new StoredActor(id, ActorCount++);
     }
 
-    public RecordLog OpenTag(string tag) => Tags.GetValueOrDefault(tag) ?? (Tags[tag] = new RecordLog(archive));
+    public void Save(StoredActor actor) => _store.Put(Actors, Rows.Key().Text(actor.Id), actor.Encode());
 
     public void Append(StoredActor actor, AppendEvents append)
     {
@@ -73,72 +59,108 @@ internal sealed class ActorStore(EventArchive archive)
             FormerWriter = append.Writer == marks.Writer ? marks.FormerWriter : marks.Writer,
             EventWrite = append.Write,
         };
-        var record = new RecordWriter();
-        Span<byte> room = stackalloc byte[MaxPointerBytes];
         foreach (var each in append.Events)
         {
-            var pointer = CompactWriter.Into(room);
-            pointer.Number(actor.Number);
-            pointer.Number(each.SequenceNr);
-            All.Append(++LastOffset, room[..pointer.Length]);
             var tags = each.Tags.Count > 1 ? [.. each.Tags.Distinct()] : each.Tags;
-            record.Begin(each.Body.Length + 64, 0);
-            record.Numbers(LastOffset, tags.Count);
-            for (var i = 0; i < tags.Count; i++)
-            {
-                record.Text(tags[i]);
-                OpenTag(tags[i]).Append(LastOffset, room[..pointer.Length]);
-            }
-
-            record.Bytes(each.Body.Span);
-            actor.Events.Append(each.SequenceNr, record.Written.Span);
+            AddEvent(actor, new(actor.Id, each.SequenceNr, ++LastOffset, tags, each.Body));
         }
+    }
+
+    public void AddEvent(StoredActor actor, ActorEvent added)
+    {
+        Span<byte> room = stackalloc byte[MaxPointerBytes];
+        var pointer = CompactWriter.Into(room);
+        pointer.Number(actor.Number);
+        pointer.Number(added.SequenceNr);
+        _store.Put(All, Rows.Key().Number(added.Offset), room[..pointer.Length]);
+        var record = new RecordWriter();
+        record.Begin(added.Body.Length + 64, 0);
+        record.Numbers(added.Offset, added.Tags.Count);
+        foreach (var tag in added.Tags)
+        {
+            record.Text(tag);
+            _store.Put(Tagged, Rows.Key().Text(tag).Number(added.Offset), room[..pointer.Length]);
+        }
+
+        record.Bytes(added.Body.Span);
+        _store.Put(ActorRows.Events, Rows.Key().Number(actor.Number).Number(added.SequenceNr), record.Written.Span);
+        actor.EventBytes += Count(SizeOf(added.SequenceNr, record.Written.Span));
     }
 
     public void Delete(StoredActor actor, DeleteEvents delete)
     {
         var through = Math.Min(delete.Through, actor.Marks.Highest);
-        actor.Events.Trim(through);
-        DeadPointers += Math.Min(through - actor.Marks.DeletedThrough, LastOffset);
+        foreach (var (sequenceNr, record) in Rows.EventsOf(actor, 0, through))
+        {
+            var deleted = DecodeEvent(actor.Id, sequenceNr, record);
+            foreach (var tag in deleted.Tags)
+            {
+                _store.Delete(Tagged, Rows.Key().Text(tag).Number(deleted.Offset));
+            }
+
+            _store.Delete(All, Rows.Key().Number(deleted.Offset));
+            _store.Delete(ActorRows.Events, Rows.Key().Number(actor.Number).Number(sequenceNr));
+            actor.EventBytes += Count(-SizeOf(sequenceNr, record));
+        }
+
         actor.Marks = actor.Marks with { DeletedThrough = through };
     }
 
-    /// <param name="maySweep">Whether the indexes may be rewritten without their dead pointers, once those are the greater part.</param>
-    public void Plan(List<SegmentMove> moves, IReadOnlySet<IEventFile> sparse, bool maySweep)
+    /// <summary>A first part drops the unfinished snapshot, and a last part replaces a snapshot of the same sequence number.</summary>
+    public void AddPart(StoredActor actor, SnapshotHead head, int part, ReadOnlySpan<byte> data)
     {
-        Func<ReadOnlyMemory<byte>, bool>? isAlive = null;
-        if (maySweep && IsSweepDue)
+        if (part == 1)
         {
-            long[] deleted = [.. _actors.Select(actor => actor.Marks.DeletedThrough)];
-            isAlive = pointer => DecodePointer(pointer) is var (actor, sequenceNr) && sequenceNr > deleted[actor];
-            DeadPointers = 0;
+            DropParts(actor, actor.Unfinished);
+            actor.Unfinished = new StoredSnapshot(head, 0, ++_lastSlot, 0);
         }
 
-        foreach (var (tag, _) in Tags.Where(tag => maySweep && tag.Value.Bytes == 0).ToList())
+        var bytes = Count(SizeOf(part, data));
+        var snapshot = actor.Unfinished! with { Arrived = part, Bytes = actor.Unfinished.Bytes + bytes };
+        _store.Put(Parts, Rows.Key().Number(snapshot.Slot).Number(part), data);
+        actor.SnapshotBytes += bytes;
+        actor.Unfinished = part < head.Parts ? snapshot : null;
+        if (actor.Unfinished is null)
         {
-            Tags.Remove(tag);
-        }
-
-        foreach (var index in Indexes)
-        {
-            index.Plan(moves, sparse, isAlive);
-        }
-
-        foreach (var log in LogsOfActors())
-        {
-            log.Plan(moves, sparse);
+            var (key, row) = (Rows.Key().Number(actor.Number).Number(head.SequenceNr), new RecordWriter());
+            DropParts(actor, _store.Get(Snapshots, key) is { } earlier ? StoredSnapshot.Read(new(earlier)) : null);
+            snapshot.Write(row);
+            _store.Put(Snapshots, key, row.Written.Span);
         }
     }
 
-    private IEnumerable<RecordLog> LogsOfActors()
+    public void Delete(StoredActor actor, SnapshotRange range)
     {
-        foreach (var actor in _actors)
+        DropParts(actor, actor.Unfinished);
+        actor.Unfinished = null;
+        foreach (var snapshot in Rows.SnapshotsOf(actor, range.MaxSequenceNr).Where(snapshot => range.Contains(snapshot.Head)))
         {
-            yield return actor.Events;
-            foreach (var snapshot in actor.AllSnapshots)
-            {
-                yield return snapshot.Parts;
-            }
+            DropParts(actor, snapshot);
+            _store.Delete(Snapshots, Rows.Key().Number(actor.Number).Number(snapshot.Head.SequenceNr));
+        }
+    }
+
+    /// <summary>Quotas count a record as every release has: by its size in a backup.</summary>
+    private static long SizeOf(long number, ReadOnlySpan<byte> value)
+    {
+        var size = CompactWriter.Counting();
+        size.Number(number);
+        size.Bytes(value);
+        return size.Length;
+    }
+
+    private long Count(long bytes)
+    {
+        Bytes += bytes;
+        return bytes;
+    }
+
+    private void DropParts(StoredActor actor, StoredSnapshot? snapshot)
+    {
+        actor.SnapshotBytes += Count(-(snapshot?.Bytes ?? 0));
+        for (var part = 1; part <= snapshot?.Arrived; part++)
+        {
+            _store.Delete(Parts, Rows.Key().Number(snapshot.Slot).Number(part));
         }
     }
 }

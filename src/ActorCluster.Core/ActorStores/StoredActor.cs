@@ -3,80 +3,46 @@ using ActorCluster.Core.Events;
 namespace ActorCluster.Core.ActorStores;
 
 /// <summary>What is kept of one persistence ID. It stays when all its events are deleted: sequence numbers never start again.</summary>
-internal sealed class StoredActor(string id, int number, EventArchive archive)
+internal sealed class StoredActor(string id, long number)
 {
     public string Id => id;
 
     /// <summary>Its place among the actors of its store.</summary>
-    public int Number => number;
+    public long Number => number;
 
     public ActorMarks Marks { get; set; }
-
-    /// <summary>By sequence number.</summary>
-    public RecordLog Events { get; } = new(archive);
-
-    /// <summary>By rising sequence number.</summary>
-    public List<StoredSnapshot> Snapshots { get; } = [];
 
     /// <summary>A snapshot whose last part has not arrived.</summary>
     public StoredSnapshot? Unfinished { get; set; }
 
+    public long EventBytes { get; set; }
+
     /// <summary>Of all snapshots, the unfinished one included.</summary>
     public long SnapshotBytes { get; set; }
 
-    public long Bytes => Events.Bytes + SnapshotBytes;
+    public long Bytes => EventBytes + SnapshotBytes;
 
-    public IEnumerable<StoredSnapshot> AllSnapshots => Unfinished is null ? Snapshots : Snapshots.Append(Unfinished);
-
-    public void Save(SaveSnapshotPart save)
+    public static StoredActor Decode(string id, byte[] row)
     {
-        if (save.Part == 1)
+        var reader = new CompactReader(row);
+        return new(id, reader.Number())
         {
-            Drop(Unfinished);
-            Unfinished = new StoredSnapshot(save.Head, 0, new RecordLog(archive));
-        }
-
-        var snapshot = Unfinished! with { Arrived = save.Part };
-        SnapshotBytes -= snapshot.Parts.Bytes;
-        snapshot.Parts.Append(save.Part, save.Data.Span);
-        SnapshotBytes += snapshot.Parts.Bytes;
-        Marks = Marks with { SnapshotWrite = save.Write };
-        Keep(snapshot);
+            Marks = ActorMarks.Read(ref reader),
+            EventBytes = reader.Number(),
+            SnapshotBytes = reader.Number(),
+            Unfinished = reader.IsAtEnd ? null : StoredSnapshot.Read(reader),
+        };
     }
 
-    public void Keep(StoredSnapshot snapshot)
+    public ReadOnlySpan<byte> Encode()
     {
-        Unfinished = snapshot.Arrived < snapshot.Head.Parts ? snapshot : null;
-        if (Unfinished is not null)
-        {
-            return;
-        }
-
-        var index = Snapshots.FindLastIndex(other => other.Head.SequenceNr <= snapshot.Head.SequenceNr);
-        if (index >= 0 && Snapshots[index].Head.SequenceNr == snapshot.Head.SequenceNr)
-        {
-            Drop(Snapshots[index]);
-            Snapshots[index] = snapshot;
-        }
-        else
-        {
-            Snapshots.Insert(index + 1, snapshot);
-        }
-    }
-
-    public void Delete(DeleteSnapshots delete)
-    {
-        Drop(Unfinished);
-        Unfinished = null;
-        Snapshots.FindAll(snapshot => delete.Range.Contains(snapshot.Head)).ForEach(Drop);
-        Snapshots.RemoveAll(snapshot => delete.Range.Contains(snapshot.Head));
-        Marks = Marks with { SnapshotWrite = delete.Write };
-    }
-
-    private void Drop(StoredSnapshot? snapshot)
-    {
-        SnapshotBytes -= snapshot?.Parts.Bytes ?? 0;
-        snapshot?.Parts.Trim(long.MaxValue);
+        var row = new RecordWriter();
+        row.Begin(80, 0);
+        row.Number(number);
+        Marks.Write(row);
+        row.Numbers(EventBytes, SnapshotBytes);
+        Unfinished?.Write(row);
+        return row.Written.Span;
     }
 }
 
@@ -86,7 +52,23 @@ internal sealed class StoredActor(string id, int number, EventArchive archive)
 /// <param name="EventWrite">The last append.</param>
 /// <param name="SnapshotWrite">The last change of snapshots.</param>
 internal readonly record struct ActorMarks(
-    long Highest, long DeletedThrough, long Writer, long FormerWriter, long EventWrite, long SnapshotWrite);
+    long Highest, long DeletedThrough, long Writer, long FormerWriter, long EventWrite, long SnapshotWrite)
+{
+    public static ActorMarks Read(ref CompactReader reader) =>
+        new(reader.Number(), reader.Number(), reader.Number(), reader.Number(), reader.Number(), reader.Number());
+
+    public void Write(RecordWriter row) => row.Numbers(Highest, DeletedThrough, Writer, FormerWriter, EventWrite, SnapshotWrite);
+}
 
 /// <param name="Arrived">How many of its parts are there.</param>
-internal sealed record StoredSnapshot(SnapshotHead Head, int Arrived, RecordLog Parts);
+/// <param name="Slot">Names its parts in this node's store.</param>
+internal sealed record StoredSnapshot(SnapshotHead Head, int Arrived, long Slot, long Bytes)
+{
+    public static SnapshotHead ReadHead(ref CompactReader reader) =>
+        new(reader.Number(), reader.Number(), reader.Number(), (int)reader.Number());
+
+    public static StoredSnapshot Read(CompactReader reader) =>
+        new(ReadHead(ref reader), (int)reader.Number(), reader.Number(), reader.Number());
+
+    public void Write(RecordWriter row) => row.Numbers(Head.Identity, Head.SequenceNr, Head.Ticks, Head.Parts, Arrived, Slot, Bytes);
+}

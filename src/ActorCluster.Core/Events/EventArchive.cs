@@ -18,8 +18,6 @@ public sealed class EventArchive
 
     internal EventArchive(Func<IEnumerable<EventLog>> logs) => _logs = logs;
 
-    internal IArchiveGuest? Guest { get; set; }
-
     /// <summary>The bytes in files that the state still needs.</summary>
     public long UsedBytes { get; private set; }
 
@@ -30,11 +28,7 @@ public sealed class EventArchive
     public IReadOnlyList<IEventFile> Files => [.. _usedBytes.Keys];
 
     /// <summary>The chunks that are not on disk. Unlike <see cref="Plan"/>, it may be asked while the state is being loaded.</summary>
-    public IReadOnlyList<EventChunk> InMemory() =>
-    [
-        .. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null),
-        .. Guest?.Plan(new HashSet<IEventFile>(), isLoading: true) ?? [],
-    ];
+    public IReadOnlyList<EventChunk> InMemory() => [.. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null)];
 
     /// <summary>The chunks to write: those in memory, and those that alone keep a mostly unused file from being deleted.</summary>
     /// <param name="atLeastBytes">Fewer bytes are not worth a file.</param>
@@ -51,12 +45,12 @@ public sealed class EventArchive
             }
         }
 
-        if (sparse.Count == 0 && _logs().Sum(log => log.BytesInMemory) + (Guest?.PendingBytes ?? 0) < atLeastBytes)
+        if (sparse.Count == 0 && _logs().Sum(log => log.BytesInMemory) < atLeastBytes)
         {
             return [];
         }
 
-        List<EventChunk> chunks = [.. Guest?.Plan(sparse, isLoading: false) ?? []];
+        List<EventChunk> chunks = [];
         foreach (var log in _logs())
         {
             // A quiet topic would otherwise add a tiny chunk to the index each time.
@@ -70,7 +64,6 @@ public sealed class EventArchive
     /// <summary>These chunks are on disk now. Those that were removed meanwhile are passed over.</summary>
     public void Moved(IReadOnlyDictionary<EventChunk, ChunkPlace> places)
     {
-        Guest?.Moved(places);
         foreach (var log in _logs())
         {
             log.Move(places);
@@ -82,7 +75,7 @@ public sealed class EventArchive
     internal void Forget(EventChunk chunk) => Count(chunk, -1);
 
     /// <summary>So many more bytes of a file are needed, or fewer.</summary>
-    internal void Count(IEventFile file, long bytes)
+    private void Count(IEventFile file, long bytes)
     {
         UsedBytes += bytes;
         _usedBytes[file] = _usedBytes.GetValueOrDefault(file) + bytes;

@@ -34,13 +34,9 @@ public sealed class EventChunk
 
     private readonly ReadOnlyMemory<byte> _content;
     private readonly ChunkPlace _place;
-    private readonly Func<ReadOnlyMemory<byte>>? _make;
 
     internal EventChunk(long first, int count, long lastAtUnixMs, long bytes, ReadOnlyMemory<byte> content, ChunkPlace place = default) =>
         (First, Count, LastAtUnixMs, Bytes, _content, _place) = (first, count, lastAtUnixMs, bytes, content, place);
-
-    /// <summary>Bytes of an <see cref="IArchiveGuest"/>, which are made when they are written.</summary>
-    internal EventChunk(Func<ReadOnlyMemory<byte>> make) => _make = make;
 
     internal long First { get; }
 
@@ -57,7 +53,7 @@ public sealed class EventChunk
 
     /// <summary>Its bytes. Any thread may ask.</summary>
     public ReadOnlyMemory<byte> Content() =>
-        Place is { } place ? place.File.Read(place.Position, place.Length) : _make?.Invoke() ?? _content;
+        Place is { } place ? place.File.Read(place.Position, place.Length) : _content;
 
     internal EventChunk MovedTo(ChunkPlace place) => new(First, Count, LastAtUnixMs, Bytes, default, place);
 

@@ -22,7 +22,8 @@ internal sealed class EventCursor : IRecordSource
     private readonly Queue<(int Count, Action<RecordWriter, int> Write)> _runs = [];
     private int _written;
 
-    public EventCursor(TraceRecords traces, IReadOnlyList<Topic> topics, EventStore store, IReadOnlyList<IEventFile>? files)
+    public EventCursor(
+        TraceRecords traces, IReadOnlyList<Topic> topics, EventStore store, IReadOnlyList<IEventFile>? files, bool isCheckpoint)
     {
         _traces = traces;
         _fileNumbers = files?.Index().ToDictionary(file => file.Item, file => file.Index);
@@ -39,9 +40,20 @@ internal sealed class EventCursor : IRecordSource
             throw;
         }
 
+        var rows = store.Rows.Snapshot();
+        _holds.Add(rows);
         foreach (var topic in topics)
         {
             Capture(topic);
+            if (isCheckpoint)
+            {
+                topic.Ids.Flush();
+            }
+            else
+            {
+                var ids = topic.Ids.Capture(rows).GetEnumerator();
+                _runs.Enqueue((topic.Ids.Count, (block, _) => WriteNextId(block, ids)));
+            }
         }
 
         foreach (var topic in topics)
@@ -134,6 +146,7 @@ internal sealed class EventCursor : IRecordSource
     {
         var topic = store.Open(name);
         topic.Exists = topic.Exists ? throw new FormatException($"topic '{name}' is there twice") : true;
+        topic.Ids.Load();
         return topic;
     }
 
@@ -160,7 +173,7 @@ internal sealed class EventCursor : IRecordSource
 
     private void Capture(Topic topic)
     {
-        var (log, options, ids) = (topic.Log, topic.Options, topic.Ids.Capture().GetEnumerator());
+        var (log, options) = (topic.Log, topic.Options);
         EventChunk[] chunks = [.. log.Chunks];
         Event[] tail = [.. log.Tail.SkipWhile(each => each.Offset.Value < log.First)];
         var isPlain = tail is [{ Offset.Value: 1 } first, ..] && IsPlain(first) && topic.Generation == 0 && options == TopicOptions.Default;
@@ -173,7 +186,6 @@ internal sealed class EventCursor : IRecordSource
         _runs.Enqueue((isPlain ? 0 : 1, (block, _) => WriteNamed(block, EventRecord.Topic, topic.Name, head)));
         _runs.Enqueue((chunks.Length, (block, i) => WriteChunk(block, chunks[i])));
         _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
-        _runs.Enqueue((topic.Ids.Count, (block, _) => WriteNextId(block, ids)));
     }
 
     private static void WriteNextId(RecordWriter block, IEnumerator<SeenId> ids)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;
 
@@ -13,7 +14,14 @@ public sealed partial class EventStore
         ImmutableSortedDictionary.Create<string, Topic>(StringComparer.Ordinal);
 
     /// <summary>A store without topics.</summary>
-    public EventStore() => Archive = new EventArchive(() => _topics.Values.Select(topic => topic.Log));
+    public EventStore()
+        : this(new MemoryStore())
+    {
+    }
+
+    internal EventStore(IStore rows) => (Rows, Archive) = (rows, new EventArchive(() => _topics.Values.Select(topic => topic.Log)));
+
+    internal IStore Rows { get; }
 
     internal EventArchive Archive { get; }
 
@@ -85,8 +93,9 @@ public sealed partial class EventStore
     /// <summary>Begins to write the store out as it is now.</summary>
     /// <param name="traces">Takes the events' traces.</param>
     /// <param name="files">The files that it refers to; null: it copies their events.</param>
-    internal EventCursor BeginSnapshot(TraceRecords traces, IReadOnlyList<IEventFile>? files) =>
-        new(traces, [.. _topics.Values], this, files);
+    /// <param name="isCheckpoint">Whether the store holds the message IDs.</param>
+    internal EventCursor BeginSnapshot(TraceRecords traces, IReadOnlyList<IEventFile>? files, bool isCheckpoint = false) =>
+        new(traces, [.. _topics.Values], this, files, isCheckpoint);
 
     /// <summary>The trace of an event that is there, from a snapshot.</summary>
     /// <exception cref="FormatException">It is not there.</exception>

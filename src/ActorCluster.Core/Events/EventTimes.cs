@@ -25,7 +25,7 @@ internal static class EventTimes
                 topic.Log.Ceilings.Add(new(topic.Log.Last, shift.ToUnixMs));
             }
 
-            Shift(topic.Ids, shift);
+            Shift(topic.Ids, store, shift);
             foreach (var group in topic.Groups.Values)
             {
                 Shift(group, shift);
@@ -54,9 +54,10 @@ internal static class EventTimes
         }
     }
 
-    private static void Shift(MessageIds ids, TimeShift shift)
+    private static void Shift(MessageIds ids, IStore store, TimeShift shift)
     {
-        var all = ids.Capture();
+        using var rows = store.Snapshot();
+        var all = ids.Capture(rows);
         ids.Forget(long.MaxValue);
         foreach (var seen in all)
         {

@@ -1,109 +1,146 @@
-using System.Numerics;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>
-/// The message IDs that a topic has seen within its window. They outlive their events. This is a hash table whose chains run through the
-/// queue from newer entries to older ones, so forgetting the oldest entry changes no link. Hashes differ between processes; no result
-/// depends on them.
+/// The message IDs that a topic has seen within its window. They outlive their events. A row for each ID finds duplicates, and a queue
+/// gives the order in which to forget them. The queue is stored in pages, and only its two ends are in memory.
+/// <code>
+/// ById   topic id           → offset at digest
+/// Pages  topic page-number  → (id offset at digest)…
+/// Ends   topic              → the queue's numbers and ends at the last checkpoint
+/// </code>
 /// </summary>
-internal sealed class MessageIds
+internal sealed class MessageIds(IStore store, string topic)
 {
-    private const long None = 0;
+    private const int PageSize = 32;
 
-    private readonly MessageIdQueue _queue = new();
+    private static readonly Table ById = new(32);
+    private static readonly Table Pages = new(33);
+    private static readonly Table Ends = new(34);
 
-    /// <summary>The position of each bucket's newest entry. The length is 0 or a power of two.</summary>
-    private long[] _buckets = [];
+    private readonly byte[] _prefix = new StoreKey().Text(topic).Span.ToArray();
+    private readonly StoreKey _key = new();
+    private Queue<SeenId> _oldest = [];
+    private Queue<SeenId> _newest = [];
+    private long _firstPage;
+    private long _nextPage;
     private long _newestUnixMs;
+    private bool _isChanged;
 
-    public int Count => _queue.Count;
+    public int Count => checked((int)(_oldest.Count + ((_nextPage - _firstPage) * PageSize) + _newest.Count));
 
     /// <summary>Through when IDs are next worth an entry of the log that forgets them: a minute of them at a time.</summary>
-    public long? NextToForgetUnixMs => Count > 0 ? Math.Min(_newestUnixMs, _queue.AtUnixMsOf(_queue.First) + 60_000) : null;
+    public long? NextToForgetUnixMs => _oldest.TryPeek(out var oldest) ? Math.Min(_newestUnixMs, oldest.AtUnixMs + 60_000) : null;
 
-    /// <inheritdoc cref="MessageIdQueue.Capture"/>
-    public IEnumerable<SeenId> Capture() => _queue.Capture();
+    /// <summary>The IDs as they are now, the oldest first.</summary>
+    /// <param name="rows">A snapshot of the store as it is now.</param>
+    public IEnumerable<SeenId> Capture(IStoreReader rows)
+    {
+        var first = _firstPage;
+        var pages = Enumerable.Range(0, (int)(_nextPage - first)).SelectMany(page => Decode(new(rows.Get(Pages, KeyOf(first + page)))));
+        return _oldest.ToArray().Concat(pages).Concat(_newest.ToArray());
+    }
 
     /// <summary>The offset of the event with this ID, if it was published after a time.</summary>
     public long? Find(string id, long afterUnixMs) => EntryOf(id, afterUnixMs)?.Offset;
 
     public SeenId? EntryOf(string id, long afterUnixMs)
     {
-        var position = id.Length > 0 && Count > 0 ? NewestOf(id) : None;
-        var isKnown = position != None && !_queue[position].IsForgotten && _queue.AtUnixMsOf(position) > afterUnixMs;
-        return isKnown ? _queue.Read(position) : null;
+        if (id.Length == 0 || _oldest.Count == 0 || store.Get(ById, KeyOf(id)) is not { } row)
+        {
+            return null;
+        }
+
+        var reader = new CompactReader(row);
+        return Read(id, ref reader) is var seen && seen.AtUnixMs > afterUnixMs ? seen : null;
     }
 
     public void Add(SeenId seen)
     {
-        if (Count >= 2 * _buckets.Length)
+        var row = new RecordWriter();
+        row.Begin(40, 0);
+        Write(row, seen);
+        store.Put(ById, KeyOf(seen.Id), row.Written.Span);
+        (_newestUnixMs, _isChanged) = (seen.AtUnixMs, true);
+        (_oldest.Count == 0 ? _oldest : _newest).Enqueue(seen);
+        if (_newest.Count == PageSize)
         {
-            Resize(Math.Max(1, Count));
+            store.Put(Pages, KeyOf(_nextPage++), Encode(new RecordWriter(), _newest));
+            _newest.Clear();
         }
-
-        var position = _queue.Enqueue(seen);
-        _queue[position].Hash = seen.Id.GetHashCode();
-        Link(position);
-        _newestUnixMs = seen.AtUnixMs;
     }
 
     public void Forget(long throughUnixMs)
     {
-        for (; Count > 0 && _queue.AtUnixMsOf(_queue.First) <= throughUnixMs; _queue.Dequeue())
+        while (_oldest.TryPeek(out var oldest) && oldest.AtUnixMs <= throughUnixMs)
         {
             // If the clock went back, an ID can be in the queue twice. Every release forgets it with its older entry.
-            var hash = _queue[_queue.First].Hash;
-            if (WithHash(hash, BucketOf(hash)) != _queue.First)
+            store.Delete(ById, KeyOf(_oldest.Dequeue().Id));
+            _isChanged = true;
+            if (_oldest.Count == 0 && _firstPage < _nextPage)
             {
-                _queue[NewestOf(_queue.Read(_queue.First).Id)].IsForgotten = true;
+                _oldest = new(Decode(new(store.Get(Pages, KeyOf(_firstPage)))));
+                store.Delete(Pages, KeyOf(_firstPage++));
+            }
+            else if (_oldest.Count == 0)
+            {
+                (_oldest, _newest) = (_newest, _oldest);
             }
         }
+    }
 
-        if (Count < _buckets.Length / 4)
+    /// <summary>Writes the queue's ends for a checkpoint.</summary>
+    public void Flush()
+    {
+        if (_isChanged)
         {
-            Resize(Count);
+            var row = new RecordWriter();
+            row.Numbers(_firstPage, _nextPage, _newestUnixMs, _oldest.Count);
+            store.Put(Ends, _prefix, Encode(row, _oldest.Concat(_newest)));
+            _isChanged = false;
         }
     }
 
-    private ref long BucketOf(int hash) => ref _buckets[hash & (_buckets.Length - 1)];
-
-    private long NewestOf(string id)
+    /// <summary>Reads the queue's ends if the store comes from a checkpoint.</summary>
+    public void Load()
     {
-        var hash = id.GetHashCode();
-        var position = WithHash(hash, BucketOf(hash));
-        while (position != None && _queue.Read(position).Id != id)
+        if (store.Get(Ends, _prefix) is { } row)
         {
-            position = WithHash(hash, _queue[position].Older);
-        }
-
-        return position;
-    }
-
-    /// <summary>Follows a chain from a position to the first entry with a hash.</summary>
-    private long WithHash(int hash, long position)
-    {
-        while (position >= _queue.First && _queue[position].Hash != hash)
-        {
-            position = _queue[position].Older;
-        }
-
-        return position >= _queue.First ? position : None;
-    }
-
-    private void Link(long position)
-    {
-        ref var header = ref _queue[position];
-        ref var bucket = ref BucketOf(header.Hash);
-        (header.Older, bucket) = (bucket, position);
-    }
-
-    private void Resize(int buckets)
-    {
-        _buckets = new long[BitOperations.RoundUpToPowerOf2((uint)buckets)];
-        for (var (position, left) = (_queue.First, Count); left > 0; position = _queue.After(position), left--)
-        {
-            Link(position);
+            var reader = new CompactReader(row);
+            (_firstPage, _nextPage, _newestUnixMs, var oldest) = (reader.Number(), reader.Number(), reader.Number(), (int)reader.Number());
+            (_oldest, _newest) = (new(Decode(reader).Take(oldest)), new(Decode(reader).Skip(oldest)));
         }
     }
+
+    private static void Write(RecordWriter row, SeenId seen) =>
+        row.Numbers(seen.Offset, seen.AtUnixMs, (long)seen.Digest.Content, (long)seen.Digest.Command);
+
+    private static SeenId Read(string id, ref CompactReader reader) =>
+        new(id, reader.Number(), reader.Number(), new((ulong)reader.Number(), (ulong)reader.Number()));
+
+    private static ReadOnlySpan<byte> Encode(RecordWriter row, IEnumerable<SeenId> ids)
+    {
+        foreach (var seen in ids)
+        {
+            row.Text(seen.Id);
+            Write(row, seen);
+        }
+
+        return row.Written.Span;
+    }
+
+    private static IEnumerable<SeenId> Decode(CompactReader reader)
+    {
+        while (!reader.IsAtEnd)
+        {
+            yield return Read(reader.Text(), ref reader);
+        }
+    }
+
+    private StoreKey KeyOf(string id) => _key.Clear().Raw(_prefix).Text(id);
+
+    private StoreKey KeyOf(long page) => new StoreKey().Raw(_prefix).Number(page);
 }
+
+internal readonly record struct SeenId(string Id, long Offset, long AtUnixMs, EventDigest Digest = default);

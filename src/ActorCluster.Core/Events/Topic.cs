@@ -17,7 +17,7 @@ internal sealed class Topic(string name, EventStore store)
 
     public EventLog Log { get; } = new(store.Archive);
 
-    public MessageIds Ids { get; } = new();
+    public MessageIds Ids { get; } = new(store.Rows, name);
 
     public TopicOptions Options { get; set; } = TopicOptions.Default;
 

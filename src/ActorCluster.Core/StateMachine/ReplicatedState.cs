@@ -37,9 +37,9 @@ public sealed class ReplicatedState
     internal ReplicatedState(IStore store)
     {
         _kv = new KvStore(store);
-        _events = new EventStore();
+        _events = new EventStore(store);
         _sagas = new SagaStore(store);
-        _actors = new ActorState(_events.Archive);
+        _actors = new ActorState(store);
         Counts = new StateCounts(_events, _sagas);
         Context = CreateContext(store);
     }
@@ -48,7 +48,7 @@ public sealed class ReplicatedState
     internal ReplicatedState(IStore store, StateHead head, KvStore kv, EventStore events, SagaStore sagas, ActorState? actors = null)
     {
         (_kv, _events, _sagas) = (kv, events, sagas);
-        _actors = actors ?? new ActorState(events.Archive);
+        _actors = actors ?? new ActorState(store);
         Counts = new StateCounts(events, sagas);
         Context = CreateContext(store);
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
@@ -133,7 +133,7 @@ public sealed class ReplicatedState
         var traces = new TraceRecords();
 
         // This cursor comes first because it opens files. If that fails, no other cursor is left open.
-        var eventCursor = _events.BeginSnapshot(traces, eventFiles);
+        var eventCursor = _events.BeginSnapshot(traces, eventFiles, isCheckpoint);
         var keyCursor = _kv.BeginSnapshot(isCheckpoint);
         return new(
             new StateHead(Applied, NowUnixMs, Configuration, _kv.Revision, _kv.CompactedRevision),
@@ -144,7 +144,7 @@ public sealed class ReplicatedState
             (StateFormat.Block.Sagas, _sagas.BeginSnapshot(traces, isCheckpoint)),
             (StateFormat.Block.Leases, new LeaseCursor(_kv, isCheckpoint)),
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
-            (StateFormat.Block.Actors, new ActorCursor(_actors, _events.Archive, eventFiles)),
+            (StateFormat.Block.Actors, _actors.BeginSnapshot(isCheckpoint)),
             (StateFormat.Block.Format, new FormatCursor(_events.Format)),
             (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store)))
         {
@@ -202,7 +202,7 @@ public sealed class ReplicatedState
             case RangeQuery or TxnQuery or KvQuery:
                 return KeyQueries.Begin(_kv, query, maxKeyBytes);
             case ActorQuery actors:
-                return (_actors.Ask(actors), null);
+                return (_actors.Begin(actors), null);
             case StateCopy copy:
                 return (copy.Next(this), null);
             case EventsQuery topicEvents:

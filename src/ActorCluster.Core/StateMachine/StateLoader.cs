@@ -21,7 +21,7 @@ namespace ActorCluster.Core.Machine;
 public sealed class StateLoader
 {
     private readonly IStore _store;
-    private readonly EventStore _events = new();
+    private readonly EventStore _events;
     private readonly SagaStore _sagas;
     private StateHead? _head;
     private ActorLoader? _actors;
@@ -43,6 +43,7 @@ public sealed class StateLoader
     internal StateLoader(IStore store)
     {
         _store = store;
+        _events = new EventStore(store);
         _sagas = new SagaStore(store);
     }
 
@@ -181,7 +182,7 @@ public sealed class StateLoader
                 _auth = AuthCursor.Read(ref reader, _auth);
                 break;
             case Block.Actors:
-                (_actors ??= new ActorLoader(_events.Archive)).Read(ref reader, EventFiles);
+                (_actors ??= new ActorLoader(_store)).Read(ref reader, EventFiles);
                 break;
             case Block.Format:
                 _events.Format = FormatCursor.Read(ref reader);

@@ -1,11 +1,10 @@
 using ActorCluster.Core.ActorStores;
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Tests.ActorStores;
 
-/// <summary>A state with event files in memory, which counts what is read from them.</summary>
+/// <summary>A state with one store of actors.</summary>
 internal sealed class ActorReplica
 {
     public const string Store = "s";
@@ -14,12 +13,6 @@ internal sealed class ActorReplica
     public ReplicatedState State { get; private set; } = new();
 
     public ActorLimits Limits { get; set; }
-
-    public long Reads { get; set; }
-
-    public long BytesRead { get; set; }
-
-    public long FileBytes => State.EventArchive.Files.Sum(file => file.Length);
 
     public static byte[] Drain(StateCursor cursor)
     {
@@ -50,26 +43,13 @@ internal sealed class ActorReplica
     public FoundSnapshot Snapshot(string id, int part = 1) =>
         (FoundSnapshot)State.Ask(new ActorSnapshotQuery(Store, id, AnySnapshot, part)).Result!;
 
-    public void File() => File(State.EventArchive, State.EventArchive.Plan(atLeastBytes: 1));
-
-    public void File(EventArchive archive, IEnumerable<EventChunk> chunks)
+    public void Load(ReadOnlyMemory<byte> bytes, Storage.IStore store)
     {
-        var file = new MemoryFile(this);
-        archive.Moved(chunks.ToDictionary(chunk => chunk, chunk => file.Append(chunk.Content())));
-    }
-
-    /// <summary>Moves chunks to files in the middle of it, as a node does with a large backup.</summary>
-    public void Load(ReadOnlyMemory<byte> bytes, IReadOnlyList<IEventFile> files)
-    {
-        var loader = new StateLoader { EventFiles = files };
-        for (var (step, needed) = (1, loader.Needed); !loader.IsComplete; (step, needed) = (step + 1, loader.Needed))
+        var loader = new StateLoader(store);
+        for (var needed = loader.Needed; !loader.IsComplete; needed = loader.Needed)
         {
             loader.Take(bytes[..needed]);
             bytes = bytes[needed..];
-            if (step == 11)
-            {
-                File(loader.EventArchive, loader.EventArchive.InMemory());
-            }
         }
 
         State = loader.State;
@@ -84,26 +64,5 @@ internal sealed class ActorReplica
         }
 
         return events;
-    }
-
-    private sealed class MemoryFile(ActorReplica replica) : IEventFile
-    {
-        private readonly MemoryStream _bytes = new();
-
-        public long Length => _bytes.Length;
-
-        public ChunkPlace Append(ReadOnlyMemory<byte> chunk)
-        {
-            _bytes.Write(chunk.Span);
-            return new ChunkPlace(this, Length - chunk.Length, chunk.Length);
-        }
-
-        public ReadOnlyMemory<byte> Read(long position, int length)
-        {
-            (replica.Reads, replica.BytesRead) = (replica.Reads + 1, replica.BytesRead + length);
-            return _bytes.GetBuffer().AsMemory((int)position, length);
-        }
-
-        public IDisposable Hold() => Stream.Null;
     }
 }

@@ -4,7 +4,7 @@ using Xunit;
 namespace ActorCluster.Core.Tests.ActorStores;
 
 /// <summary>
-/// Random changes, some repeated late, go to a replica that keeps all in memory and to one that files, restarts and restores between
+/// Random changes, some repeated late, go to a replica that keeps running and to one that restores a snapshot between
 /// them. Both must refuse the same changes in the same words, and hold what a plain list holds.
 /// </summary>
 public sealed class ActorSimulationTests
@@ -14,7 +14,7 @@ public sealed class ActorSimulationTests
     private static readonly ActorLimits Limits = new(QuotaBytes: 400_000, MaxBytesPerId: 150_000);
 
     private readonly ActorReplica _plain = new() { Limits = Limits };
-    private readonly ActorReplica _filing = new() { Limits = Limits };
+    private readonly ActorReplica _restarting = new() { Limits = Limits };
     private readonly List<ActorChange> _applied = [];
     private readonly List<ActorEvent> _events = [];
     private readonly Dictionary<string, long> _highest = [];
@@ -26,15 +26,13 @@ public sealed class ActorSimulationTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Files_restarts_and_late_requests_change_no_answer(int seed)
+    public void Restarts_and_late_requests_change_no_answer(int seed)
     {
         var random = new Random(seed);
         for (var round = 0; round < 40; round++)
         {
             Change(random);
-            var plan = _filing.State.EventArchive.Plan(atLeastBytes: 1);
             Change(random);
-            _filing.File(_filing.State.EventArchive, plan.Where(_ => random.Next(10) > 0));
             if (random.Next(4) == 0)
             {
                 Restart(random);
@@ -64,18 +62,17 @@ public sealed class ActorSimulationTests
 
     private string Refusal(ActorLimits limits)
     {
-        _filing.Limits = limits;
-        return _filing.Apply(new AppendEvents("new", 1, 0, 1, 1, [new(1, [], new byte[2])]))!.Message;
+        _restarting.Limits = limits;
+        return _restarting.Apply(new AppendEvents("new", 1, 0, 1, 1, [new(1, [], new byte[2])]))!.Message;
     }
 
     private void Restart(Random random)
     {
-        var files = _filing.State.EventArchive.Files;
-        var cursor = random.Next(2) == 0 ? _filing.State.BeginSnapshot() : _filing.State.BeginSnapshotBeside(files);
+        var cursor = _restarting.State.BeginSnapshot();
         _log.Clear();
         Change(random);
-        _filing.Load(ActorReplica.Drain(cursor), files);
-        _log.ForEach(change => _filing.Apply(change));
+        _restarting.Load(ActorReplica.Drain(cursor), new Storage.MemoryStore());
+        _log.ForEach(change => _restarting.Apply(change));
     }
 
     private void Change(Random random)
@@ -138,7 +135,7 @@ public sealed class ActorSimulationTests
     private ActorRefusal? Apply(ActorChange change)
     {
         var refusal = _plain.Apply(change);
-        Assert.Equal(refusal, _filing.Apply(change));
+        Assert.Equal(refusal, _restarting.Apply(change));
         _log.Add(change);
         _applied.AddRange(refusal is null ? [change] : Array.Empty<ActorChange>());
         return refusal;
@@ -146,14 +143,14 @@ public sealed class ActorSimulationTests
 
     private void Compare(int max)
     {
-        Assert.Equal(Shown(_events), Shown(_filing.OfTag(null, max)));
-        Assert.All(Tags, tag => Assert.Equal(Shown(_events.Where(each => each.Tags.Contains(tag))), Shown(_filing.OfTag(tag, max))));
-        var back = _filing.Page(new CountBackQuery(ActorReplica.Store, null, new PageRange(0, long.MaxValue, max)));
+        Assert.Equal(Shown(_events), Shown(_restarting.OfTag(null, max)));
+        Assert.All(Tags, tag => Assert.Equal(Shown(_events.Where(each => each.Tags.Contains(tag))), Shown(_restarting.OfTag(tag, max))));
+        var back = _restarting.Page(new CountBackQuery(ActorReplica.Store, null, new PageRange(0, long.MaxValue, max)));
         Assert.Equal(Math.Min(max, _events.Count), _events.Count(each => each.Offset > back.Next));
         foreach (var id in Ids)
         {
-            Assert.Equal(Shown(_events.Where(each => each.Id == id)), Shown(_filing.OfId(id, max)));
-            var parts = Enumerable.Range(1, 3).SelectMany(part => _filing.Snapshot(id, part).Data.ToArray()).ToArray();
+            Assert.Equal(Shown(_events.Where(each => each.Id == id)), Shown(_restarting.OfId(id, max)));
+            var parts = Enumerable.Range(1, 3).SelectMany(part => _restarting.Snapshot(id, part).Data.ToArray()).ToArray();
             Assert.True(parts.AsSpan().SequenceEqual(_snapshots.GetValueOrDefault(id)), $"the snapshot of {id} differs");
         }
     }

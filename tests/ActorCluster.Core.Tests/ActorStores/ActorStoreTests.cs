@@ -1,5 +1,6 @@
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Storage;
 using Xunit;
 using static ActorCluster.Core.ActorStores.ActorRefusalReason;
 
@@ -38,7 +39,7 @@ public sealed class ActorStoreTests
         _replica.Apply(Append("a", 1));
         _replica.Apply(Append("a", 2) with { Writer = 2 });
         _replica.Apply(new DeleteEvents("a", 2));
-        _replica.Load(ActorReplica.Drain(_replica.State.BeginSnapshot()), []);
+        _replica.Load(ActorReplica.Drain(_replica.State.BeginSnapshot()), new MemoryStore());
         Assert.Equal(Conflict, _replica.Apply(Append("a", sequenceNr) with { Writer = writer })?.Reason);
         Assert.Null(_replica.Apply(Append("a", 3) with { Writer = 2 }));
     }
@@ -89,43 +90,45 @@ public sealed class ActorStoreTests
     }
 
     [Fact]
-    public void A_recovery_reads_only_its_own_events_from_few_places()
+    public void An_earlier_releases_segment_is_read_from_its_file_without_its_deleted_events()
     {
-        Fill(ids: 50, rounds: 100);
-        (_replica.Reads, _replica.BytesRead) = (0, 0);
-        Assert.Equal(100, _replica.OfId("7").Count);
-        Assert.InRange(_replica.BytesRead, 100 * 100, 100 * 110);
-        Assert.InRange(_replica.Reads, 1, 8);
+        var records = new RecordWriter();
+        records.Raw([(byte)ActorRecord.Store, 1, (byte)'s', 8, 1]);
+        records.Raw([(byte)ActorRecord.Actor, 1, (byte)'a', 2, 1, 0, 0, 0, 0, 8, 0]);
+        records.Raw([(byte)ActorRecord.FiledSegment, 2, 0, 1, 16, 8]);
+        var file = new OneFile([0xff, 1, 6, 7, 1, 1, (byte)'t', 1, 41, 2, 6, 8, 1, 1, (byte)'t', 1, 42]);
+        var loader = new ActorLoader(new MemoryStore());
+
+        for (var reader = new CompactReader(records.Written); !reader.IsAtEnd;)
+        {
+            loader.Read(ref reader, [file]);
+        }
+
+        var only = Assert.Single(((ActorPage)loader.State.Begin(new EventsOfTagQuery("s", "t", new(0, 99, 9))).Run().Result!).Events);
+        Assert.Equal(("a", 2, 8, 42), (only.Id, only.SequenceNr, only.Offset, (int)only.Body.Span[0]));
+        Assert.Equal(8, loader.State.Open("s").Bytes);
     }
 
     [Fact]
-    public void Deletion_frees_the_files_of_events_and_indexes()
+    public void Deletion_removes_the_rows_of_events_and_indexes()
     {
-        Fill(ids: 50, rounds: 40);
-        var full = _replica.FileBytes;
-        DeleteThrough(39);
-        Assert.InRange(_replica.FileBytes, 1, full / 15);
-        DeleteThrough(40);
-        Assert.Equal(0, _replica.FileBytes);
+        Fill(ids: 5, rounds: 40);
 
-        void DeleteThrough(long last)
-        {
-            Enumerable.Range(0, 50).ToList().ForEach(id => _replica.Apply(new DeleteEvents($"{id}", last)));
-            _replica.File();
-        }
+        Enumerable.Range(0, 5).ToList().ForEach(id => _replica.Apply(new DeleteEvents($"{id}", 39)));
+
+        Table[] tables = [ActorRows.Events, ActorRows.All, ActorRows.Tagged];
+        Assert.Equal([5, 5, 5], tables.Select(table => _replica.State.Context.Store.Rows(table, [], []).Count()));
     }
 
     [Fact, Long]
-    public void A_hundred_thousand_actors_have_their_events_in_files()
+    public void A_checkpoint_does_not_rewrite_a_hundred_thousand_actors()
     {
         Fill(ids: 100_000, rounds: 1);
-        var files = _replica.State.EventArchive.Files;
-        var snapshot = ActorReplica.Drain(_replica.State.BeginSnapshotBeside(files));
-        Assert.InRange(snapshot.Length, 1, 100_000 * 40);
-        _replica.Load(snapshot, files);
+        var snapshot = ActorReplica.Drain(_replica.State.BeginSnapshot(4096, [], isCheckpoint: true));
+        Assert.InRange(snapshot.Length, 1, 1000);
+        _replica.Load(snapshot, _replica.State.Context.Store);
         Assert.Equal(["99999"], _replica.Page(new PersistenceIdsQuery(ActorReplica.Store, new PageRange(99_999, long.MaxValue, 9))).Ids);
 
-        // More dead pointers than one page passes.
         Enumerable.Range(0, 99_000).ToList().ForEach(id => _replica.Apply(new DeleteEvents($"{id}", 1)));
         Assert.Equal(Enumerable.Range(99_000, 1000).Select(id => $"{id}"), _replica.OfTag("t").Select(each => each.Id));
     }
@@ -137,7 +140,15 @@ public sealed class ActorStoreTests
         for (var round = 1; round <= rounds; round++)
         {
             Enumerable.Range(0, ids).ToList().ForEach(id => Assert.Null(_replica.Apply(Append($"{id}", round))));
-            _replica.File();
         }
+    }
+
+    private sealed class OneFile(byte[] bytes) : Core.Events.IEventFile
+    {
+        public long Length => bytes.Length;
+
+        public ReadOnlyMemory<byte> Read(long position, int length) => bytes.AsMemory((int)position, length);
+
+        public IDisposable Hold() => Stream.Null;
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Backups;
 using ActorCluster.Core;
+using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
@@ -74,6 +75,7 @@ public sealed class CrashedStoreTests : IDisposable
     {
         var (name, few) = ($"n{random.Next(20)}", $"t{random.Next(2)}");
         var saga = (state.Ask(new SagaQuery(name)).Result as SagaQueryResult)?.Saga;
+        var next = ((ActorPage)state.Ask(new EventsOfIdQuery("s", few, default)).Result!).End + 1;
         var plan = new SagaPlan { Limit = 3, KeyLimit = 2, Key = few, Subscriptions = [new(1, few, "e", name)] };
         StepOutcome outcome = random.Next(3) == 0 ? new StepOutcome.Retry("late", 7) : new StepOutcome.Succeeded("{}"u8.ToArray());
         return random.Next(20) switch
@@ -83,6 +85,8 @@ public sealed class CrashedStoreTests : IDisposable
             6 => new Compact(new(Math.Max(1, state.Revision.Value - random.Next(50)))),
             < 11 => new Publish(few, [new NewEvent("e", name, Encoding.UTF8.GetBytes($"{random.Next(2)}")) { MessageId = name }]),
             11 => new FetchGroup(few, "g", "m", 3, 50),
+            12 => new ChangeActors("s", [new AppendEvents(few, next, 0, next, next, [new(next, [name], "e"u8.ToArray())])], default),
+            13 => new ChangeActors("s", [new DeleteEvents(few, next - 9)], default),
             _ when saga is null => new StartSaga(name, few, default, "{}"u8.ToArray(), ["a", "b"]) { Plan = few == "t0" ? plan : null },
             _ when saga.IsFinal => new DeleteSaga(name),
             _ => new AdvanceSaga(name, saga.Step, saga.Attempt, false, outcome),

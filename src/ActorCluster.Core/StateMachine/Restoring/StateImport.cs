@@ -85,7 +85,7 @@ public sealed class StateImport
         _compaction.Continue(long.MaxValue);
         var head = new StateHead(Applied, 0, Configuration.None, Newest, _compacted);
         var keys = new KvStore(_store, Newest, _compaction, _leases, []);
-        return new ReplicatedState(_store, head, keys, new EventStore(), new SagaStore(_store)) { Auth = auth };
+        return new ReplicatedState(_store, head, keys, new EventStore(_store), new SagaStore(_store)) { Auth = auth };
     }
 
     private bool CanFollow(KeyValue? previous, KeyValue change) => (change.IsDeletion, IsCompacted: change.ModRevision <= _compacted) switch
