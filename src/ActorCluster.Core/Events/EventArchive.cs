@@ -27,18 +27,23 @@ public sealed class EventArchive
     /// <summary>The files that the state still needs.</summary>
     public IReadOnlyList<IEventFile> Files => [.. _usedBytes.Keys];
 
-    /// <summary>The chunks that are not on disk. Unlike <see cref="Plan"/>, it may be asked while the state is being loaded.</summary>
+    /// <summary>The chunks that are not on disk. Unlike <see cref="Plan(long)"/>, it may be asked while the state is being loaded.</summary>
     public IReadOnlyList<EventChunk> InMemory() => [.. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null)];
 
     /// <summary>The chunks to write: those in memory, and those that alone keep a mostly unused file from being deleted.</summary>
     /// <param name="atLeastBytes">Fewer bytes are not worth a file.</param>
-    public IReadOnlyList<EventChunk> Plan(long atLeastBytes = SmallestFileBytes)
+    public IReadOnlyList<EventChunk> Plan(long atLeastBytes = SmallestFileBytes) => Plan(atLeastBytes, 50, MaxRewrittenBytes);
+
+    /// <summary>Also rewrites files of which a tenth is unused, but only about so many bytes.</summary>
+    internal IReadOnlyList<EventChunk> PlanToFree(long rewriteBytes) => Plan(SmallestFileBytes, 90, Math.Min(rewriteBytes, 1L << 30));
+
+    private List<EventChunk> Plan(long atLeastBytes, int minUsedPercent, long rewriteBytes)
     {
         HashSet<IEventFile> sparse = [];
         var rewritten = 0L;
         foreach (var (file, used) in _usedBytes)
         {
-            if (used < file.Length / 2 && rewritten < MaxRewrittenBytes)
+            if (used < file.Length * minUsedPercent / 100 && rewritten < rewriteBytes)
             {
                 sparse.Add(file);
                 rewritten += used;

@@ -74,7 +74,11 @@ public abstract record Input
     /// entries that it covers. An older snapshot file may be deleted only once the journal has persisted the log through a newer snapshot's
     /// last entry, because a restart cannot use a snapshot of entries that were lost in a crash.
     /// </summary>
-    public sealed record SnapshotTaken(SnapshotInfo Snapshot) : Input;
+    public sealed record SnapshotTaken(SnapshotInfo Snapshot) : Input
+    {
+        /// <summary>Keeps only a few entries for lagging members, to free disk space.</summary>
+        internal bool DropsTail { get; init; }
+    }
 
     /// <summary>The last chunk of a snapshot was stored.</summary>
     /// <param name="Snapshot">The received snapshot.</param>

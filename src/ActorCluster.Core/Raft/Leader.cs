@@ -191,7 +191,7 @@ public sealed partial class Leader : Role
         return this;
     }
 
-    private protected override Role SnapshotTaken(SnapshotInfo snapshot)
+    private protected override Role SnapshotTaken(Input.SnapshotTaken taken)
     {
         LogIndex? needed = null;
         foreach (var peer in _peers)
@@ -202,7 +202,7 @@ public sealed partial class Leader : Role
             }
         }
 
-        Member.Compact(snapshot, needed);
+        Member.Compact(taken.Snapshot, needed, taken.DropsTail);
         return this;
     }
 

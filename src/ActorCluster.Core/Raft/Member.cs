@@ -156,7 +156,8 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// A follower still needs the entries after this index. The log keeps them unless they exceed
     /// <see cref="CompactionOptions.HeldBytes"/>.
     /// </param>
-    public void Compact(SnapshotInfo snapshot, LogIndex? needed = null)
+    /// <param name="dropsTail">Whether the tail is cut to a few entries.</param>
+    public void Compact(SnapshotInfo snapshot, LogIndex? needed = null, bool dropsTail = false)
     {
         // Ignored: a newer snapshot from the leader was installed while this one was being written.
         if (snapshot.Last.Index < Log.Base.Index)
@@ -175,7 +176,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
         }
 
         Newest = snapshot;
-        var tail = Log.TailBegin(options.Compaction);
+        var tail = Log.TailBegin(dropsTail ? options.Compaction with { TailEntries = 100, TailBytes = 64 << 10 } : options.Compaction);
         var end = tail < snapshot.Last.Index ? tail : snapshot.Last.Index;
         if (needed is { } held && held < end && held >= Log.Base.Index && Log.IsWithin(held, options.Compaction.HeldBytes))
         {

@@ -84,7 +84,7 @@ public abstract partial class Role
             Input.TransferRequested transfer => Transfer(transfer.To),
             Input.ConfigurationProposed change => Change(change),
             Input.PeerLost lost => PeerLost(lost.Peer),
-            Input.SnapshotTaken taken => SnapshotTaken(taken.Snapshot),
+            Input.SnapshotTaken taken => SnapshotTaken(taken),
             Input.SnapshotReceived received => SnapshotReceived(received.Snapshot, received.IsWhole),
             Input.SnapshotSkipped skipped => SnapshotSkipped(skipped),
             _ => throw new ArgumentOutOfRangeException(nameof(input), input, "an input that no role knows"),
@@ -116,9 +116,9 @@ public abstract partial class Role
     private protected virtual Role Transfer(NodeId? to) => this;
 
     /// <summary>Compacts the log entries that the snapshot covers.</summary>
-    private protected virtual Role SnapshotTaken(SnapshotInfo snapshot)
+    private protected virtual Role SnapshotTaken(Input.SnapshotTaken taken)
     {
-        Member.Compact(snapshot);
+        Member.Compact(taken.Snapshot, dropsTail: taken.DropsTail);
         return this;
     }
 

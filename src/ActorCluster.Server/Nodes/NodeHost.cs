@@ -31,11 +31,18 @@ internal static class NodeHost
         // Without a terminal SIGHUP means "reload": hooks send it after they have renewed a certificate or rotated logs.
         var isService = Console.IsInputRedirected && Console.IsOutputRedirected;
         using var stop = new StopSignal(stopWithInput, isService ? IgnoreHangUp : null);
+        return await ServeAsync(config, settings, stop, mayRejoin: true);
+    }
+
+    private static async Task<int> ServeAsync(Config config, NodeSettings settings, StopSignal stop, bool mayRejoin)
+    {
+        var name = settings.Name;
         try
         {
             var node = ClusterNode.Start(config, name);
             node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
-            stop.Line += new NodeLinks(node, settings).Take;
+            var links = new NodeLinks(node, settings);
+            stop.Line += links.Take;
             await using var clients = await ClientListener.StartAsync(node);
             if (node.Failed is null)
             {
@@ -52,6 +59,15 @@ internal static class NodeHost
             telemetry?.Dispose();
             await node.StopAsync();
             if (!failed) return ExitCodes.Ok;
+            if (mayRejoin && node.Failed?.Kind == NodeFailureKind.Damaged && node.View.Damage.Fatal is null
+                && await AutomaticRejoin.TryAsync(settings, stop.WhenSignalled))
+            {
+                // A disk that damages the new data too needs an operator.
+                Log.Logger = LogOf(settings);
+                stop.Line -= links.Take;
+                return await ServeAsync(config, settings, stop, mayRejoin: false);
+            }
+
             Log.Fatal("{Node} stopped by itself: {Reason}", name, node.Failed?.What ?? "the reason stands above");
             return node.Failed?.Kind switch
             {

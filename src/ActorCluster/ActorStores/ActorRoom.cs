@@ -5,16 +5,16 @@ namespace ActorCluster.ActorStores;
 
 /// <summary>The room that a node grants one command of persistent actors. The limits go into the log with it.</summary>
 /// <param name="Limits">The node's settings.</param>
-/// <param name="HeapProblem">Why the node's heap has no room; null if it has.</param>
-internal readonly record struct ActorRoom(ActorLimits Limits, string? HeapProblem)
+/// <param name="GrowthProblem">Why the node has no room; null if it has.</param>
+internal readonly record struct ActorRoom(ActorLimits Limits, string? GrowthProblem)
 {
-    public static ActorRoom Of(ClusterNode node) => new(node.Settings.Actors, node.Checkup.Heap?.Problem);
+    public static ActorRoom Of(ClusterNode node) => new(node.Settings.Actors, node.Log.Admission.Capacity.GrowthProblem);
 
     /// <summary>Writes the limits into the changes.</summary>
     public void Limit(Changes changes)
     {
         // Each ID stays in the heap. Under a quota of one byte, deletions and repeats of applied writes still succeed.
-        changes.QuotaBytes = HeapProblem is null ? Limits.QuotaBytes : 1;
+        changes.QuotaBytes = GrowthProblem is null ? Limits.QuotaBytes : 1;
         changes.MaxBytesPerId = Limits.MaxBytesPerId;
     }
 
@@ -23,7 +23,7 @@ internal readonly record struct ActorRoom(ActorLimits Limits, string? HeapProble
     {
         foreach (var refused in outcomes.Items.Where(outcome => outcome.Code == Client.ErrorCodes.NoSpace))
         {
-            refused.Message = HeapProblem ?? refused.Message;
+            refused.Message = GrowthProblem ?? refused.Message;
         }
     }
 }

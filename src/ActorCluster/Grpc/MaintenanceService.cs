@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using ActorCluster.Auth;
 using ActorCluster.Backups;
 using ActorCluster.Client.Wire;
@@ -174,13 +173,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             throw GrpcErrors.Of(Failures.Of(rejection));
         }
 
-        var hash = 0u;
-        foreach (var version in keys.Versions(keys.Resolve(through)))
-        {
-            cancellation.ThrowIfCancellationRequested();
-            hash = Append(hash, version);
-        }
-
+        var hash = Kv.KeyHash.Of(keys, through, cancellation);
         return new HashKVResponse
         {
             Header = node.Header(keys.Revision.Value),
@@ -188,12 +181,6 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             HashRevision = keys.Resolve(through).Value,
             CompactRevision = keys.Compacted.Value > 0 ? keys.Compacted.Value : -1,
         };
-    }
-
-    private static uint Append(uint hash, Core.Kv.KeyValue pair)
-    {
-        ReadOnlySpan<long> numbers = [pair.Key.Length, pair.CreateRevision.Value, pair.ModRevision.Value, pair.Version, pair.Lease];
-        return Crc32C.Append(Crc32C.Append(Crc32C.Append(hash, MemoryMarshal.AsBytes(numbers)), pair.Key.Span), pair.Value.Span);
     }
 
     private static GrpcException NotLeader(NodeId? leader) =>

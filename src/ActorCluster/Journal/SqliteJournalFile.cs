@@ -116,6 +116,7 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         Statement($"DELETE FROM tags WHERE ordering_id IN {Lowest}").With(persistenceId, to, max).Run();
         var count = Statement($"DELETE FROM journal WHERE ordering IN {Lowest}").With(persistenceId, to, max).Run();
         Commit();
+        ShrinkIfNearlyEmpty();
         return count;
     });
 
@@ -147,6 +148,21 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
     {
         _isDisposed = true;
         Close();
+    }
+
+    /// <summary>SQLite reuses free pages, but keeps them. Rebuilding the file is brief if it has only a megabyte of rows.</summary>
+    private void ShrinkIfNearlyEmpty()
+    {
+        var pages = Statement("SELECT f.freelist_count > 4096 AND p.page_count - f.freelist_count < 256 "
+            + "FROM pragma_freelist_count f, pragma_page_count p");
+        var isNearlyEmpty = pages.Step() && pages.Number(0) != 0;
+        pages.Reset();
+        if (isNearlyEmpty)
+        {
+            Statement("VACUUM").Run();
+            _pages = CheckpointPages;
+            CheckpointWhenDue();
+        }
     }
 
     private T Use<T>(Func<T> use)

@@ -72,6 +72,7 @@ public sealed partial class ClusterNode
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
+            settings = Upkeep.DiskReserve.Fit(settings);
             DataDirectory.MakeJournal(settings);
             if (settings.Journal.Provider.StartsWith(JournalSettings.PostgreSql, StringComparison.Ordinal))
             {
@@ -88,6 +89,7 @@ public sealed partial class ClusterNode
             features.StartShared(system, () => node?.Members ?? Configuration.None, () => node?.View.MemberId ?? 0);
             system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
             system.ActorOf(ControlActor.Props(() => node), ControlActor.Name);
+            system.ActorOf(Upkeep.UpkeepActor.Props(() => node), Upkeep.UpkeepActor.Name);
             node = new ClusterNode(
                 settings,
                 features,

@@ -75,7 +75,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         var stall = new ApplyStall(View, () => _ = StepAsideAsync());
         Checkup = new NodeCheckup(settings, system.Log)
         {
-            OtherWarnings = () => [.. clock.Warnings(View.Machine.UnixMs), .. features.Check(), .. stall.Check()],
+            OtherWarnings = () => [.. clock.Warnings(View.Machine.UnixMs), .. features.Check(), .. stall.Check(), .. Damage()],
         };
         ScheduledBackups = settings.Backups is { } backups ? new ScheduledBackups(this, backups) : null;
         Gate = new AccessGate(this);
@@ -92,6 +92,8 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         Log.Start();
         WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, snapshots.Stores, Log.Mark!);
         WhenServing = Log.WaitUntilServingAsync();
+
+        string[] Damage() => View.Damage.Problem is { } problem ? [$"{problem}, and is not repaired yet"] : [];
     }
 
     /// <summary>This node's replica of the cluster's log.</summary>

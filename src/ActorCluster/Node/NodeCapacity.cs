@@ -43,6 +43,11 @@ internal sealed class NodeCapacity(
     /// <summary>Returns why the heap has no room for events and sagas; null if there is room.</summary>
     public Func<string?> HeapProblem { get; init; } = () => null;
 
+    public Upkeep.DiskReserve? Disk { get; init; }
+
+    /// <summary>Why the node takes no new data of any kind; null if it does.</summary>
+    public string? GrowthProblem => Disk?.GrowthProblem ?? HeapProblem();
+
     public KeyRoom KeyRoom { get; init; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 
     /// <summary>
@@ -59,10 +64,16 @@ internal sealed class NodeCapacity(
     /// <summary>Returns one warning for each limit that is reached.</summary>
     public IEnumerable<string> Warnings() =>
         new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
-            .Prepend(KeysProblem).OfType<string>();
+            .Prepend(KeysProblem).Append(Disk?.GrowthProblem ?? Disk?.EventsProblem).OfType<string>();
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation)
     {
+        Disk?.Count(command.Bytes.Length);
+        if (Disk?.EventsProblem is { } lowDisk && RefusalOnLowDisk(command, lowDisk) is { } refusal)
+        {
+            return Task.FromResult(Failures.Of(Code.NoSpace, refusal));
+        }
+
         // Skip the checks if all limits are far away. An operation adds at most one topic, group or saga each, and the
         // margin allows one addition for every other command in flight.
         var (full, counts) = (KeysProblem, view.Counts);
@@ -90,6 +101,11 @@ internal sealed class NodeCapacity(
             ? execute(command, cancellation)
             : TryExecute(command, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(command, cancellation);
     }
+
+    private string? RefusalOnLowDisk(ParsedCommand command, string ofEvents) => command.Operations[0].Cost.ContinuesSaga ? null
+        : command.Operations.Any(each => each.Cost is { NeedsHeap: true, Topic: not null }) ? ofEvents
+        : command.Operations.Any(each => each.Cost is { NeedsHeap: true } or { NeedsKeySpace: true }) ? Disk!.GrowthProblem
+        : null;
 
     private static IEnumerable<string> SagasOf(ParsedCommand command) =>
         command.Operations.Select(each => each.Cost.Saga).OfType<string>().Distinct();

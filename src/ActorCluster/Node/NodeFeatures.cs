@@ -117,8 +117,8 @@ internal sealed class NodeFeatures
             Connections = new MemoryBudget(OpenFiles.ForCalls, time),
             CapacityProblem = () => replica.SagasProblem,
         };
-        Registers.HeapProblem = () => replica.Checkup.Heap?.Problem;
-        _shared?.HeapProblem = Registers.HeapProblem;
+        Registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblem;
+        _shared?.GrowthProblem = Registers.GrowthProblem;
         system.RegisterOnTermination(_topicSignals.Close);
         system.RegisterOnTermination(_sagaSignals.Close);
         system.RegisterOnTermination(() => calls.Fatal?.Close());

@@ -24,8 +24,8 @@ internal sealed class RegisterService
 
     public RegisterService(RequestSettings limits) => _limits = limits;
 
-    /// <summary>Why the heap has no room for more; null if it has.</summary>
-    internal Func<string?> HeapProblem { get; set; } = () => null;
+    /// <summary>Why the node has no room for more; null if it has.</summary>
+    internal Func<string?> GrowthProblem { get; set; } = () => null;
 
     public Task<RegisterAnswer> GetAsync(string key, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Get, default, null, cancellationToken);
@@ -106,7 +106,7 @@ internal sealed class RegisterService
             return Task.FromResult(RegisterAnswer.Of(Failures.Stopped().Failure));
         }
 
-        if (kind == RegisterOperationKind.Set && HeapProblem() is { } full)
+        if (kind == RegisterOperationKind.Set && GrowthProblem() is { } full)
         {
             return Task.FromResult(RegisterAnswer.Of(Failures.Of(Failure.Types.Code.NoSpace, full).Failure));
         }

@@ -97,13 +97,13 @@ internal abstract record MachineMessage : INoSerializationVerificationNeeded
 
         /// <summary>The log's entries after those, committed or not; null if the member lacks a part of the cluster's past.</summary>
         public IReadOnlyList<Entry>? Unapplied { get; init; }
-
-        /// <summary>The size of all event files on the disk.</summary>
-        public long EventFileBytes { get; init; }
     }
 
     /// <summary>Replace the state with a leader's snapshot, which is on disk. The next entries to apply follow that snapshot.</summary>
     public sealed record Restore(SnapshotInfo Snapshot) : MachineMessage;
+
+    /// <summary>Instead of <see cref="Begin"/>: no intact snapshot reaches the start of the log.</summary>
+    public sealed record Lost(LogIndex Through, string Problem) : MachineMessage;
 
     /// <summary>These entries are committed; they follow the ones before without a gap.</summary>
     public sealed record Apply(IReadOnlyList<Entry> Entries) : MachineMessage;

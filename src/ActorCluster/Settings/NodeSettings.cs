@@ -51,6 +51,8 @@ public sealed record NodeSettings(
 
     internal StoreSettings Store { get; init; } = StoreSettings.InMemory;
 
+    internal RepairSettings Repair { get; init; } = RepairSettings.Off;
+
     internal BackupSettings? Backups { get; init; }
 
     /// <summary>This node's own entry among the members.</summary>

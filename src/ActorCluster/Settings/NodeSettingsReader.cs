@@ -60,6 +60,7 @@ internal static partial class NodeSettingsReader
             ReadModelStore = ReadReadModelStore(reader.Section("read-model-store")),
             Queries = ReadQueries(reader.Section("queries")),
             Store = StoreSettings.Read(reader.Section("store")),
+            Repair = RepairSettings.Read(reader.Section("repair")),
             Backups = BackupSettings.Read(reader.Section("backups")),
             Actors = ReadActors(reader.Section("actors")),
             Auth = ReadAuth(reader.Section("auth")),

@@ -54,8 +54,8 @@ public sealed class SharedData
         return [.. keys.Select(NameOf).Order(Comparer<SharedName>.Create(Compare))];
     }
 
-    /// <summary>Why the heap has no room for more; null if it has.</summary>
-    internal Func<string?> HeapProblem { get; set; } = () => null;
+    /// <summary>Why the node has no room for more; null if it has.</summary>
+    internal Func<string?> GrowthProblem { get; set; } = () => null;
 
     internal long NowUnixMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -171,7 +171,7 @@ public sealed class SharedData
     {
         var next = change(state, by);
         var size = next.Size();
-        if (HeapProblem() is { } full && (state is null || (next is EntriesState && size > state.Size())))
+        if (GrowthProblem() is { } full && (state is null || (next is EntriesState && size > state.Size())))
         {
             throw SharedFailure.Of(Failure.Types.Code.NoSpace, full);
         }

@@ -33,6 +33,9 @@ internal sealed class EventFilePart(ISnapshotFolder folder, string purpose) : ID
         return file;
     }
 
+    /// <summary>Replaces a damaged file, if exactly its content was written.</summary>
+    public bool TryCompleteAs(EventFile file) => _hash.GetCurrentHash().AsSpan().StartsWith(file.Hash) && Complete().Name == file.Name;
+
     public void Dispose()
     {
         _hash.Dispose();

@@ -62,12 +62,6 @@ internal sealed class EventFiles(ISnapshotFolder folder)
         }
     }
 
-    public long CountBytes() => Names(EventFile.Suffix).Sum(name =>
-    {
-        using var file = folder.Open(name);
-        return file.Length;
-    });
-
     private IEnumerable<string> Names(string suffix) => folder.Names().Where(name => name.EndsWith(suffix, StringComparison.Ordinal));
 
     /// <summary>A damaged old chunk must not keep all new ones in memory.</summary>

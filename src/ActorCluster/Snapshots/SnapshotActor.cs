@@ -24,6 +24,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private (SnapshotId Id, Configuration At, long EventBytes, SnapshotPart Part)? _writing;
     private (SnapshotInfo Info, SnapshotReceiver Part)? _receiving;
+    private SnapshotReceiver? _fetching;
 
     public static Props Props(ISnapshotFolder folder) =>
         Akka.Actor.Props.Create(() => new SnapshotActor(folder)).WithDispatcher(Dispatcher);
@@ -34,6 +35,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     {
         _writing?.Part.Dispose();
         _receiving?.Part.Dispose();
+        _fetching?.Dispose();
     });
 
     protected override void OnReceive(object message)
@@ -66,6 +68,13 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 Store(store.Chunk);
                 Sender.Tell(new SnapshotMessage.Stored(store.Then, SkippedAfter(store.Chunk)));
                 break;
+            case SnapshotMessage.Fetched fetched:
+                Sender.Tell(Take(fetched));
+                break;
+            case SnapshotMessage.FetchEnded:
+                Try("a part of a snapshot could not be deleted", () => _fetching?.Dispose());
+                _fetching = null;
+                break;
             case SnapshotMessage.Prune(var held):
                 if (_receiving?.Info.Id.Last.Index <= held.Last.Index)
                 {
@@ -94,9 +103,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 var (info, state) = Read(id);
                 _whole.Insert(0, id);
                 _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
-                var eventFileBytes = 0L;
-                Try("the files of events cannot be measured", () => eventFileBytes = _events.CountBytes());
-                return new SnapshotMessage.Loaded(info, state) { EventFileBytes = eventFileBytes, ReadFailure = readFailure };
+                return new SnapshotMessage.Loaded(info, state) { ReadFailure = readFailure };
             }
             catch (Exception cause) when (IsOfTheDisk(cause) || cause is FormatException)
             {
@@ -234,8 +241,40 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         }
     }
 
+    private object Take(SnapshotMessage.Fetched fetched)
+    {
+        var (info, offset, bytes) = fetched.Chunk;
+        var isWhole = true;
+        var isStored = Try($"{info} cannot be stored", () =>
+        {
+            if (offset == 0)
+            {
+                _fetching?.Dispose();
+                _fetching = new SnapshotReceiver(folder, info, "fetched") { Checked = _fetching?.Checked ?? [] };
+            }
+
+            _fetching!.Take(offset, bytes.Span);
+            isWhole = !fetched.IsFinal || _fetching.Length < info.Size || _fetching.Complete();
+        });
+        if (!isStored || !isWhole)
+        {
+            return new SnapshotMessage.NotLoaded(info, new IOException("it did not arrive whole"));
+        }
+
+        var reply = _fetching!.Length < info.Size ? (object)_fetching.Length
+            : fetched.IsFinal ? Load(info)
+            : new SnapshotMessage.Loaded(null, null);
+        if (reply is SnapshotMessage.Loaded { Info: { } loaded })
+        {
+            NowWhole(loaded.Id);
+            Context.Parent.Tell(new SnapshotMessage.Written(loaded));
+        }
+
+        return reply;
+    }
+
     private void PruneEvents(IReadOnlyList<EventFile> receiving) =>
-        Try("files of removed events could not be deleted", () => _events.Prune(receiving));
+        Try("files of removed events could not be deleted", () => _events.Prune([.. receiving, .. _fetching?.EventFiles ?? []]));
 
     /// <summary>A transfer that has failed skips to its last piece, which ends it.</summary>
     private Input.SnapshotSkipped? SkippedAfter(StoreChunk chunk) => _receiving switch

@@ -42,7 +42,7 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     public SnapshotPart Restore(SnapshotId id) => new(folder, "restoring", NameOf(id));
 
     /// <summary>Begins to write a snapshot that comes from another member.</summary>
-    public SnapshotPart Receive(SnapshotId id) => new(folder, $"{NameOf(id)}.received{PartSuffix}", NameOf(id));
+    public SnapshotPart Receive(SnapshotId id, string purpose = "received") => new(folder, $"{NameOf(id)}.{purpose}{PartSuffix}", NameOf(id));
 
     /// <summary>Opens a snapshot for sending.</summary>
     public Stream Open(SnapshotId id) => folder.Open(NameOf(id));

@@ -22,9 +22,6 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     /// <param name="State">Its state, the receiver's own.</param>
     public sealed record Loaded(SnapshotInfo? Info, ReplicatedState? State) : SnapshotMessage
     {
-        /// <summary>The size of all event files, also those of older snapshots; only for <see cref="LoadNewest"/>.</summary>
-        public long EventFileBytes { get; init; }
-
         /// <summary>Why one could not be read that may well be whole.</summary>
         public Exception? ReadFailure { get; init; }
     }
@@ -95,6 +92,15 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
 
     /// <summary>All pieces of a leader's snapshot have come; or one could not be written, so that they shall come anew.</summary>
     public sealed record Received(SnapshotInfo Info, bool IsWhole) : SnapshotMessage;
+
+    /// <summary>
+    /// Write a piece of the snapshot that repairs this node. The reply is the next offset, <see cref="NotLoaded"/>, or at the end
+    /// <see cref="Loaded"/>, which has a state only for the final copy.
+    /// </summary>
+    public sealed record Fetched(StoreChunk Chunk, bool IsFinal) : SnapshotMessage;
+
+    /// <summary>The repair no longer needs the files that it has fetched.</summary>
+    public sealed record FetchEnded : SnapshotMessage;
 
     /// <summary>Delete what is not needed any more.</summary>
     /// <param name="Held">The newest snapshot whose last entry the journal holds: with it the member begins after a crash.</param>

@@ -5,12 +5,12 @@ namespace ActorCluster.Snapshots;
 /// <summary>
 /// Splits what a leader sends into the snapshot's file and its event files. The snapshot gets its name last, when all are on the disk.
 /// </summary>
-internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info) : IDisposable
+internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info, string purpose = "received") : IDisposable
 {
     /// <summary>Skipped files are read for their hash, and the leader waits for the answer meanwhile.</summary>
     private const long MaxSkippedAtOnce = 256 << 20;
 
-    private readonly SnapshotPart _part = new SnapshotFiles(folder).Receive(info.Id);
+    private readonly SnapshotPart _part = new SnapshotFiles(folder).Receive(info.Id, purpose);
     private MemoryStream? _beginning = new();
     private SnapshotInfo _ownFile = info;
     private EventFilePart? _events;
@@ -115,7 +115,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
         while (!bytes.IsEmpty)
         {
             var expected = EventFiles[_completed];
-            _events ??= new EventFilePart(folder, "received");
+            _events ??= new EventFilePart(folder, purpose);
             var taken = (int)Math.Min(bytes.Length, expected.Length - _events.Length);
             _events.Append(bytes[..taken]);
             bytes = bytes[taken..];

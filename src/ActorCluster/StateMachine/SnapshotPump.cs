@@ -28,8 +28,6 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     /// </summary>
     private const int MostLogs = 8;
 
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
-
     private StateCursor? _cursor;
     private int _unwritten;
     private bool _isSliceDue;
@@ -42,12 +40,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     private long _sizeOfLast;
     private long _written;
     private ReplicatedState? _filing;
+    private LogIndex _lastBegun;
     private LogIndex? _unusable;
     private LogIndex? _replacement;
-    private (long Last, long BeforeLast) _eventBytes;
-    private (long Used, long OfFiles) _lastArchive;
-    private ((long, long) EventBytes, (long, long) Archive) _beforeBegin;
-    private TimeSpan _freesFrom;
 
     /// <summary>Whether a snapshot is being written, or the snapshot actor has not yet reported its end.</summary>
     public bool IsBusy { get; private set; }
@@ -71,12 +66,25 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
             && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes);
         isDue |= state.Applied.Index > _unusable;
         isDue |= _isLastPortable && _sizeOfLast > SlowToLoadBytes && _entries > 0 && StoreToCheckpoint(state) is not null;
-        if (isReplay || IsBusy || _filing is not null || !(isDue || FreesMuch(state.EventArchive.UsedBytes)))
+        if (isReplay || IsBusy || _filing is not null || !isDue)
         {
             return;
         }
 
-        if (state.EventArchive.Plan() is { Count: > 0 } chunks)
+        Begin(state, state.EventArchive.Plan());
+    }
+
+    public void Request(StateControl.Snapshot request, ReplicatedState state)
+    {
+        if (!IsBusy && _filing is null && _lastBegun < request.Through && request.Through <= state.Applied.Index)
+        {
+            Begin(state, request.RewriteBytes is { } bytes ? state.EventArchive.PlanToFree(bytes) : state.EventArchive.Plan());
+        }
+    }
+
+    private void Begin(ReplicatedState state, IReadOnlyList<Core.Events.EventChunk> chunks)
+    {
+        if (chunks.Count > 0)
         {
             _filing = state;
             files.Tell(new SnapshotMessage.FileEvents(chunks), self);
@@ -153,15 +161,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     /// <summary>
     /// The snapshot actor has finished or abandoned the snapshot. After an abandoned one, the next begins when it is due.
     /// </summary>
-    public void Ended(bool hasFailed)
+    public void Ended()
     {
-        if (hasFailed)
-        {
-            // The snapshots before it still keep their event files.
-            (_eventBytes, _lastArchive) = _beforeBegin;
-            _freesFrom = clock.HighResMonotonicClock + PauseAfterFailure;
-        }
-
         Close();
         IsBusy = false;
     }
@@ -178,20 +179,10 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
 
         Close();
         var storeBytes = (state.Context.Store as RocksStore)?.OpenedBytes ?? 0;
-        _isLastPortable = storeBytes == 0;
+        (_isLastPortable, _lastBegun) = (storeBytes == 0, state.Applied.Index);
         (_entries, _bytes, _weight, _sizeOfLast) = (0, 0, 0, bytes - storeBytes - state.EventArchive.Files.Sum(file => file.Length));
         _copiedBytes = state.EventArchive.CopiedBytes;
-        _eventBytes = (state.EventArchive.UsedBytes, _eventBytes.Last);
-        _lastArchive = (state.EventArchive.UsedBytes, state.EventArchive.UsedBytes);
     }
-
-    /// <summary>Records the size of the event files at startup: the older snapshot may still keep files of removed events.</summary>
-    public void Found(long eventFileBytes) => _eventBytes.BeforeLast = eventFileBytes;
-
-    /// <summary>Whether most events that the two kept snapshots refer to are removed: only newer snapshots free their files.</summary>
-    private bool FreesMuch(long usedBytes) =>
-        Math.Max(_eventBytes.Last, _eventBytes.BeforeLast) - usedBytes > Math.Max(usedBytes, Math.Max(_sizeOfLast, settings.Bytes / 2))
-        && clock.HighResMonotonicClock >= _freesFrom;
 
     /// <summary>Null while a member may run an earlier release, which needs the rows in the stream.</summary>
     private static RocksStore? StoreToCheckpoint(ReplicatedState state) =>
@@ -202,7 +193,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         EventFile[] eventFiles = [.. state.EventArchive.Files.Cast<EventFile>()];
         var store = StoreToCheckpoint(state);
         _cursor = state.BeginSnapshot(StateFormat.BlockSize, eventFiles, isCheckpoint: store is not null);
-        _isLastPortable = store is null;
+        (_isLastPortable, _lastBegun) = (store is null, state.Applied.Index);
         var begin = new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration) { EventFiles = eventFiles };
         state.Commit();
         try
@@ -215,13 +206,6 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         }
 
         (_replacement, _unusable) = (_unusable is null ? _replacement : _cursor.Applied.Index, null);
-
-        // Removed events that are still in the files trigger another snapshot, but only while the events or their files keep shrinking: the
-        // disk may be full.
-        var (used, ofFiles) = (state.EventArchive.UsedBytes, eventFiles.Sum(file => file.Length));
-        _beforeBegin = (_eventBytes, _lastArchive);
-        _eventBytes = (used < _lastArchive.Used || ofFiles < _lastArchive.OfFiles ? ofFiles : used, _eventBytes.Last);
-        _lastArchive = (used, ofFiles);
         (IsBusy, _unwritten, _written, _entries, _bytes, _weight) = (true, 0, 0, 0, 0, 0);
         files.Tell(begin, self);
         ContinueSoon();

@@ -35,25 +35,56 @@ internal sealed class StateMachineActor(
     private ReplicatedState _state = new();
     private Term _term;
     private bool _hasState;
+    private bool _isPaused;
+    private bool _hasBegun;
+
+    /// <summary>The last entry that was taken from the mailbox. After damage, it may not be applied.</summary>
+    private LogIndex _taken;
 
     protected override void OnReceive(object message)
+    {
+        try
+        {
+            Handle(message);
+        }
+        catch (DamagedFileException damage) when (view.Damage.IsRepairable && view.Member.Configuration.Members.Count != 1)
+        {
+            // An entry may be half applied.
+            (_hasState, view.Damage.Fatal) = (false, damage.Problem);
+        }
+    }
+
+    private void Handle(object message)
     {
         switch (message)
         {
             case MachineMessage.Begin begin:
                 Begin(begin);
                 break;
-            case MachineMessage or SnapshotReader.Unusable when !_hasState:
+            case MachineMessage.Lost lost:
+                (_taken, view.Damage.Fatal) = (lost.Through, lost.Problem);
+                break;
+            case StateControl control when _hasState || _isPaused || view.Damage.Fatal is not null:
+                Control(control);
+                break;
+            case MachineMessage or SnapshotReader.Unusable or StateControl when !_hasState:
                 _waiting.Enqueue(message);
                 break;
             case MachineMessage.Apply apply:
-                Apply(apply.Entries, isReplay: false);
+                var entries = apply.Entries is [var first, ..] && first.Id.Index <= _taken
+                    ? [.. apply.Entries.Where(entry => entry.Id.Index > _taken)]
+                    : apply.Entries;
+                _taken = entries is [.., var last] ? last.Id.Index : _taken;
+                Apply(entries, isReplay: false);
+                break;
+            case MachineMessage.Restore passed when passed.Snapshot.Last.Index <= _taken:
+                // The state of a repair can be ahead of the log.
                 break;
             case MachineMessage.AnswerReads reads:
                 _reads.Add(reads, _state);
                 break;
             case MachineMessage.Restore restore:
-                _hasState = false;
+                (_hasState, _taken) = (false, restore.Snapshot.Last.Index);
                 files.Tell(new SnapshotMessage.Load(restore.Snapshot), Self);
                 break;
             case KeyUpkeep.Slice:
@@ -77,10 +108,32 @@ internal sealed class StateMachineActor(
         }
     }
 
+    private void Control(StateControl control)
+    {
+        switch (control)
+        {
+            case StateControl.Snapshot request when _hasState:
+                _pump.Request(request, _state);
+                break;
+            case StateControl.Pause pause:
+                (_hasState, _isPaused) = (false, true);
+                pause.Taken.SetResult(_taken);
+                break;
+            case StateControl.Resume when _isPaused && view.Damage.Fatal is null:
+                GoOn();
+                break;
+            case StateControl.Replace(var info, var state):
+                (view.Damage.Fatal, view.Damage.Found, view.HasSnapshotFailed) = (null, null, false);
+                Sender.Tell(Akka.Done.Instance);
+                Receive(new SnapshotMessage.Loaded(info, state));
+                break;
+        }
+    }
+
     private void Begin(MachineMessage.Begin begin)
     {
+        _taken = begin.Committed is [.., var last] ? last.Id.Index : begin.State.Applied.Index;
         Replace(begin.State, begin.Snapshot?.Size ?? 0);
-        _pump.Found(begin.EventFileBytes);
         _hasState = true;
         foreach (var entries in begin.Committed.Chunk(RuleRunner.MaxEntriesApplied).TakeWhile(_ => _hasState))
         {
@@ -89,6 +142,7 @@ internal sealed class StateMachineActor(
 
         if (_hasState)
         {
+            _hasBegun = true;
             view.Auth.Recovered(isNewest: begin.Unapplied is { } unapplied && !unapplied.Any(AuthTranslation.MayChangeAuth));
             GoOn();
         }
@@ -106,10 +160,17 @@ internal sealed class StateMachineActor(
                 break;
             case SnapshotMessage.Ended ended:
                 view.HasSnapshotFailed = ended is { IsWritten: false, IsUnwanted: false };
-                _pump.Ended(view.HasSnapshotFailed);
+                _pump.Ended();
                 break;
             case SnapshotMessage.Loaded { Info: { } info, State: { } state }:
+                _taken = state.Applied.Index;
                 Replace(state, info.Size);
+                if (!_hasBegun)
+                {
+                    _hasBegun = true;
+                    view.Auth.Recovered(isNewest: false);
+                }
+
                 requests.FailAfterSnapshot();
                 GoOn();
                 break;
@@ -125,7 +186,7 @@ internal sealed class StateMachineActor(
     /// <summary>Handles the messages that arrived while there was no state.</summary>
     private void GoOn()
     {
-        _hasState = true;
+        (_hasState, _isPaused) = (true, false);
         while (_hasState && _waiting.TryDequeue(out var next))
         {
             OnReceive(next);

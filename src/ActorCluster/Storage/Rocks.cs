@@ -158,7 +158,7 @@ internal static unsafe class Rocks
     public static extern int Property(RocksDatabase database, nint family, byte[] name, long* value);
 
     [DllImport(Library, EntryPoint = "rocksdb_compact_range_cf")]
-    public static extern void Compact(RocksDatabase database, nint family, byte[] from, nint fromLength, byte[] to, nint toLength);
+    public static extern void Compact(RocksDatabase database, nint family, byte* from, nint fromLength, byte* to, nint toLength);
 
     [DllImport(Library, EntryPoint = "rocksdb_disable_file_deletions")]
     public static extern void KeepFiles(RocksDatabase database, nint* error);

@@ -10,6 +10,9 @@ namespace ActorCluster.Storage;
 internal sealed unsafe class RocksDatabase : NativeHandle
 {
     public const int StackKeyBytes = 256;
+    public const int Others = 0;
+    public const int Values = 1;
+    public const string FileBytes = "rocksdb.live-sst-files-size";
 
     private const string Common = """
         create_if_missing=true; create_missing_column_families=true; max_open_files=256; max_file_opening_threads=1;
@@ -69,7 +72,7 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     public static byte[] EndOf(Table table, ReadOnlySpan<byte> to) =>
         to.IsEmpty ? [checked((byte)(table.Number + 1))] : [table.Number, .. to];
 
-    public nint FamilyOf(Table table) => Families[table == KeyTables.Changes ? 1 : 0];
+    public nint FamilyOf(Table table) => Families[table == KeyTables.Changes ? Values : Others];
 
     public byte[]? Get(nint options, Table table, ReadOnlySpan<byte> key)
     {
@@ -92,11 +95,16 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     }
 
     /// <summary>Adds up one of RocksDB's numeric properties over the column families.</summary>
-    public long Sum(string property) => Families.Sum(family =>
+    public long Sum(string property) => Property(Others, property) + Property(Values, property);
+
+    public long Property(int family, string name)
     {
         long value;
-        return Rocks.Property(this, family, Rocks.Text(property), &value) == 0 ? value : throw new ArgumentException(property);
-    });
+        return Rocks.Property(this, Families[family], Rocks.Text(name), &value) == 0 ? value : throw new ArgumentException(name);
+    }
+
+    /// <summary>Rewrites a family's files without the deleted rows, and waits for that. Any thread may call it.</summary>
+    public void Compact(int family) => Rocks.Compact(this, Families[family], null, 0, null, 0);
 
     /// <exception cref="IOException">The call has failed.</exception>
     public void Check(nint error)

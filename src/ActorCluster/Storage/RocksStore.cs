@@ -30,6 +30,9 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     /// <summary>The size of the checkpoint that this store was opened from; 0 if it began empty.</summary>
     public long OpenedBytes { get; init; }
 
+    /// <summary>How many deletions there were since the store was opened.</summary>
+    public long Deletions { get; private set; }
+
     public long? StoredIndex => Get(Own, []) is { } row ? MemoryMarshal.Read<long>(row) : null;
 
     private nint Batch => _batch != 0 ? _batch : throw new ObjectDisposedException(nameof(RocksStore));
@@ -67,6 +70,7 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
             Rocks.Delete(Batch, database.FamilyOf(table), whole, key.Length + 1);
         }
 
+        Deletions++;
         Added(table, key, 0);
     }
 
@@ -76,6 +80,7 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
         {
             var end = RocksDatabase.EndOf(table, to);
             Rocks.DeleteRange(Batch, database.FamilyOf(table), [table.Number, .. from], from.Length + 1, end, end.Length);
+            Deletions++;
             Added(table, from, 0);
             WritePending();
         }

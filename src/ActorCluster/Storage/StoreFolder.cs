@@ -15,6 +15,8 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
 
     private readonly ConcurrentDictionary<string, RocksStore> _open = [];
 
+    public long FileBytes => _open.Values.Sum(store => store.Database.Sum(RocksDatabase.FileBytes));
+
     /// <summary>For a command that reads a state without a node; null without RocksDB.</summary>
     public static StoreFolder? TemporaryIn(string parent, Action<string> warn) =>
         Rocks.IsAvailable ? new(Path.Combine(parent, $"actorcluster-store-{Guid.NewGuid():N}"), OfflineMemoryBytes, warn) : null;

@@ -110,6 +110,11 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Users and roles.</summary>
     public AuthView Auth { get; } = new();
 
+    public StateDamage Damage { get; init; } = new();
+
+    /// <summary>Whether the next snapshot also drops the log's tail, which holds deleted data.</summary>
+    public bool DropsTail { get; set; }
+
     /// <summary>The heap for recently used keys.</summary>
     public long KeyCacheBytes { get; init; } = Settings.StoreSettings.InMemory.HeapBytes;
 

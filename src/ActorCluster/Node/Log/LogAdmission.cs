@@ -15,7 +15,7 @@ internal sealed class LogAdmission
     private readonly NodeView _view;
     private readonly InFlightRequests _requests;
 
-    public LogAdmission(LogHost host, NodeView view, InFlightRequests requests)
+    public LogAdmission(LogHost host, NodeView view, InFlightRequests requests, Upkeep.DiskReserve? disk)
     {
         (_host, _view, _requests) = (host, view, requests);
         Func<NodeId, Task<int?>> formatOf = host.HasOwnFolder ? host.FormatOf : _ => Task.FromResult<int?>(LogFormat.Known);
@@ -25,6 +25,7 @@ internal sealed class LogAdmission
         var operations = new TxnLimit(host.Settings.Requests.MaxOperations, formats.ExecuteAsync);
         Capacity = new NodeCapacity(host.Settings, view, ReadAsync, operations.ExecuteAsync)
         {
+            Disk = disk,
             HeapProblem = host.HeapProblem,
             KeyRoom = new(host.Settings.Keys.QuotaBytes, host.Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null),
         };

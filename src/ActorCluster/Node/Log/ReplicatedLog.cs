@@ -7,6 +7,7 @@ using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
 using ActorCluster.Telemetry;
+using ActorCluster.Upkeep;
 using Akka.Actor;
 using Akka.Event;
 
@@ -15,6 +16,8 @@ namespace ActorCluster;
 /// <summary>A node's replica of one Raft log: admission, pending requests, the member's actors and their state. Thread-safe.</summary>
 internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 {
+    private static readonly TimeSpan SnapshotPoll = TimeSpan.FromMilliseconds(100);
+
     private readonly LogHost _host;
     private readonly MemberParts _parts;
     private IActorRef _member = ActorRefs.Nobody;
@@ -25,9 +28,14 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         _host = host;
         var (settings, system, fault, peers, random, snapshots) = host;
         var lookup = host.Lookup;
-        View = new NodeView(settings.Name) { KeyCacheBytes = settings.Store.HeapBytes };
+        View = new NodeView(settings.Name)
+        {
+            KeyCacheBytes = settings.Store.HeapBytes,
+            Damage = new() { IsRepairable = host.HasOwnFolder && settings.Repair.IsAutomatic },
+        };
         Requests = new InFlightRequests(settings, View, system.Scheduler, host.Wake);
-        Admission = new LogAdmission(host, View, Requests);
+        Disk = host.HasOwnFolder ? new(View, () => DiskSpace.Of(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight } : null;
+        Admission = new LogAdmission(host, View, Requests, Disk);
         system.RegisterOnTermination(() => Requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
         system.RegisterOnTermination(stopping.Cancel);
@@ -86,6 +94,15 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 
     public AppliedMark? Mark => _parts.Mark;
 
+    /// <summary>Null for a simulated node.</summary>
+    public DiskReserve? Disk { get; }
+
+    public ISnapshotFolder Snapshots => _host.Snapshots;
+
+    public ActorSelection StateMachine => System.ActorSelection(_member.Path / "machine");
+
+    public ActorSelection SnapshotActor => System.ActorSelection(_member.Path / "snapshots");
+
     private ActorSystem System => _host.System;
 
     /// <summary>Starts the actors. Subscribe to their notifications first.</summary>
@@ -110,6 +127,33 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 
     public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) =>
         Admission.Agreement.AgreeOnFormatAsync(cancellationToken);
+
+    /// <inheritdoc cref="StateControl.Snapshot"/>
+    public void RequestSnapshot(LogIndex through, long? rewriteBytes = null) =>
+        StateMachine.Tell(new StateControl.Snapshot(through, rewriteBytes));
+
+    /// <summary>Writes a snapshot now, after an entry that changes nothing. False without a majority, or if the disk fails.</summary>
+    public async Task<bool> SnapshotAsync(long? rewriteBytes = null, bool dropsTail = false)
+    {
+        var nothing = CommandBytes.Of(System.Scheduler.Now, new Machine.Wire.Operation { Txn = new() });
+        if (await Requests.ExecuteAsync(nothing, CancellationToken.None, isStrict: true) is not { Failure: null, Index: var index })
+        {
+            return false;
+        }
+
+        (View.DropsTail, View.HasSnapshotFailed) = (dropsTail, false);
+        while (View.Member.Snapshot.Value < index && View is { HasSnapshotFailed: false, Damage.Fatal: null }
+            && !System.WhenTerminated.IsCompleted)
+        {
+            RequestSnapshot(new(index), rewriteBytes);
+            await Task.Delay(SnapshotPoll);
+        }
+
+        // The snapshot actor deletes the replaced files before it replies.
+        await SnapshotActor.Ask(new Identify(index), _host.Settings.Requests.Timeout);
+        View.DropsTail = false;
+        return View.Member.Snapshot.Value >= index;
+    }
 
     public async Task<TransferAnswer> TransferLeadershipAsync(NodeId? to)
     {

@@ -109,6 +109,31 @@ internal sealed partial class MemberActor
         }
 
         _recovered = null;
+        if (loaded.Info is null && recovered.Log is { IsFounded: true, Base.Index.Value: > 0, Configuration.Members.Count: > 1 }
+            && _parts.View.Damage.IsRepairable)
+        {
+            BeginWithoutState(recovered);
+        }
+        else
+        {
+            Begin(recovered, loaded, isNew);
+        }
+
+        Become(Serve);
+        Stash.UnstashAll();
+    }
+
+    /// <summary>The member votes and replicates while it refetches its state. For the rules, its snapshot is merely unreadable.</summary>
+    private void BeginWithoutState(PersistedState recovered)
+    {
+        var last = recovered.Log.Base;
+        _parts.Mark?.Open(recovered);
+        _stateMachine.Tell(new MachineMessage.Lost(last.Index, $"{_parts.Snapshots.Path} has no intact snapshot through entry {last}"));
+        Play(recovered, new SnapshotInfo(new(last), recovered.Log.ConfigurationAt(last.Index), 1, 0), isNew: false, replayed: null);
+    }
+
+    private void Begin(PersistedState recovered, SnapshotMessage.Loaded loaded, bool isNew)
+    {
         var state = loaded.State ?? new ReplicatedState(_parts.Snapshots.OpenStore());
         var (marked, later) = (_parts.Mark?.Open(recovered), EntriesAfter(state.Applied.Index, recovered));
         Entry[] committed = [.. later?.TakeWhile(entry => entry.Id.Index <= marked?.Index) ?? []];
@@ -116,12 +141,9 @@ internal sealed partial class MemberActor
         {
             Committed = committed,
             Unapplied = later?.Skip(committed.Length).ToList(),
-            EventFileBytes = loaded.EventFileBytes,
         });
         _log.Info("Recovered {0}, {1}", recovered, loaded.Info?.ToString() ?? "no snapshot");
         Play(recovered, loaded.Info, isNew, committed is [.., var last] ? (last.Id, _parts.Mark!) : null);
-        Become(Serve);
-        Stash.UnstashAll();
     }
 
     /// <summary>

@@ -215,6 +215,8 @@ internal sealed class InFlightRequests
         }
     }
 
+    public long BytesInFlight() => Volatile.Read(ref _bytes);
+
     public void Complete(PendingCommand pending, Answer answer)
     {
         if (pending.TryComplete(answer))

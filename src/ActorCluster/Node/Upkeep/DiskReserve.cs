@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+
+namespace ActorCluster.Upkeep;
+
+internal enum DiskLevel
+{
+    Roomy,
+    RefusesEvents,
+    RefusesGrowth,
+}
+
+/// <summary>
+/// Keeps part of the disk free for deletions, acknowledgements, elections, and the snapshots that free space. Growth is refused if this
+/// node's disk is low, or those of so many members that the rest are no majority. Thread-safe.
+/// </summary>
+/// <param name="view">Provides the members.</param>
+/// <param name="measure">Returns the disk's size and free space.</param>
+internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
+{
+    private const long MaxReserveBytes = 256 << 20;
+    private const long MaxCompactionBytes = 1 << 30;
+    private const int ReportCountsMs = 4000;
+
+    private readonly ConcurrentDictionary<NodeId, (DiskLevel Level, long UntilMs)> _peers = [];
+    private volatile DiskLevel _own;
+    private volatile DiskLevel _ofMajority;
+    private long _bytesUntilMeasurement;
+
+    public DiskLevel Own => _own;
+
+    /// <summary>The size of the store. Its compactions write new files before they delete the old ones.</summary>
+    public long StoreBytes { get; set; }
+
+    /// <summary>The bytes of admitted commands that may not be on the disk yet.</summary>
+    public Func<long> BytesInFlight { get; init; } = () => 0;
+
+    public string? EventsProblem => ProblemAt(DiskLevel.RefusesEvents, "publishes are");
+
+    public string? GrowthProblem => ProblemAt(DiskLevel.RefusesGrowth, "new data is");
+
+    /// <summary>Shortens the journal on a small disk, so that the next snapshot fits in the reserve.</summary>
+    public static NodeSettings Fit(NodeSettings settings)
+    {
+        var (most, log) = (DiskSpace.Of(settings.DataDirectory)?.TotalBytes / 32 ?? long.MaxValue, settings.Raft.Compaction);
+        log = log with { TailBytes = Math.Min(log.TailBytes, most), HeldBytes = Math.Min(log.HeldBytes / 4, most) * 4 };
+        return settings with
+        {
+            Snapshot = settings.Snapshot with { Bytes = Math.Min(settings.Snapshot.Bytes, most) },
+            Raft = settings.Raft with { Compaction = log },
+        };
+    }
+
+    /// <summary>Counts a command, and measures the more often the nearer the reserve is.</summary>
+    public void Count(int bytes)
+    {
+        if (Interlocked.Add(ref _bytesUntilMeasurement, -bytes) < 0)
+        {
+            Measure();
+        }
+    }
+
+    public void Hear(NodeId member, DiskLevel level) => _peers[member] = (level, Environment.TickCount64 + ReportCountsMs);
+
+    public void Measure()
+    {
+        var (total, free) = measure() ?? new(long.MaxValue, long.MaxValue);
+        var reserve = Math.Min(total / 4, MaxReserveBytes);
+        free -= Math.Min(StoreBytes, MaxCompactionBytes) + (2 * BytesInFlight());
+        _own = free < reserve / 2 ? DiskLevel.RefusesGrowth : free < reserve ? DiskLevel.RefusesEvents : DiskLevel.Roomy;
+        _ofMajority = new[] { DiskLevel.RefusesGrowth, DiskLevel.RefusesEvents }.FirstOrDefault(LeavesNoMajority);
+        Volatile.Write(ref _bytesUntilMeasurement, Math.Max(free - reserve, reserve / 4) / 32);
+    }
+
+    private bool LeavesNoMajority(DiskLevel level) => !_peers.IsEmpty && !view.Member.Configuration.IsQuorum(
+        member => !_peers.TryGetValue(member, out var peer) || peer.Level < level || peer.UntilMs < Environment.TickCount64);
+
+    private string? ProblemAt(DiskLevel level, string what) => _own < level && _ofMajority < level
+        ? null
+        : $"{what} refused because {(_own >= level ? "this node's disk is" : "other members' disks are")} nearly full: "
+            + "delete topics, delete and compact keys, or add space; writes then resume by themselves";
+}

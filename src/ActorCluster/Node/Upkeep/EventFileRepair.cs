@@ -1,0 +1,84 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Snapshots;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>
+/// Rebuilds an event file from its intact chunks and from other members' copies of the lost events. Members split events into files
+/// differently, but encode them alike, so the rebuilt file must have the hash in its name. This works even if every member has damage.
+/// </summary>
+internal sealed class EventFileRepair(ClusterNode node, EventFile file)
+{
+    /// <summary>Returns no bytes unless this node has all these events.</summary>
+    public static Task<byte[]> EncodeAsync(ClusterNode node, string topic, long first, int count) => node.InspectAsync(state =>
+    {
+        var chunk = new RecordWriter();
+        var found = state.Get<EventStore>().Ask(new EventsQuery(topic, new(first), count, int.MaxValue)).Result?.Events ?? [];
+        foreach (var each in found.Count == count ? found : [])
+        {
+            EventChunk.Write(chunk, each);
+        }
+
+        return chunk.Written.ToArray();
+    });
+
+    public async Task<bool> TryAsync()
+    {
+        var chunks = await node.InspectAsync(state => (
+            from topic in state.Get<EventStore>().AllTopics
+            from chunk in topic.Log.Chunks
+            where (chunk.Place?.File as EventFile)?.Name == file.Name
+            orderby chunk.Place!.Value.Position
+            select (topic.Name, Chunk: chunk)).ToList());
+        using var part = new EventFilePart(node.Log.Snapshots, "repaired");
+        foreach (var (topic, chunk) in chunks)
+        {
+            if (!TryCopy(part, chunk.Place!.Value.Position) || await ContentAsync(topic, chunk) is not { } content)
+            {
+                return false;
+            }
+
+            part.AppendChunk(content);
+        }
+
+        return TryCopy(part, file.Length) && part.TryCompleteAs(file);
+    }
+
+    /// <summary>Copies the removed events up to a position, which no other member has.</summary>
+    private bool TryCopy(EventFilePart part, long end)
+    {
+        if (part.Length < end && node.Log.Snapshots.Names().Contains(file.Name))
+        {
+            using var damaged = node.Log.Snapshots.Open(file.Name);
+            var buffer = new byte[64 << 10];
+            for (damaged.Position = part.Length; damaged.Read(buffer, 0, (int)Math.Min(buffer.Length, end - part.Length)) is > 0 and var n;)
+            {
+                part.Append(buffer.AsSpan(0, n));
+            }
+        }
+
+        return part.Length == end;
+    }
+
+    private async Task<byte[]?> ContentAsync(string topic, EventChunk chunk)
+    {
+        try
+        {
+            return chunk.Content().ToArray();
+        }
+        catch (IOException)
+        {
+            var question = new PeerQuestion(PeerTopic.Events, chunk.First, topic, chunk.Count);
+            await foreach (var asked in Task.WhenEach(node.Log.Admission.OtherMembers.Select(member => question.AskAsync(node, member))))
+            {
+                if (await asked is { } content && content.Length == chunk.Place!.Value.Length)
+                {
+                    return content;
+                }
+            }
+
+            return null;
+        }
+    }
+}

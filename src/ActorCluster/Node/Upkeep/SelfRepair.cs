@@ -1,0 +1,94 @@
+using ActorCluster.Replication;
+using Akka.Event;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>
+/// Scrubs the node's files, and repairs damage in the cheapest way that works: by rebuilding an event file, by a new snapshot of its own,
+/// or from another member's snapshot. A node stops only if it cannot apply the log and no member has a good copy.
+/// </summary>
+internal sealed class SelfRepair(ClusterNode node, NodeFault fault, CancellationToken stopping)
+{
+    private const int MinScrubPauseMs = 10_000;
+    private const int MaxRetryPauseMs = 600_000;
+
+    /// <summary>The other members may still repair their own damage.</summary>
+    private const int HopelessForMs = 20_000;
+
+    private readonly StateRefetch _refetch = new(node, stopping);
+    private long _scrubAtMs = Environment.TickCount64 + 2000;
+    private long _retryPauseMs;
+    private long? _hopelessSinceMs;
+
+    private StateDamage Damage => node.View.Damage;
+
+    public async Task RunOnceAsync()
+    {
+        if (Damage.Fatal is not null)
+        {
+            await RecoverAsync();
+        }
+        else if (node.View.Counts is not null && (Environment.TickCount64 >= _scrubAtMs || Damage is { IsSuspected: true, Problem: null }))
+        {
+            var began = Environment.TickCount64;
+            _scrubAtMs = began + MinScrubPauseMs;
+            await RepairAsync();
+            _retryPauseMs = Damage.Problem is null ? 0 : Math.Clamp(2 * _retryPauseMs, 1000, MaxRetryPauseMs);
+
+            // A scrub runs for at most a tenth of the time.
+            var now = Environment.TickCount64;
+            _scrubAtMs = now + (_retryPauseMs > 0 ? _retryPauseMs : Math.Max(MinScrubPauseMs, 10 * (now - began)));
+        }
+    }
+
+    private async Task RecoverAsync()
+    {
+        var refetching = _refetch.TryAsync();
+        if (node.View.Member.LeaderRules is not null)
+        {
+            await node.TransferLeadershipAsync(null);
+        }
+
+        if (await refetching || !_refetch.IsHopeless)
+        {
+            _hopelessSinceMs = null;
+        }
+        else if (node.Members.Members.Count == 1
+            || Environment.TickCount64 - (_hopelessSinceMs ??= Environment.TickCount64) > HopelessForMs)
+        {
+            fault.Report($"{Damage.Problem}, and no other member has a good copy: restore a backup", null, NodeFailureKind.Damaged);
+        }
+    }
+
+    private async Task RepairAsync()
+    {
+        var bad = await ScrubAsync();
+        foreach (var file in node.Settings.Repair.IsAutomatic ? bad.ToList() : [])
+        {
+            if (file.Listed is { StoreName: null } events && await new EventFileRepair(node, events).TryAsync())
+            {
+                node.System.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
+                bad.Remove(file);
+                Show(bad);
+            }
+        }
+
+        if (bad.Count > 0 && node.Settings.Repair.IsAutomatic && !(await node.Log.SnapshotAsync() && await ScrubAsync() is []))
+        {
+            await _refetch.TryAsync();
+        }
+    }
+
+    private async Task<List<BadFile>> ScrubAsync()
+    {
+        var bad = await new Scrub(node.Log.Snapshots, PaceAsync).RunAsync(node.View.Member.Snapshot);
+        Damage.IsSuspected = false;
+        Show(bad);
+        return bad;
+    }
+
+    private void Show(List<BadFile> bad) => Damage.Found = bad is [var first, ..] ? $"{first.Path} is damaged or missing" : null;
+
+    private Task PaceAsync(int bytes) => Task.Delay(
+        Damage is { IsSuspected: false, Problem: null } ? (int)(1000L * bytes / node.Settings.Repair.ScrubBytesPerSecond) : 0, stopping);
+}

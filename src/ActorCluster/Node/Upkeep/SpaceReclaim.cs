@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Kv;
+using ActorCluster.Storage;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>
+/// Frees the disk space of deleted data, also on an idle cluster. The store drops deleted rows in a compaction, and a file goes once both
+/// kept snapshots are newer than its last use.
+/// </summary>
+internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
+{
+    private const long MinBytes = 4 << 20;
+    private const long AlwaysWorthBytes = 256 << 20;
+    private const int IdleEntries = 1000;
+
+    /// <summary>Compactions for space take at most one part in so many of the time.</summary>
+    private const int CompactionShare = 30;
+
+    private long _mostKeyBytes;
+    private long _compactedDeletions;
+    private long _compactsFromMs;
+    private long _stuckBytes;
+    private long _applied;
+
+    public async Task RunOnceAsync()
+    {
+        var before = await MeasureAsync();
+        var applied = node.View.Machine.Applied.Index.Value;
+        (var isIdle, _applied) = (applied - _applied < IdleEntries, applied);
+        if (before.Store is { } store && !node.View.KeySpace.IsCompactionWaiting)
+        {
+            await Task.Factory.StartNew(() => Compact(store, before.KeyBytes), TaskCreationOptions.LongRunning);
+        }
+
+        // What the last round could not free does not start another.
+        var (used, unused) = await UnusedAsync();
+        _stuckBytes = Math.Min(_stuckBytes, unused);
+        while (IsWorth(unused - _stuckBytes, used))
+        {
+            var room = (DiskSpace.Of(node.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue) / 4;
+            if (!await node.Log.SnapshotAsync(room, dropsTail: false) || !await node.Log.SnapshotAsync(room, dropsTail: isIdle))
+            {
+                return;
+            }
+
+            (used, var left) = await UnusedAsync();
+            (unused, _stuckBytes) = (left, left > unused - (MinBytes / 4) ? left : 0);
+        }
+    }
+
+    private bool IsWorth(long unused, long used) =>
+        disk.Own == DiskLevel.Roomy ? unused >= Math.Clamp(used / 20, MinBytes, AlwaysWorthBytes) : unused >= MinBytes / 4;
+
+    private void Compact(RocksStore store, long keyBytes)
+    {
+        _mostKeyBytes = Math.Max(_mostKeyBytes, keyBytes);
+        _compactedDeletions = Math.Min(_compactedDeletions, store.Deletions);
+        if (Environment.TickCount64 < _compactsFromMs)
+        {
+            return;
+        }
+
+        var (database, deletions, began) = (store.Database, store.Deletions, Stopwatch.GetTimestamp());
+        var free = DiskSpace.Of(database.Folder)?.FreeBytes ?? long.MaxValue;
+        if (_mostKeyBytes - keyBytes >= Math.Max(MinBytes, keyBytes / 10) && Math.Min(keyBytes, disk.StoreBytes) < free)
+        {
+            database.Compact(RocksDatabase.Values);
+            _mostKeyBytes = keyBytes;
+        }
+
+        var bytes = database.Property(RocksDatabase.Others, RocksDatabase.FileBytes);
+        var enough = bytes < AlwaysWorthBytes ? 0 : database.Property(RocksDatabase.Others, "rocksdb.estimate-num-keys") / 10;
+        if (bytes >= MinBytes && bytes < free && deletions - _compactedDeletions > enough)
+        {
+            database.Compact(RocksDatabase.Others);
+            _compactedDeletions = deletions;
+        }
+
+        _compactsFromMs = Environment.TickCount64 + (CompactionShare * (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+    }
+
+    private async Task<(long Used, long Unused)> UnusedAsync()
+    {
+        var (store, eventBytes, _) = await MeasureAsync();
+        var folder = new DirectoryInfo(node.Log.Snapshots.Path);
+        var files = folder.Exists ? folder.GetFiles().Where(file => file.Exists && file.Extension != Snapshots.PartFile.Suffix) : [];
+        var newest = files.Where(file => file.Extension == ".snapshot").MaxBy(file => file.LastWriteTimeUtc)?.Length ?? 0;
+        var used = (2 * newest) + eventBytes + (store?.Database.Sum(RocksDatabase.FileBytes) ?? 0);
+        return (used, Math.Max(0, files.Sum(file => file.Length) - used));
+    }
+
+    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> MeasureAsync() =>
+        node.InspectAsync(state => (state.Store as RocksStore, state.Get<EventStore>().Archive.UsedBytes, state.Get<KvStore>().Bytes));
+}

@@ -1,0 +1,97 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Snapshots;
+using ActorCluster.StateMachine;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>
+/// Replaces this node's state with another member's snapshot. The journal stays, so the member keeps its promises and votes meanwhile. The
+/// snapshot must include every entry that the state machine has taken, because the log may no longer hold them.
+/// </summary>
+internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
+{
+    private const int OfferTimeoutMs = 5000;
+
+    private static readonly TimeSpan OfferPause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Whether every other member has reported damage of its own in the last attempt.</summary>
+    public bool IsHopeless { get; private set; }
+
+    public async Task<bool> TryAsync()
+    {
+        IsHopeless = true;
+        foreach (var member in node.Log.Admission.OtherMembers)
+        {
+            try
+            {
+                // A state that still works keeps serving during the first copy. The second one takes only newer files.
+                if (await FetchAsync(member, new(1), isFinal: false) is not null && await ReplaceAsync(member))
+                {
+                    node.System.Log.Warning("The damaged state is replaced with that of {0}.", member);
+                    return true;
+                }
+            }
+            finally
+            {
+                node.Log.StateMachine.Tell(new StateControl.Resume());
+                node.Log.SnapshotActor.Tell(new SnapshotMessage.FetchEnded());
+            }
+        }
+
+        return false;
+    }
+
+    private async Task<bool> ReplaceAsync(NodeId member)
+    {
+        var pause = new StateControl.Pause();
+        node.Log.StateMachine.Tell(pause);
+        var taken = await pause.Taken.Task.WaitAsync(stopping);
+        var own = new SnapshotFiles(node.Log.Snapshots).List().Select(id => id.Last.Index).Append(taken).Max();
+        if (await FetchAsync(member, own, isFinal: true) is not { Info: { } info, State: { } state })
+        {
+            return false;
+        }
+
+        await node.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
+        return true;
+    }
+
+    private async Task<SnapshotMessage.Loaded?> FetchAsync(NodeId member, LogIndex through, bool isFinal)
+    {
+        var offer = await OfferAsync(member, through);
+        IsHopeless &= offer is { Size: 0 };
+        if (offer is not { Size: > 0 })
+        {
+            return null;
+        }
+
+        var info = new SnapshotInfo(new(new(new(offer.Term), new(offer.Index))), Configuration.None, offer.Size, offer.Checksum);
+        object progress = 0L;
+        while (progress is long offset && await new PeerQuestion(PeerTopic.Bytes, offset).AskAsync(node, member) is { } bytes)
+        {
+            progress = await node.Log.SnapshotActor.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
+        }
+
+        return progress as SnapshotMessage.Loaded;
+    }
+
+    /// <summary>The member may have to write the snapshot first.</summary>
+    private async Task<SnapshotOffer?> OfferAsync(NodeId member, LogIndex through)
+    {
+        var question = new PeerQuestion(PeerTopic.Offer, through.Value);
+        for (var end = Environment.TickCount64 + OfferTimeoutMs; Environment.TickCount64 < end;)
+        {
+            if (await question.AskAsync<SnapshotOffer>(node, member) is { } offer)
+            {
+                return offer;
+            }
+
+            await Task.Delay(OfferPause, stopping);
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,100 @@
+using System.Buffers.Binary;
+using System.Text.Json;
+using ActorCluster.Snapshots;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>/user/upkeep: answers other members' <see cref="PeerQuestion"/>s. An empty answer means "not now".</summary>
+internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IWithTimers
+{
+    public const string Name = "upkeep";
+
+    private static readonly TimeSpan OfferedFor = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<string, SnapshotSource> _offered = [];
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(Func<ClusterNode?> started) =>
+        Akka.Actor.Props.Create(() => new UpkeepActor(started)).WithDispatcher(SnapshotActor.Dispatcher);
+
+    protected override void OnReceive(object message)
+    {
+        if (message is OfferEnded(var member))
+        {
+            Close(member);
+        }
+        else if (started() is { } node && message is byte[] json && JsonSerializer.Deserialize<PeerQuestion>(json) is { } question
+            && question.Cluster == node.ClusterId && question.To == node.Name.Name)
+        {
+            AnswerAsync(node, question).PipeTo(Sender, useConfigureAwait: true, failure: cause =>
+            {
+                _log.Info("{0} gets no answer about {1}: {2}", question.From, question.Topic, cause.Message);
+                return Array.Empty<byte>();
+            });
+        }
+    }
+
+    protected override void PostStop() => _offered.Keys.ToList().ForEach(Close);
+
+    /// <summary>The cases that use this actor's fields complete without waiting.</summary>
+    private async Task<byte[]> AnswerAsync(ClusterNode node, PeerQuestion question)
+    {
+        switch (question.Topic)
+        {
+            case PeerTopic.LowDisk:
+                node.Log.Disk?.Hear(new(question.From), (DiskLevel)question.Number);
+                return [];
+            case PeerTopic.Offer:
+                return Offer(node, question) is { } offer ? JsonSerializer.SerializeToUtf8Bytes(offer) : [];
+            case PeerTopic.Bytes when _offered.TryGetValue(question.From, out var source):
+                Timers.StartSingleTimer(question.From, new OfferEnded(question.From), OfferedFor);
+                var length = Math.Min(node.Settings.Raft.Compaction.MaxChunkBytes, source.Length - question.Number);
+                return source.Read(question.Number, (int)length);
+            case PeerTopic.Events when node.View.Damage.Fatal is null:
+                return await EventFileRepair.EncodeAsync(node, question.Name, question.Number, question.Count);
+            case PeerTopic.Hash:
+                return await StateHash.ReadAsync(node, question.Number) is { } hash ? JsonSerializer.SerializeToUtf8Bytes(hash) : [];
+            default:
+                return [];
+        }
+    }
+
+    private SnapshotOffer? Offer(ClusterNode node, PeerQuestion question)
+    {
+        Close(question.From);
+        if (node.View.Damage.Problem is not null)
+        {
+            return new(0, 0, 0, 0);
+        }
+
+        var files = new SnapshotFiles(node.Log.Snapshots);
+        if (files.List() is not [var newest, ..] || newest.Last.Index.Value < question.Number)
+        {
+            // Replayed entries count only once a leader has confirmed them.
+            if (node.WhenServing.IsCompletedSuccessfully)
+            {
+                node.Log.RequestSnapshot(new(question.Number));
+            }
+
+            return null;
+        }
+
+        var source = _offered[question.From] = new SnapshotSource(node.Log.Snapshots, newest, _ => node.View.Damage.IsSuspected = true);
+        Timers.StartSingleTimer(question.From, new OfferEnded(question.From), OfferedFor);
+        using var own = files.Open(newest);
+        var checksum = source.Read(own.Length - SnapshotFiles.ChecksumSize, SnapshotFiles.ChecksumSize);
+        return new(newest.Last.Term.Value, newest.Last.Index.Value, source.Length, BinaryPrimitives.ReadUInt32LittleEndian(checksum));
+    }
+
+    private void Close(string member)
+    {
+        _offered.Remove(member, out var source);
+        source?.Dispose();
+    }
+
+    private sealed record OfferEnded(string Member);
+}

@@ -1,0 +1,50 @@
+using ActorCluster.Replication;
+using Akka.Event;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>Runs the periodic care of a node's disk and files.</summary>
+internal sealed class UpkeepTasks(ClusterNode node, NodeFault fault, DiskReserve disk)
+{
+    public async Task RunAsync()
+    {
+        using var stop = new CancellationTokenSource();
+        var all = Task.WhenAll(
+            RepeatAsync("Measuring the disk", TimeSpan.FromSeconds(1), ShareDiskLevelAsync, stop.Token),
+            RepeatAsync("Repairing files", TimeSpan.FromSeconds(1), new SelfRepair(node, fault, stop.Token).RunOnceAsync, stop.Token),
+            RepeatAsync("Freeing disk space", TimeSpan.FromSeconds(5), new SpaceReclaim(node, disk).RunOnceAsync, stop.Token),
+            RepeatAsync("Comparing states", node.Settings.Repair.CompareEvery, () => StateHash.CompareAsync(node), stop.Token));
+        await node.System.WhenTerminated;
+        await stop.CancelAsync();
+        await all;
+    }
+
+    private Task ShareDiskLevelAsync()
+    {
+        disk.StoreBytes = node.Log.Snapshots.Stores?.FileBytes ?? 0;
+        disk.Measure();
+        var report = new PeerQuestion(PeerTopic.LowDisk, (long)disk.Own);
+        var others = disk.Own == DiskLevel.Roomy ? [] : node.Log.Admission.OtherMembers;
+        return Task.WhenAll(others.Select(member => report.AskAsync(node, member, TimeSpan.FromSeconds(1))));
+    }
+
+    /// <summary>No failure ends the care: it matters most when the disk or the cluster is in trouble.</summary>
+    private async Task RepeatAsync(string what, TimeSpan pause, Func<Task> work, CancellationToken stopping)
+    {
+        for (var hasFailed = false; !stopping.IsCancellationRequested;)
+        {
+            try
+            {
+                await Task.Delay(pause, stopping);
+                await work();
+                hasFailed = false;
+            }
+            catch (Exception cause)
+            {
+                var isExpected = hasFailed || cause is ReadUnavailableException or OperationCanceledException or ObjectDisposedException;
+                node.System.Log.Log(isExpected ? LogLevel.DebugLevel : LogLevel.WarningLevel, cause, "{0} is tried again later.", what);
+                hasFailed = true;
+            }
+        }
+    }
+}
