@@ -16,6 +16,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     RecoveryCommand.Create(),
     ChaosCommand.Create(),
     SizesCommand.Create(),
+    LargeStateCommand.Create(),
     SteadyCommand.Create(),
     UpgradeCommand.Create(),
     CatchUpCommand.Create(),

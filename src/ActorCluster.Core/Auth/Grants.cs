@@ -56,6 +56,10 @@ public sealed class Grants
         return at >= 0 && ranges[at].Contains(keys.Key.Span) && (keys.IsSingle || EndsWithin(keys, ranges[at]));
     }
 
+    /// <summary>Whether some key in a range may be read.</summary>
+    internal bool AllowReadingAny(KeyRange keys) =>
+        IsRoot || _readable.Exists(held => keys.Contains(held.Key.Span) || held.Contains(keys.Key.Span));
+
     private static bool EndsWithin(KeyRange inner, KeyRange outer) =>
         inner.IsOpenEnded ? outer.IsOpenEnded : Reaches(outer, inner.End.Span);
 

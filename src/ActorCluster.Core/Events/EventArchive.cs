@@ -27,7 +27,7 @@ public sealed class EventArchive
     /// <summary>The files that the state still needs.</summary>
     public IReadOnlyList<IEventFile> Files => [.. _usedBytes.Keys];
 
-    /// <summary>The chunks that are not on disk. Unlike <see cref="Plan(long)"/>, it may be asked while the state is being loaded.</summary>
+    /// <summary>The chunks that are not on disk. Unlike <see cref="Plan(long)"/>, it may be asked while the state loads.</summary>
     public IReadOnlyList<EventChunk> InMemory() => [.. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null)];
 
     /// <summary>The chunks to write: those in memory, and those that alone keep a mostly unused file from being deleted.</summary>

@@ -80,6 +80,7 @@ internal sealed class HttpGuard(ClusterNode node)
             return;
         }
 
+        Sagas.Starting.SagaRights.RequestUser.Value = context.Features.Get<Caller>()?.Login.User;
         await AnswerAsync(context, rule, authChanged, next);
     }
 

@@ -1,5 +1,4 @@
 using ActorCluster.Client;
-using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
 using ActorCluster.ReadModels;
 using Microsoft.AspNetCore.Http;
@@ -18,14 +17,14 @@ internal sealed class ReadModelsApi(ClusterNode node)
     public void Map(IEndpointRouteBuilder web)
     {
         var queries = new QueryApi(node);
-        web.Route("GET", "/v1/query", queries.GetAsync, Needs(KeyAccess.Read, "+queries"),
+        web.Route("GET", "/v1/query", queries.GetAsync, Request(CheckQuery),
             new("query", "Runs one SELECT", typeof(QueryReply))
             {
                 Query = [QueryParameter.Required("sql"), new("maxRows", typeof(int)), Format],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });
-        web.Route("POST", "/v1/query", queries.PostAsync, Needs(KeyAccess.Read, "+queries") with { IsRead = true },
+        web.Route("POST", "/v1/query", queries.PostAsync, Request(CheckQuery) with { IsRead = true },
             new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryReply), typeof(QueryBody))
             {
                 Query = [Format],

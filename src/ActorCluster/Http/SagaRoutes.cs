@@ -13,6 +13,8 @@ internal static class SagaRoutes
 {
     private static readonly QueryParameter Wait = new("wait", typeof(string)) { Description = "Waits for the saga's end: 30s, up to 10m" };
     private static readonly QueryParameter Version = new("version", typeof(long));
+    private static readonly QueryParameter OfAction =
+        new("action", typeof(bool)) { Description = "true: refuse if the saga is being undone by now" };
 
     public static void Map(IEndpointRouteBuilder web, SagasApi api)
     {
@@ -44,7 +46,7 @@ internal static class SagaRoutes
         web.Route("POST", "/v1/sagas/{id}/skip", api.SkipAsync, OfSaga(KeyAccess.Write),
             new("skipSagaStep", "Skips a step; the body is its output", typeof(SagaMoved), typeof(JsonElement))
             {
-                Query = [QueryParameter.Required("step"), new("action", typeof(bool)) { Description = "true: refuse if the saga is being undone by now" }],
+                Query = [QueryParameter.Required("step"), OfAction],
                 IsBodyOptional = true,
             });
         web.Route("POST", "/v1/sagas/{id}/cancel", api.CancelAsync, OfSaga(KeyAccess.Write),

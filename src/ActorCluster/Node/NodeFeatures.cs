@@ -111,12 +111,18 @@ internal sealed class NodeFeatures
         };
         _sagas = new SagaService(replica.ForSagas, _registry, _sagaSignals, time)
         {
+            Auth = () => replica.View.Auth.Current.State,
             Calls = calls,
             Warnings = warnings,
             Memory = new MemoryBudget(_settings.Memory.TransferBytes, time),
             Connections = new MemoryBudget(OpenFiles.ForCalls, time),
             CapacityProblem = () => replica.SagasProblem,
         };
+        foreach (var name in _registry.All.Where(definition => definition.TrustsInput).Select(definition => definition.Name).Distinct())
+        {
+            log.Warning("Saga definition {0} builds keys from its input, so any starter can write them. Set its runAs.", name);
+        }
+
         Registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblem;
         _shared?.GrowthProblem = Registers.GrowthProblem;
         system.RegisterOnTermination(_topicSignals.Close);

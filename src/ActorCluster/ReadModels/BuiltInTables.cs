@@ -104,6 +104,9 @@ internal readonly record struct QueryRights(Grants? Grants)
         (_, var topic) => KeyRange.Single(Encoding.UTF8.GetBytes($"+topics/{topic}")),
     });
 
-    /// <summary>The permission to query at all includes the tables of topics.</summary>
+    public bool MayQuery(string table) => MayRead(KeyRange.Single("+queries"u8.ToArray()))
+        || MayRead(KeyRange.Single(Encoding.UTF8.GetBytes($"+queries/{table.ToLowerInvariant()}")));
+
+    /// <summary>The permission to query a table of a topic is enough for its rows.</summary>
     public bool MayQuery(ModelSource source) => source.Kind == SourceKind.Topic || MayRead(source);
 }

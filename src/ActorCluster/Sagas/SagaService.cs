@@ -39,6 +39,8 @@ internal sealed class SagaService
     /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     internal Func<string?> CapacityProblem { get; init; } = () => null;
 
+    internal Func<Core.Auth.AuthState> Auth { get; init; } = () => Core.Auth.AuthState.Empty;
+
     internal StartsInCommands StartsInCommands { get; }
 
     internal SagaWarnings? Warnings { get; init; }

@@ -20,6 +20,9 @@ public sealed class PurityTests
         "System.DateTimeOffset.get_Now", "System.DateTimeOffset.get_UtcNow", "System.Guid.NewGuid", "System.Guid.CreateVersion7",
     ];
 
+    /// <summary>The caches of keys are shared with the node's reader threads. A lock starts no thread and changes no result.</summary>
+    private const string CacheLock = "System.Threading.Lock";
+
     /// <summary>What the compiler puts into an iterator, to tell whether the thread that asks first is the one that made it.</summary>
     private const string IteratorsOwn = "System.Environment.get_CurrentManagedThreadId";
 
@@ -32,7 +35,7 @@ public sealed class PurityTests
     {
         using var file = new PEReader(File.OpenRead(typeof(Role).Assembly.Location));
         var metadata = file.GetMetadataReader();
-        var types = metadata.TypeReferences.Select(handle => NameOf(metadata, handle)).ToList();
+        var types = metadata.TypeReferences.Select(handle => NameOf(metadata, handle)).Except([CacheLock]).ToList();
         var members = metadata.MemberReferences.Select(metadata.GetMemberReference)
             .Where(member => member.Parent.Kind == HandleKind.TypeReference)
             .Select(member => $"{NameOf(metadata, (TypeReferenceHandle)member.Parent)}.{metadata.GetString(member.Name)}").ToList();

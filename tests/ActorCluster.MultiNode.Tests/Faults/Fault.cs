@@ -33,7 +33,8 @@ internal sealed record Fault(string Name, Func<Target, Task> StrikeAsync)
     /// <summary>Those that a cluster can have, by where it runs, and as whom.</summary>
     public static IReadOnlyList<Fault> Of(NamespaceNetwork? network) =>
     [
-        .. ProcessFaults.All, .. MemberFaults.All, .. network is null ? [] : NetworkFaults.Of(network), .. SmallDisk.IsPossible ? [DiskFaults.FullDisk] : (Fault[])[],
+        .. ProcessFaults.All, .. MemberFaults.All, .. DamageFaults.All, .. network is null ? [] : NetworkFaults.Of(network),
+        .. SmallDisk.IsPossible ? [DiskFaults.FullDisk] : (Fault[])[],
     ];
 }
 

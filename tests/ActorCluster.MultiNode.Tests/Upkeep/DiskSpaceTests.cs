@@ -60,8 +60,9 @@ public sealed class DiskSpaceTests
         await client.Topics.DeleteAsync("old");
         await client.Keys.CompactAsync(await client.Keys.PutAsync("k", "last"));
 
+        var files = new DirectoryInfo(node.Folder).EnumerateFiles("*", SearchOption.AllDirectories);
         await Eventually.HoldsAsync("only the 20 MB of kept events and the journal's log remain", () =>
-            new DirectoryInfo(node.Folder).GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0) < 28 << 20);
+            files.Sum(file => file.Exists ? file.Length : 0) < 28 << 20);
         Assert.Equal(100, await client.Topics.ReadAsync("kept").CountAsync());
     }
 }

@@ -14,6 +14,7 @@ internal sealed class RangeCounts
     /// <summary>Bounds the memory that very long keys can take here.</summary>
     private const int MaxBoundBytes = 1 << 20;
 
+    private readonly Lock _gate = new();
     private readonly List<Known> _known = [];
 
     /// <summary>Counts and derives in turn, so it costs at most twice as much as the cheaper way.</summary>
@@ -46,7 +47,7 @@ internal sealed class RangeCounts
             return;
         }
 
-        lock (_known)
+        lock (_gate)
         {
             _known.RemoveAll(known => AreEqual(known.Keys.Key, keys.Key) && AreEqual(known.Keys.End, keys.End));
             while (_known.Count >= MaxKnown || _known.Sum(known => known.Keys.Key.Length + known.Keys.End.Length) > MaxBoundBytes)
@@ -79,7 +80,7 @@ internal sealed class RangeCounts
 
     private Known? Nearest(KeyReader reader, KeyRange keys, Revision at)
     {
-        lock (_known)
+        lock (_gate)
         {
             return _known.Where(known => reader.Check(known.At) is null && IsRestOf(known.Keys, keys))
                 .MinBy(known => known.Count + (2 * Math.Abs(known.At.Value - at.Value)));

@@ -48,6 +48,15 @@ internal static class RouteChecks
         where T : Google.Protobuf.IMessage<T>, new() =>
         AccessRule.Call<T>((caller, call) => caller.Require(access, Named($"+actors/{store(call)}")));
 
+    /// <summary>The query itself checks the permissions for single tables.</summary>
+    public static void CheckQuery(Caller caller, HttpContext context)
+    {
+        if (!caller.Grants.AllowReadingAny(AllUnder("+queries/")))
+        {
+            caller.Require(Read, Named("+queries"));
+        }
+    }
+
     public static void CheckTopicPrefix(Caller caller, HttpContext context) =>
         caller.Require(Read, AllUnder($"+topics/{context.Request.Query["prefix"]}"));
 

@@ -102,6 +102,11 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
             throw new QueryRefusedException($"{refusal.Message}{causes}");
         }
 
+        if (tables.FirstOrDefault(table => !rights.MayQuery(table)) is { } closed)
+        {
+            throw new QueryDeniedException($"this query needs read permission for '+queries/{closed.ToLowerInvariant()}'");
+        }
+
         // A table of no read model, such as _skipped, may tell of any of them.
         var records = await session.RecordsAsync();
         var general = tables.Except(records.SelectMany(record => record.Tables), TableNames).ToList();

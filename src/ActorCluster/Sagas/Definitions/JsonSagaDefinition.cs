@@ -21,7 +21,8 @@ internal static class JsonSagaDefinition
     /// <summary>Where the schema is by which editors complete a definition: nothing that a saga needs.</summary>
     private const string Schema = "$schema";
 
-    private static readonly string[] TopFields = ["name", "topic", "maxAttempts", "backoff", "stepTimeout", "steps", "version", "limits"];
+    private static readonly string[] TopFields =
+        ["name", "topic", "maxAttempts", "backoff", "stepTimeout", "steps", "version", "limits", "runAs"];
 
     /// <summary>Reads a definition.</summary>
     /// <param name="json">The text; kept.</param>
@@ -51,6 +52,11 @@ internal static class JsonSagaDefinition
         {
             var root = Object(JsonNode.Parse(SagaText.Mend(json).Span), "the definition", TopFields);
             var definition = SagaDefinition.Named(Text(root, "name", "the definition")) with { Json = json };
+            if (root["runAs"] is not null)
+            {
+                definition = definition with { RunAs = Starting.SagaRights.Parse(Text(root, "runAs", "the definition")) };
+            }
+
             if (root["topic"] is not null)
                 definition = definition.PublishingTo(Text(root, "topic", "the definition"));
             definition = WithRetries(definition, Retries(root, "the definition", "backoff", "stepTimeout"))

@@ -109,6 +109,13 @@ public sealed partial record SagaDefinition
     /// <summary>The topic that hears of sagas started, completed, compensated and stuck; null for none.</summary>
     public string? Topic { get; private init; }
 
+    /// <summary>See <see cref="Starting.SagaRights"/>; null if the definition does not say.</summary>
+    internal string? RunAs { get; init; }
+
+    /// <summary>Whether a starter can choose keys that the saga then uses with the cluster's rights.</summary>
+    internal bool TrustsInput => RunAs is null && Steps.Any(step =>
+        step.Write?.HasChosenKeys == true || step.UndoWrite?.HasChosenKeys == true || step.Child?.Inline?.TrustsInput == true);
+
     /// <summary>How often an action is tried.</summary>
     public int? MaxAttempts { get; private init; }
 

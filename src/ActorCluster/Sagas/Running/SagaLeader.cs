@@ -36,5 +36,7 @@ internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, 
     /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     public Func<string?> CapacityProblem { get; init; } = () => null;
 
+    public Func<Core.Auth.AuthState> Auth { get; init; } = () => Core.Auth.AuthState.Empty;
+
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -25,6 +25,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         {
             _leader = _leader with
             {
+                Auth = client.Auth,
                 Calls = client.Calls,
                 Stranded = client.Stranded,
                 Warnings = client.Warnings,

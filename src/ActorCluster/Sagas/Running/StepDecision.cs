@@ -119,6 +119,11 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
     private SagaTask.Commit Receive(string data, string note = "")
     {
+        if (_step.Wait == SagaWait.Event)
+        {
+            SagaRights.Of(saga).Require(leader.Auth(), Core.Auth.KeyAccess.Read, $"+topics/{_step.Subject!.Value.Topic}");
+        }
+
         var output = SagaJson.OutputOf(data);
         return definition.ProblemWithOutput(saga, open.Step, output) is { } problem
             ? throw new SagaStepFailedException(problem)
@@ -144,8 +149,9 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
             return new SagaTask.Call(open, attempt);
         }
 
-        var commit = Succeed();
-        return commit with { Move = commit.Move with { NeedsTxn = write.HasKeys }, Effects = Evaluate(write.Fill) };
+        var (commit, effects) = (Succeed(), Evaluate(write.Fill));
+        SagaRights.Of(saga).Require(leader.Auth(), effects);
+        return commit with { Move = commit.Move with { NeedsTxn = write.HasKeys }, Effects = effects };
     }
 
     private SagaTask BeginWait(SagaState? child)
@@ -186,7 +192,8 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
         var origin = new SagaPlan { Parent = saga.Id, Depth = saga.Flow.Plan.Depth + 1 };
         var input = Evaluate(context => Encoding.UTF8.GetBytes(wanted.Input(context)));
-        var (start, problem) = SagaStarter.Prepare(id, its, input, origin, !saga.Baseline.IsEmpty && SagaBaseline.IsNeededBy(its));
+        var withBaseline = !saga.Baseline.IsEmpty && (SagaBaseline.IsNeededBy(its) || SagaRights.Of(saga).IsLimited);
+        var (start, problem) = SagaStarter.Prepare(id, its, input, origin, withBaseline, saga);
         return problem is null
             ? commit with { Effects = SagaCommands.StartNew(start with { Trace = saga.Trace }, its.Topic) }
             : Fail(problem, null);

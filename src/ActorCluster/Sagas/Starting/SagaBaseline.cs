@@ -14,10 +14,11 @@ internal static class SagaBaseline
 
     /// <summary>A parent gets one in any case: it proves to the leader that all members can store those of the children.</summary>
     public static bool IsNeededBy(SagaDefinition definition) =>
-        definition is { Baseline: not null } or { Json.IsEmpty: true, Topic: not null } || definition.Steps.Any(step => step.Child is { });
+        definition is { Baseline: not null } or { Json.IsEmpty: true, Topic: not null } or { RunAs: not null }
+        || definition.Steps.Any(step => step.Child is { });
 
     /// <exception cref="SagaStepFailedException">The typed state cannot be made of the input.</exception>
-    public static ReadOnlyMemory<byte> Of(SagaDefinition definition, SagaStepContext start)
+    public static ReadOnlyMemory<byte> Of(SagaDefinition definition, SagaStepContext start, SagaRights rights)
     {
         var baseline = definition.Baseline is { } ofState ? start.Evaluate(context => ofState(context.Input)) : [];
         if (definition is { Json.IsEmpty: true, Topic: { } topic })
@@ -25,6 +26,7 @@ internal static class SagaBaseline
             baseline[Topic] = topic;
         }
 
+        rights.AddTo(baseline);
         return Encoding.UTF8.GetBytes(JsonText.Of(baseline));
     }
 

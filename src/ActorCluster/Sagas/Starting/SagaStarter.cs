@@ -154,7 +154,7 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
 
     /// <summary>The start of a saga, and why it is refused, if it is. The origin has its parent or its time to start.</summary>
     public static (StartSaga Start, string? Problem) Prepare(
-        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin, bool withBaseline)
+        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin, bool withBaseline, SagaState? parent = null)
     {
         var steps = definition.Steps.Select(step => step.Name);
         if (!SagaJson.IsJson(input))
@@ -166,11 +166,13 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         input = SagaJson.Readable(input);
         var text = Encoding.UTF8.GetString(input.Span);
         var problem = id is "." or ".." ? "in a URL its id would be a folder" : definition.ProblemWith(text);
+        var rights = SagaRights.OfNew(definition, parent);
+        problem ??= rights.IsLimited && !withBaseline ? "runAs needs this release on every member" : null;
         var start = new StartSaga(id, definition.Name, definition.Json, input, [.. steps]) { Trace = Traces.Current };
         try
         {
             var context = new SagaStepContext(id, "", 1, "", text, new Dictionary<string, string>()) { Definition = definition };
-            var baseline = withBaseline ? SagaBaseline.Of(definition, context) : default;
+            var baseline = withBaseline ? SagaBaseline.Of(definition, context, rights) : default;
             start = start with { Baseline = baseline, Plan = definition.PlanFor(context with { Baseline = baseline }, origin) };
         }
         catch (SagaStepFailedException cause)

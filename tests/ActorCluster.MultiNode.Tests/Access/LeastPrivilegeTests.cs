@@ -1,0 +1,69 @@
+using ActorCluster.Client;
+using ActorCluster.Server.Nodes;
+using Xunit;
+using static ActorCluster.MultiNode.Tests.Access.TestUsers;
+
+namespace ActorCluster.MultiNode.Tests.Access;
+
+public sealed class LeastPrivilegeTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+
+    [Fact]
+    public async Task A_saga_and_its_child_write_only_what_their_starter_or_role_may()
+    {
+        const string Write = """ "action": {"keys": {"put": [{"key": "{input.tenant}/plan", "value": "{saga.id}"}]}} """;
+        string[] files =
+        [
+            Define("open", "", Write), Define("own", "starter", Write), Define("role", "role:bob", Write),
+            Define("parent", "starter", """ "saga": {"definition": "open", "input": "{input}"} """),
+        ];
+        await using var node = await ServedNode.AloneAsync($"actorcluster.sagas.definitions = [{string.Join(',', files)}]");
+        await node.Node.EnableAuthAsync();
+        await node.Node.AddUserAsync("alice", Permission("readwrite +sagas/*"), Permission("write a/*"));
+        await node.Node.AddUserAsync("bob", Permission("write b/*"));
+        await using var alice = ClientOf(node.Client, "alice");
+
+        foreach (var (definition, allowed, denied) in new[] { ("own", "a", "b"), ("parent", "a", "b"), ("role", "b", "a") })
+        {
+            Assert.Null(await ErrorOfAsync(definition, allowed));
+            Assert.Contains($"needs write permission for '{denied}/plan'", await ErrorOfAsync(definition, denied));
+        }
+
+        Assert.Null(await ErrorOfAsync("open", "b"));
+        Assert.Equal("open", Assert.Single(node.Node.SagaService.Registry.All, definition => definition.TrustsInput).Name);
+
+        async Task<string?> ErrorOfAsync(string definition, string tenant) =>
+            (await alice.Sagas.WaitForEndAsync(await alice.Sagas.StartAsync(definition, new { tenant }))).Error;
+    }
+
+    [Fact]
+    public async Task A_permission_for_one_table_opens_no_other()
+    {
+        await using var node = await ServedNode.AloneAsync("""
+            actorcluster.read-models {
+              a { topic = a, table = mine, key = id, columns.id { path = "$", type = TEXT } }
+              b { topic = b, table = theirs, key = id, columns.id { path = "$", type = TEXT } }
+            }
+            """);
+        await node.Node.EnableAuthAsync();
+        await node.Node.AddUserAsync("alice", Permission("read +queries/mine"));
+        await using var alice = ClientOf(node.Client, "alice");
+
+        Assert.Single((await alice.QueryAsync("SELECT count(*) FROM MINE")).Rows);
+        foreach (var sql in new[] { "SELECT count(*) FROM theirs", "SELECT 1 FROM mine JOIN theirs USING (id)", "SELECT * FROM _skipped" })
+        {
+            var refusal = await Assert.ThrowsAnyAsync<ActorClusterException>(() => alice.QueryAsync(sql));
+            Assert.Equal(ErrorCodes.PermissionDenied, refusal.Code);
+        }
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private string Define(string name, string runAs, string step)
+    {
+        var (file, rights) = (Path.Combine(_folder, $"{name}.json"), runAs.Length > 0 ? $"\"runAs\": \"{runAs}\"," : "");
+        File.WriteAllText(file, $$"""{"name": "{{name}}", {{rights}} "steps": [{"name": "s", {{step}} }]}""");
+        return ConfigFile.Quote(file);
+    }
+}
