@@ -32,7 +32,8 @@ internal static class BesideEtcdCommand
             DefaultValueFactory = _ => [.. Loads.Keys],
         };
         only.AcceptOnlyFromAmong([.. Loads.Keys]);
-        var command = new Command("etcd", "Measures keys, watches and leases beside etcd, which must be installed") { only };
+        var alone = new Option<bool>("--alone") { Description = "Leaves etcd idle, to compare two builds" };
+        var command = new Command("etcd", "Measures keys, watches and leases beside etcd, which must be installed") { only, alone };
         command.SetAction(async (parsed, _) =>
         {
             await using var etcd = new RealEtcd(members: 3);
@@ -44,7 +45,10 @@ internal static class BesideEtcdCommand
             foreach (var name in parsed.GetValue(only)!)
             {
                 Console.WriteLine($"{name,-10} ActorCluster  {await Loads[name](ours)}");
-                Console.WriteLine($"{name,-10} etcd          {await Loads[name](theirs)}");
+                if (!parsed.GetValue(alone))
+                {
+                    Console.WriteLine($"{name,-10} etcd          {await Loads[name](theirs)}");
+                }
             }
         });
         return command;

@@ -60,14 +60,14 @@ public sealed class PluginClusterTests : IAsyncLifetime
         Assert.Equal((false, token), (await app.Lease("b").Acquire(), app.Lease("a").FencingToken));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_snapshot_transfer_and_a_backup_hold_everything_and_deletion_frees_the_disk()
     {
         using var app = new App(Endpoints);
         var (leader, behind, state) = (_nodes[0].Node, _nodes[2], RandomNumberGenerator.GetBytes(2 << 20));
         await behind.StopAsync();
         await app.SaveAsync("a", 1, state);
-        await app.StoreAsync("a", 1, [.. Range(600).Select(_ => new Tagged(new byte[10_000], ["t"]))]);
+        await app.StoreAsync("a", 1, [.. Range(600).Select(_ => new Tagged(RandomNumberGenerator.GetBytes(10_000), ["t"]))]);
         await Eventually.HoldsAsync("the events are in files", async () => (await FilesAsync(leader)).Sum(file => file.Length) > 6 << 20);
         await behind.StartAsync();
         await HoldsAllAsync(behind.Node);
@@ -104,10 +104,10 @@ public sealed class PluginClusterTests : IAsyncLifetime
 
     private static IEnumerable<int> Range(int count) => Enumerable.Range(1, count);
 
-    /// <summary>After a write, because only those begin snapshots.</summary>
+    /// <summary>The tables after a new snapshot.</summary>
     private static async Task<IEnumerable<FileInfo>> FilesAsync(ClusterNode node)
     {
-        await node.Keys.PutAsync("k", "v");
-        return new DirectoryInfo(DataDirectory.SnapshotsFolder(node.Settings)).GetFiles("*.events").Where(file => file.Exists);
+        await node.Log.SnapshotAsync();
+        return new DirectoryInfo(DataDirectory.SnapshotsFolder(node.Settings)).GetFiles("*.table").Where(file => file.Exists);
     }
 }

@@ -124,7 +124,8 @@ public sealed partial class NodeMetricsSpec
         Assert.True(after[Series(node, "journal_size_bytes")] > 0);
 
         // This cluster has no TLS and repeats no step; IncidentTests reads those two.
-        string[] idle = ["actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures"];
+        string[] idle =
+            ["actorcluster_backup_age_seconds", "actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures"];
         Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());
 
         Assert.All(node.Metrics.Definitions, metric =>
