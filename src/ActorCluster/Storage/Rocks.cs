@@ -157,8 +157,17 @@ internal static unsafe class Rocks
     [DllImport(Library, EntryPoint = "rocksdb_property_int_cf")]
     public static extern int Property(RocksDatabase database, nint family, byte[] name, long* value);
 
-    [DllImport(Library, EntryPoint = "rocksdb_compact_range_cf")]
-    public static extern void Compact(RocksDatabase database, nint family, byte* from, nint fromLength, byte* to, nint toLength);
+    [DllImport(Library, EntryPoint = "rocksdb_compactoptions_create")]
+    public static extern nint CreateCompactOptions();
+
+    [DllImport(Library, EntryPoint = "rocksdb_compactoptions_destroy")]
+    public static extern void DestroyCompactOptions(nint options);
+
+    [DllImport(Library, EntryPoint = "rocksdb_compactoptions_set_bottommost_level_compaction")]
+    public static extern void SetLastLevel(nint options, byte mode);
+
+    [DllImport(Library, EntryPoint = "rocksdb_compact_range_cf_opt")]
+    public static extern void Compact(nint database, nint family, nint options, byte* from, nint fromLength, byte* to, nint toLength);
 
     [DllImport(Library, EntryPoint = "rocksdb_disable_file_deletions")]
     public static extern void KeepFiles(RocksDatabase database, nint* error);

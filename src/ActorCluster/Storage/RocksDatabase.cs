@@ -29,7 +29,11 @@ internal sealed unsafe class RocksDatabase : NativeHandle
         index_type=kTwoLevelIndexSearch; partition_filters=true}
         """;
 
-    private const string Appended = "block_based_table_factory={format_version=6; cache_index_and_filter_blocks=true; block_size=8K}";
+    /// <summary>Each flushed file moves down at once. RocksDB would rewrite several that wait at the top level.</summary>
+    private const string Appended = """
+        level0_file_num_compaction_trigger=1;
+        block_based_table_factory={format_version=6; cache_index_and_filter_blocks=true; block_size=8K}
+        """;
 
     /// <param name="folder">The database's files.</param>
     /// <param name="memoryBytes">Half is for the block cache, and at most half for the two write buffers of each family.</param>
@@ -104,7 +108,15 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     }
 
     /// <summary>Rewrites a family's files without the deleted rows, and waits for that. Any thread may call it.</summary>
-    public void Compact(int family) => Rocks.Compact(this, Families[family], null, 0, null, 0);
+    public void Compact(int family)
+    {
+        const byte alsoLastLevel = 3;
+        using var use = Hold();
+        var options = Rocks.CreateCompactOptions();
+        Rocks.SetLastLevel(options, alsoLastLevel);
+        Rocks.Compact(use.Pointer, Families[family], options, null, 0, null, 0);
+        Rocks.DestroyCompactOptions(options);
+    }
 
     /// <exception cref="IOException">The call has failed.</exception>
     public void Check(nint error)

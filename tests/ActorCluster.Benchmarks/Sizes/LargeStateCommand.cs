@@ -11,6 +11,7 @@ namespace ActorCluster.Benchmarks.Sizes;
 internal static class LargeStateCommand
 {
     private const int ValueBytes = 4000;
+    private const int KeysInCommit = 10;
     private const int SagasInCommit = 100;
     private const string Waiting = """{"name": "waiting", "steps": [{"name": "approve", "signal": "approved"}]}""";
 
@@ -19,13 +20,13 @@ internal static class LargeStateCommand
         var megabytes = new Option<int>("--megabytes") { Description = "Of random 4 KB values", DefaultValueFactory = _ => 4000 };
         var sagas = new Option<int>("--sagas") { Description = "Sagas that wait for a signal", DefaultValueFactory = _ => 1_000_000 };
         var heap = new Option<long>("--heap-mib") { Description = "Each node's heap limit; 0 for none", DefaultValueFactory = _ => 384 };
-        var withEtcd = new Option<bool>("--etcd") { Description = "Also loads the keys into an installed etcd" };
+        var withEtcd = new Option<bool>("--etcd") { Description = "Uses single puts, and repeats them on an installed etcd" };
         var command = new Command("large", "Measures memory, writes and restarts with a large state") { megabytes, sagas, heap, withEtcd };
         command.SetAction(async (parsed, _) =>
         {
             var keys = parsed.GetValue(megabytes) * (1_000_000 / ValueBytes);
             Environment.SetEnvironmentVariable("DOTNET_GCHeapHardLimit", $"{parsed.GetValue(heap) << 20:x}");
-            await MeasureAsync(keys, parsed.GetValue(sagas));
+            await MeasureAsync(keys, parsed.GetValue(sagas), parsed.GetValue(withEtcd) ? PutAsync : CommitAsync);
             if (parsed.GetValue(withEtcd))
             {
                 await using var etcd = new RealEtcd(members: 3);
@@ -37,7 +38,7 @@ internal static class LargeStateCommand
         return command;
     }
 
-    private static async Task MeasureAsync(int keys, int sagas)
+    private static async Task MeasureAsync(int keys, int sagas, Func<ActorClusterClient, int, Task> put)
     {
         var definition = Path.GetTempFileName();
         await File.WriteAllTextAsync(definition, Waiting);
@@ -45,8 +46,11 @@ internal static class LargeStateCommand
         await using var client = new ActorClusterClient(string.Join(',', cluster.Nodes.Select(node => node.Client)));
         await RestartAsync(cluster);
         int[] processes = [.. cluster.Nodes.Select(node => node.Pid)];
-        await ReportAsync($"{keys} keys", processes, PutAsync(client, keys));
+        await ReportAsync($"{keys} keys", processes, put(client, keys));
         await ReportAsync($"{sagas} sagas", processes, StartAsync(client, sagas));
+
+        // Idle nodes take a checkpoint. Under load, a start also replays the journal since the last one.
+        await Task.Delay(TimeSpan.FromSeconds(15));
         await RestartAsync(cluster);
         if (sagas > 0)
         {
@@ -59,17 +63,31 @@ internal static class LargeStateCommand
 
     private static Task PutAsync(ActorClusterClient client, int keys) =>
         Parallel.ForAsync(0, keys, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (_, token) =>
+            await client.Keys.PutAsync($"{Guid.NewGuid():N}", RandomValue(), token));
+
+    private static Task CommitAsync(ActorClusterClient client, int keys) =>
+        Parallel.ForAsync(0, keys / KeysInCommit, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (_, token) =>
         {
-            var value = new byte[ValueBytes];
-            Random.Shared.NextBytes(value);
-            await client.Keys.PutAsync($"{Guid.NewGuid():N}", value, token);
+            var names = Enumerable.Range(0, KeysInCommit).Select(_ => $"{Guid.NewGuid():N}");
+            await client.CommitAsync(names.Aggregate(new AtomicCommit(), (commit, name) => commit.Put(name, RandomValue())), token);
         });
 
+    private static byte[] RandomValue()
+    {
+        var value = new byte[ValueBytes];
+        Random.Shared.NextBytes(value);
+        return value;
+    }
+
     private static Task StartAsync(ActorClusterClient client, int sagas) =>
-        Parallel.ForAsync(0, sagas / SagasInCommit, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (batch, token) =>
+        Parallel.ForAsync(0, sagas / SagasInCommit, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (batch, token) =>
         {
             var ids = Enumerable.Range(0, SagasInCommit).Select(number => $"s-{batch}-{number}");
             await client.CommitAsync(ids.Aggregate(new AtomicCommit(), (commit, id) => commit.StartSaga("waiting", null, id)), token);
+            while (await client.Sagas.GetAsync(ids.Last(), null, token) is { History.Count: 0 })
+            {
+                await Task.Delay(50, token);
+            }
         });
 
     private static async Task RestartAsync(LocalCluster cluster)

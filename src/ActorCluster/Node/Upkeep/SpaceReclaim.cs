@@ -34,6 +34,13 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
             await Task.Factory.StartNew(() => Compact(store, before.KeyBytes), TaskCreationOptions.LongRunning);
         }
 
+        // A checkpoint is cheap, and spares the next start a replay.
+        if (isIdle && applied - node.View.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
+            && node.Log.Admission.Agreement.IsAgreed && node.WhenServing.IsCompletedSuccessfully)
+        {
+            node.Log.RequestSnapshot(new(applied));
+        }
+
         // What the last round could not free does not start another.
         var (used, unused) = await UnusedAsync();
         _stuckBytes = Math.Min(_stuckBytes, unused);
@@ -64,7 +71,10 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
 
         var (database, deletions, began) = (store.Database, store.Deletions, Stopwatch.GetTimestamp());
         var free = DiskSpace.Of(database.Folder)?.FreeBytes ?? long.MaxValue;
-        if (_mostKeyBytes - keyBytes >= Math.Max(MinBytes, keyBytes / 10) && Math.Min(keyBytes, disk.StoreBytes) < free)
+
+        // Each checkpoint adds a file of values, however few there are.
+        var hasTinyFiles = Directory.GetFiles(database.Folder).Length > 100 + (disk.StoreBytes >> 19);
+        if ((hasTinyFiles || _mostKeyBytes - keyBytes >= Math.Max(MinBytes, keyBytes / 10)) && Math.Min(keyBytes, disk.StoreBytes) < free)
         {
             database.Compact(RocksDatabase.Values);
             _mostKeyBytes = keyBytes;
