@@ -29,9 +29,12 @@ internal sealed unsafe class RocksDatabase : NativeHandle
         index_type=kTwoLevelIndexSearch; partition_filters=true}
         """;
 
-    /// <summary>Each flushed file moves down at once. RocksDB would rewrite several that wait at the top level.</summary>
+    /// <summary>
+    /// Each flushed file moves down at once and stays. By default RocksDB rewrites files that wait at the top level, and rewrites those at
+    /// the bottom after any snapshot, only to clear their sequence numbers.
+    /// </summary>
     private const string Appended = """
-        level0_file_num_compaction_trigger=1;
+        level0_file_num_compaction_trigger=1; bottommost_file_compaction_delay=315360000;
         block_based_table_factory={format_version=6; cache_index_and_filter_blocks=true; block_size=8K}
         """;
 
