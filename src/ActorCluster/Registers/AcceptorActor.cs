@@ -129,9 +129,9 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     /// <summary>Requests wait until all rows are written.</summary>
     private void Restore(RestoredRegisters restored)
     {
-        foreach (var events in _rules.Eras.Current is null ? restored.Read().Chunk(RestoredInRow) : [])
+        if (_rules.Eras.Current is null)
         {
-            Persist(new RegisterEvents(events), written => OnRecover(written));
+            PersistAll(restored.Read().Chunk(RestoredInRow).Select(events => new RegisterEvents(events)), written => OnRecover(written));
         }
 
         DeferAsync(restored, file => file.Delete());
