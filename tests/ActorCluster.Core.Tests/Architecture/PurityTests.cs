@@ -23,6 +23,9 @@ public sealed class PurityTests
     /// <summary>The caches of keys are shared with the node's reader threads. A lock starts no thread and changes no result.</summary>
     private const string CacheLock = "System.Threading.Lock";
 
+    /// <summary>A row that the store has lost is reported like any other failure of its disk.</summary>
+    private const string StoreFailure = "System.IO.IOException";
+
     /// <summary>What the compiler puts into an iterator, to tell whether the thread that asks first is the one that made it.</summary>
     private const string IteratorsOwn = "System.Environment.get_CurrentManagedThreadId";
 
@@ -35,7 +38,7 @@ public sealed class PurityTests
     {
         using var file = new PEReader(File.OpenRead(typeof(Role).Assembly.Location));
         var metadata = file.GetMetadataReader();
-        var types = metadata.TypeReferences.Select(handle => NameOf(metadata, handle)).Except([CacheLock]).ToList();
+        var types = metadata.TypeReferences.Select(handle => NameOf(metadata, handle)).Except([CacheLock, StoreFailure]).ToList();
         var members = metadata.MemberReferences.Select(metadata.GetMemberReference)
             .Where(member => member.Parent.Kind == HandleKind.TypeReference)
             .Select(member => $"{NameOf(metadata, (TypeReferenceHandle)member.Parent)}.{metadata.GetString(member.Name)}").ToList();

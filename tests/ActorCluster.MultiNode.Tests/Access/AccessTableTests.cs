@@ -88,11 +88,14 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
     private static IEnumerable<KeyPermission[]> AllButOneKeyOf(KeyPermission needed)
     {
         byte[] key = needed.Keys.IsSingle ? needed.Keys.Key.ToArray() : [.. needed.Keys.Key.Span, .. "middle"u8];
+
+        // A key under "+queries/" opens one table, which is enough for a query to be admitted.
+        byte[] next = key.AsSpan().SequenceEqual("+queries"u8) ? [.. "+queries0"u8] : [.. key, 0];
         return new[] { KeyAccess.Read, KeyAccess.Write }.Where(left => left != needed.Access).Select(left => new KeyPermission[]
         {
             new(KeyAccess.ReadWrite, new KeyRange(new byte[1], key)),
             new(left, KeyRange.Single(key)),
-            new(KeyAccess.ReadWrite, KeyRange.From((byte[])[.. key, 0])),
+            new(KeyAccess.ReadWrite, KeyRange.From(next)),
         });
     }
 

@@ -91,7 +91,7 @@ public class JsonSagaDefinitionTests
     [InlineData("""{"name":"x"}""", "steps: a list with at least one step is needed")]
     [InlineData(
         """{"name":"x","step":[]}""",
-        "the definition: 'step' is not known; there are name, topic, maxAttempts, backoff, stepTimeout, steps, version, limits")]
+        "the definition: 'step' is not known; there are name, topic, maxAttempts, backoff, stepTimeout, steps, version, limits, runAs")]
     [InlineData("""{"name":"x","steps":[{"name":"a"}]}""", "steps[0].action: an object is needed")]
     [InlineData("""{"name":"x","steps":[{"name":"a","action":{}}]}""", "steps[0].action: 'url' must be a text, and not empty")]
     [InlineData("""{"name":"x","stepTimeout":"soon","steps":[]}""", "the definition: 'stepTimeout' must be a duration such as 200ms or 5s")]

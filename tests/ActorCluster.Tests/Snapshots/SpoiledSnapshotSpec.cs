@@ -13,7 +13,9 @@ public sealed class SpoiledSnapshotSpec
     [InlineData("deleted")]
     public async Task A_leader_writes_another_snapshot_for_a_member_that_needs_a_spoiled_one(string damage)
     {
-        await using var cluster = await LocalCluster.StartAsync("snapshot.entries = 50, raft.compaction.tail-entries = 5");
+        // The scrub would otherwise replace the snapshot before the other member needs it.
+        await using var cluster = await LocalCluster.StartAsync(
+            "snapshot.entries = 50, raft.compaction.tail-entries = 5, repair.automatic = off");
         var leader = await cluster.LeaderAsync();
         var behind = cluster.Nodes.First(node => node != leader);
         await cluster.KillAsync(behind);
@@ -35,7 +37,7 @@ public sealed class SpoiledSnapshotSpec
 
         var started = cluster.StartNodesAsync([behind.Name]);
 
-        await Eventually.HoldsAsync("the leader warns", () => leader.Status().Warnings.Any(warning => warning.Contains("snapshot")));
+        await Eventually.HoldsAsync("the leader warns", () => leader.Status().Warnings.Any(text => text.Contains("cannot be sent")));
         await started;
     }
 
