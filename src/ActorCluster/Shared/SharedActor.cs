@@ -47,6 +47,11 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         Writer self;
         try
         {
+            if (SharedRepair.PutAsideIfDamaged(_parts))
+            {
+                _log.Error("{0} was damaged. It is now {1}, and the other members fill a new one.", _parts.File, _parts.DamagedFile);
+            }
+
             using var file = new SharedFile(_parts.File);
             (self, _parts.IsFilled) = (file.Begin(), file.IsFilled());
             if (file.WasGreeted())
@@ -54,7 +59,7 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
                 _parts.WasGreeted = true;
             }
         }
-        catch (SqliteException cause)
+        catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
         {
             _failure = $"{_parts.File} cannot be used ({cause.Message}). {SharedFile.Remedy}";
             _parts.HasFailed = true;

@@ -12,7 +12,7 @@ namespace ActorCluster.Shared;
 internal sealed class SharedFile : IDisposable
 {
     public const string Remedy =
-        "Restart the node. If the file is damaged then too, stop it and move the file away: it gets all that the others have";
+        "Restart the node. If it does not replace the file itself, stop it and move the file away: it gets all that the others have";
 
     private const string Schema = """
         PRAGMA journal_mode = WAL;
@@ -95,12 +95,7 @@ internal sealed class SharedFile : IDisposable
     {
         lock (_gate)
         {
-            // A row's checksum cannot tell that another row is missing.
-            if (Number("SELECT COUNT(*) FROM pragma_quick_check WHERE quick_check <> 'ok'") > 0)
-            {
-                throw new SqliteException("its pages are damaged", SQLitePCL.raw.SQLITE_CORRUPT);
-            }
-
+            CheckPages();
             using var transaction = _connection.BeginTransaction();
             var id = RandomNumberGenerator.GetHexString(16, lowercase: true);
             if (Execute("UPDATE replica SET start = start + 1") == 0)
@@ -122,6 +117,16 @@ internal sealed class SharedFile : IDisposable
             row.Close();
             transaction.Commit();
             return writer;
+        }
+    }
+
+    /// <summary>A row's checksum cannot tell that another row is missing.</summary>
+    /// <exception cref="SqliteException">The file is damaged.</exception>
+    public void CheckPages()
+    {
+        if (Number("SELECT COUNT(*) FROM pragma_quick_check WHERE quick_check <> 'ok'") > 0)
+        {
+            throw new SqliteException("its pages are damaged", SQLitePCL.raw.SQLITE_CORRUPT);
         }
     }
 

@@ -26,7 +26,12 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     public bool WasGreeted { get; set; }
 
     /// <summary>Whether the copy counts for reads at a majority. A founder's does at once: all writes counted it as a member.</summary>
-    public bool Counts => IsFilled || IsFounder;
+    public bool Counts => IsFilled || (IsFounder && !WasDamaged);
+
+    /// <summary>An earlier copy was put aside, with writes that it had acknowledged.</summary>
+    public bool WasDamaged => System.IO.File.Exists(DamagedFile);
+
+    public string DamagedFile => $"{File}.damaged";
 
     /// <summary>Where this node keeps its copy.</summary>
     public string File => DataDirectory.SharedFile(Settings);

@@ -126,9 +126,13 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
 
     /// <summary>New members can be a majority. If they have heard of a copy that counts, they must not only fill each other.</summary>
     private bool AreEnough(Dictionary<NodeId, SharedCopy> sources) =>
-        parts.IsMajorityWith(sources.Keys)
+        parts.IsMajorityWith(sources.Keys) && !(parts.WasDamaged && MayLackWrites(sources))
         && (parts.IsFounder || !parts.WasGreeted || sources.Values.Any(copy => copy.Counts)
             || parts.Members.All(member => member.Name == Self || sources.ContainsKey(member.Name)));
+
+    /// <summary>Whether the discarded copy and members that were not copied from may have been the majority of a write.</summary>
+    private bool MayLackWrites(Dictionary<NodeId, SharedCopy> sources) => parts.IsMajorityWith(
+        [.. parts.Members.Select(member => member.Name).Where(name => name != Self && sources.GetValueOrDefault(name)?.Counts != true)]);
 
     /// <summary>The other members that answer.</summary>
     private async Task<Dictionary<NodeId, SharedCopy>> FindAsync(CancellationToken cancellation)

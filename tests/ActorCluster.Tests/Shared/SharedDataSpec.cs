@@ -197,7 +197,7 @@ public sealed class SharedDataSpec
     [Fact]
     public async Task A_node_whose_copy_is_damaged_says_so_and_serves_everything_else()
     {
-        await using var cluster = await LocalCluster.StartAsync("");
+        await using var cluster = await LocalCluster.StartAsync("repair.automatic = off");
         await cluster.Nodes[0].Shared.Counter("c").IncrementAsync(1, SharedLevel.All);
         var (name, file) = (cluster.Nodes[2].Name, Path.Combine(cluster.Nodes[2].Settings.DataDirectory, "shared.db"));
         await cluster.KillAsync(cluster.Nodes[2]);

@@ -23,6 +23,24 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
 
     public async Task<QueryTable> RunAsync()
     {
+        try
+        {
+            return await RunWhenFreshAsync();
+        }
+        catch (ReadUnavailableException cause) when (cause.IsOfDisk)
+        {
+            // An idle read model would not touch its file, and so never replace it.
+            foreach (var state in _progress.Models)
+            {
+                state.Live.Look();
+            }
+
+            throw;
+        }
+    }
+
+    private async Task<QueryTable> RunWhenFreshAsync()
+    {
         var proof = await parts.CatchUpAsync(level, request.Cancellation);
         var builtIn = new BuiltInTables(parts, rights, request.Cancellation);
         var whole = request with { BuiltIn = await Task.WhenAll(BuiltInTables.NamedIn(request.Sql).Select(builtIn.ReadAsync)) };

@@ -26,6 +26,9 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
     private string? _checked;
     private List<string> _columns = [];
 
+    /// <summary>Is told if SQLite reports a corrupt file.</summary>
+    public Action<SqliteException>? Damaged { get; init; }
+
     private SqliteConnection Connection => _connection ?? Open();
 
     public Task<IReadOnlySet<string>> TablesAsync() => Task.FromResult(Translate(Tables));
@@ -249,13 +252,21 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
                 IsOfUnknownName = failure.Message.Split(':')[0] is "no such table" or "no such column",
             };
         }
+        catch (SqliteException failure) when (SqliteDamage.IsReportedBy(failure))
+        {
+            Damaged?.Invoke(failure);
+            throw new ReadUnavailableException(
+                $"the read models of this node cannot be read: {failure.Message} The node checks {file}, and rebuilds it if it is damaged. "
+                + "Repeat the query later, or ask another node")
+            {
+                IsOfDisk = true,
+            };
+        }
         catch (SqliteException failure)
         {
             throw new ReadUnavailableException(
                 $"the read models of this node cannot be read: {failure.Message} Repeat the query later, or ask another node. "
-                + (SqliteDamage.IsReportedBy(failure)
-                    ? $"If it stays so, stop the node and delete {file}: it is made anew"
-                    : "If it stays so, check the node's status, its disk and its limit of open files"));
+                + "If it stays so, check the node's status, its disk and its limit of open files");
         }
         catch (InvalidOperationException failure)
         {

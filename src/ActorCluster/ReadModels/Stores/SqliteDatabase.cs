@@ -21,6 +21,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private readonly Dictionary<(string Sql, int Values), SqliteCommand> _prepared = [];
     private SqliteConnection? _connection;
     private SqliteTransaction? _transaction;
+    private SqliteException? _suspicion;
     private bool _isDisposed;
 
     public override bool IsPostgres => false;
@@ -40,6 +41,11 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             var isDone = false;
             try
             {
+                if (Interlocked.Exchange(ref _suspicion, null) is { } met)
+                {
+                    throw met;
+                }
+
                 if (_connection is null)
                 {
                     Open();
@@ -73,6 +79,9 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             }
         }
     }
+
+    /// <summary>A query has met damage. The next <see cref="Write"/> treats it as its own, and so checks the file.</summary>
+    public void Suspect(SqliteException damage) => Volatile.Write(ref _suspicion, damage);
 
     /// <summary>As <see cref="Write"/>, with another file as the schema <c>next</c>, and without checks of foreign keys.</summary>
     public void WriteBeside(string other, Action work)

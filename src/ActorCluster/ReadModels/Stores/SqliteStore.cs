@@ -89,7 +89,7 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
 
     public void ClearNext(string model) => SqliteDatabase.DeleteFiles(SqliteDatabase.NextFile(file, model));
 
-    public IQuerySession Query(SqlRequest request) => new SqliteQuery(file, request);
+    public IQuerySession Query(SqlRequest request) => new SqliteQuery(file, request) { Damaged = _live.Suspect };
 
     public void Dispose() => _live.Dispose();
 

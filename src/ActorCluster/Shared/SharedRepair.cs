@@ -1,0 +1,47 @@
+using Microsoft.Data.Sqlite;
+
+namespace ActorCluster.Shared;
+
+/// <summary>Discards a damaged copy of the shared data before a node uses it, if other members can fill a new one.</summary>
+internal static class SharedRepair
+{
+    /// <summary>Returns whether it has moved the file to <see cref="SharedParts.DamagedFile"/>.</summary>
+    public static bool PutAsideIfDamaged(SharedParts parts)
+    {
+        var hasOthers = parts.Members.Count > 1 || parts.Settings.Join.Count > 0;
+        if (!parts.Settings.Repair.IsAutomatic || !hasOthers || !DiskPath.Exists(parts.File) || !IsDamaged(parts.File))
+        {
+            return false;
+        }
+
+        // SQLite discards a write-ahead log that has no database, so a crash between the two moves is harmless.
+        File.Move(parts.File, parts.DamagedFile, overwrite: true);
+        if (DiskPath.Exists($"{parts.File}-wal"))
+        {
+            File.Move($"{parts.File}-wal", $"{parts.DamagedFile}-wal", overwrite: true);
+        }
+
+        File.Delete($"{parts.File}-shm");
+        DiskFlush.FlushFolder(parts.Settings.DataDirectory);
+        return true;
+    }
+
+    private static bool IsDamaged(string path)
+    {
+        try
+        {
+            using var file = new SharedFile(path);
+            file.CheckPages();
+            file.Read();
+            return false;
+        }
+        catch (FormatException)
+        {
+            return true;
+        }
+        catch (SqliteException cause) when (SqliteDamage.IsReportedBy(cause))
+        {
+            return SqliteDamage.IsConfirmed(path);
+        }
+    }
+}
