@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
+using ActorCluster.Rejoin;
 using ActorCluster.Settings;
 using Akka.Configuration;
 using Akka.Remote;
@@ -59,8 +60,7 @@ internal static class NodeHost
             telemetry?.Dispose();
             await node.StopAsync();
             if (!failed) return ExitCodes.Ok;
-            if (mayRejoin && node.Failed?.Kind == NodeFailureKind.Damaged && node.View.Damage.Fatal is null
-                && await AutomaticRejoin.TryAsync(settings, stop.WhenSignalled))
+            if (mayRejoin && await RejoinAsync(new AutomaticRejoin(node, stop.WhenSignalled)))
             {
                 // A disk that damages the new data too needs an operator.
                 Log.Logger = LogOf(settings);
@@ -96,6 +96,19 @@ internal static class NodeHost
         {
             await Log.CloseAndFlushAsync();
         }
+    }
+
+    private static async Task<bool> RejoinAsync(AutomaticRejoin rejoin)
+    {
+        if (!rejoin.IsNeeded)
+        {
+            return false;
+        }
+
+        // The log's file is in the folder that is moved.
+        var (isDone, text) = await rejoin.TryAsync(closeFiles: Log.CloseAndFlush);
+        await Stdio.Error.WriteLineAsync($"warning: {text}");
+        return isDone;
     }
 
     private static void IgnoreHangUp() =>

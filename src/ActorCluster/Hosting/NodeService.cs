@@ -73,15 +73,15 @@ internal sealed partial class NodeService(
         await node.WhenTerminated;
         if (node.Failed is { } failure)
         {
+            Environment.ExitCode = 1;
             try
             {
                 LogFailed(node.Name.Name, failure.What);
+                await PrepareRejoinAsync();
             }
             finally
             {
                 // A full disk can fail both the node and its logger.
-                Environment.ExitCode = 1;
-
                 // A stop would cancel a start under way, and that aborts the process. But the start may also wait for the node.
                 await Task.Delay(HostStartsWithin, host.ApplicationStarted)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
@@ -89,6 +89,21 @@ internal sealed partial class NodeService(
             }
         }
     }
+
+    /// <summary>
+    /// The application holds this node, so only the next process can run the new member. That asks the others at their client addresses.
+    /// </summary>
+    private async Task PrepareRejoinAsync()
+    {
+        var rejoin = new Rejoin.AutomaticRejoin(node, Task.Delay(Timeout.Infinite, host.ApplicationStopping));
+        if (options.ServesClients && rejoin.IsNeeded)
+        {
+            LogRejoin((await rejoin.TryAsync()).Text);
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Outcome}")]
+    private partial void LogRejoin(string outcome);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Node} serves clients at {Client} and HTTP at {Http}")]
     private partial void LogServing(string node, string client, string http);

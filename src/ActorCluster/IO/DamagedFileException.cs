@@ -5,4 +5,7 @@ internal sealed class DamagedFileException(string path, string problem)
     : IOException($"{path} {problem}; 'actorcluster member repair' gets this node's data from the other members")
 {
     public string Problem { get; } = $"{path} {problem}";
+
+    /// <summary>The file belongs to the running store, and is not an event file.</summary>
+    public bool IsOfStore { get; init; }
 }

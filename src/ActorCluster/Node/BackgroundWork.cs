@@ -12,7 +12,7 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
     public void Start()
     {
         _ = node.Checkup.RunAsync(node.System.WhenTerminated);
-        _ = new Upkeep.UpkeepTasks(node, fault, node.Log.Disk!).RunAsync();
+        _ = new Upkeep.UpkeepTasks(node).RunAsync();
         _ = WarmUpAsync();
         _ = node.ScheduledBackups?.RunAsync();
         _ = PublishMetricsAsync();

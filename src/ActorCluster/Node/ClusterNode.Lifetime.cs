@@ -90,6 +90,7 @@ public sealed partial class ClusterNode
             system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
             system.ActorOf(ControlActor.Props(() => node), ControlActor.Name);
             system.ActorOf(Upkeep.UpkeepActor.Props(() => node), Upkeep.UpkeepActor.Name);
+            system.ActorOf(Rejoin.RejoinActor.Props(() => node), Rejoin.RejoinActor.Name);
             node = new ClusterNode(
                 settings,
                 features,

@@ -66,6 +66,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         {
             Lookup = lookup,
             HasOwnFolder = claim is not null,
+            Time = claim is null ? new SchedulerTime(system.Scheduler) : TimeProvider.System,
             Wake = wake,
             HeapProblem = () => Checkup?.Heap?.Problem,
             FormatOf = formats.LogFormatOfAsync,
@@ -98,6 +99,9 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     /// <summary>This node's replica of the cluster's log.</summary>
     internal ReplicatedLog Log { get; }
+
+    /// <summary>Stops this node.</summary>
+    internal NodeFault Fault => _fault;
 
     /// <summary>How many commands of this node's clients were sent again to a new leader because the previous leader was lost.</summary>
     internal int ResentCommands => Log.Requests.ResentCommands;

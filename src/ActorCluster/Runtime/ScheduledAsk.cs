@@ -6,12 +6,16 @@ namespace ActorCluster.Runtime;
 internal static class ScheduledAsk
 {
     /// <summary>The reply; null after the timeout, or if the actor system stops first.</summary>
-    public static Task<byte[]?> SendAsync(ActorSystem system, string path, byte[] request, TimeSpan timeout)
+    public static Task<byte[]?> SendAsync(ActorSystem system, string path, byte[] request, TimeSpan timeout) =>
+        SendAsync(system, system.ActorSelection(path), request, timeout);
+
+    /// <inheritdoc cref="SendAsync(ActorSystem, string, byte[], TimeSpan)"/>
+    public static Task<byte[]?> SendAsync(ActorSystem system, ICanTell receiver, byte[] request, TimeSpan timeout)
     {
         var reply = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            system.ActorSelection(path).Tell(request, system.ActorOf(Props.Create<Waiter>(reply, timeout)));
+            receiver.Tell(request, system.ActorOf(Props.Create<Waiter>(reply, timeout)));
         }
         catch (InvalidOperationException)
         {

@@ -28,6 +28,9 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     /// <summary>Is told now and then how many bytes of a large snapshot are loaded, and its size.</summary>
     public Action<long, long>? Progress { get; init; }
 
+    /// <summary>If false, a state is loaded even if event files are missing or truncated. Reading their events then fails.</summary>
+    public bool ChecksEventFiles { get; init; } = true;
+
     /// <summary>The snapshots that have their name, whole or damaged, newest first.</summary>
     public IReadOnlyList<SnapshotId> List() =>
         [.. folder.Names().Select(Parse).OfType<SnapshotId>().OrderByDescending(id => id.Last.Index).ThenByDescending(id => id.Last.Term)];
@@ -56,7 +59,7 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         using var file = folder.Open(NameOf(id));
         var checksum = ChecksumOf(file) ?? throw new FormatException("its checksum is wrong");
         var eventFiles = EventManifest.Read(file, folder) ?? throw new FormatException("it ends too early");
-        foreach (var each in eventFiles)
+        foreach (var each in eventFiles.Where(each => ChecksEventFiles || each.StoreName is not null))
         {
             using var events = folder.Open(each.Name);
             if (events.Length != each.Length)

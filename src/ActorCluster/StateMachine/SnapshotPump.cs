@@ -167,6 +167,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         IsBusy = false;
     }
 
+    /// <summary>No snapshot after this entry is on disk, so a request may begin one even if no further entry is applied.</summary>
+    public void Rewind(LogIndex written) => _lastBegun = written;
+
     /// <summary>Abandons any snapshot in progress, because a loaded snapshot has replaced the state.</summary>
     /// <param name="bytes">The loaded snapshot's size, including its event files.</param>
     /// <param name="state">Its state.</param>

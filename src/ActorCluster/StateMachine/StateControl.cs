@@ -21,6 +21,6 @@ internal abstract record StateControl : INoSerializationVerificationNeeded
     /// <summary>Ends a pause, unless the state is lost.</summary>
     public sealed record Resume : StateControl;
 
-    /// <summary>Ends a pause with another member's state, and replies.</summary>
+    /// <summary>Ends a pause with a repaired state, which may be ahead of its snapshot, and replies.</summary>
     public sealed record Replace(SnapshotInfo Info, ReplicatedState State) : StateControl;
 }

@@ -51,6 +51,7 @@ internal sealed class StateMachineActor(
         {
             // An entry may be half applied.
             (_hasState, view.Damage.Fatal) = (false, damage.Problem);
+            HandleWaitingAgain();
         }
     }
 
@@ -161,10 +162,16 @@ internal sealed class StateMachineActor(
             case SnapshotMessage.Ended ended:
                 view.HasSnapshotFailed = ended is { IsWritten: false, IsUnwanted: false };
                 _pump.Ended();
+                if (ended is { IsWritten: false, IsUnwanted: false })
+                {
+                    _pump.Rewind(view.Member.Snapshot);
+                }
+
                 break;
             case SnapshotMessage.Loaded { Info: { } info, State: { } state }:
                 _taken = state.Applied.Index;
                 Replace(state, info.Size);
+                _pump.Rewind(info.Last.Index);
                 if (!_hasBegun)
                 {
                     _hasBegun = true;
@@ -173,6 +180,11 @@ internal sealed class StateMachineActor(
 
                 requests.FailAfterSnapshot();
                 GoOn();
+                break;
+            case SnapshotMessage.NotLoaded { Cause: FormatException or FileNotFoundException or DamagedFileException } damaged
+                when view.Damage.IsRepairable:
+                view.Damage.Fatal = $"the leader's {damaged.Info} is damaged ({damaged.Cause.Message})";
+                HandleWaitingAgain();
                 break;
             case SnapshotMessage.NotLoaded failed:
                 fault.Report($"{failed.Info}, which takes the place of the state, cannot be read", failed.Cause);
@@ -193,6 +205,15 @@ internal sealed class StateMachineActor(
         }
     }
 
+    /// <summary>A repair may be waiting for its pause behind entries that can no longer be applied.</summary>
+    private void HandleWaitingAgain()
+    {
+        for (var left = _waiting.Count; left > 0; left--)
+        {
+            Handle(_waiting.Dequeue());
+        }
+    }
+
     /// <summary>Replaces the state with that of a snapshot, which is further ahead.</summary>
     private void Replace(ReplicatedState state, long bytes)
     {
@@ -200,7 +221,7 @@ internal sealed class StateMachineActor(
         _news.Note(state.TopicChangesSince(_state), default);
         (_state.Context.Store as IDisposable)?.Dispose();
         (_state, _term) = (state, state.Applied.Term);
-        view.Counts = state.Counts;
+        (view.Counts, view.Damage.OfStore) = (state.Counts, null);
         view.Auth.Show(state.Auth);
         view.QuerySignals.Replaced();
         _keys.Adopt(state.Keys);

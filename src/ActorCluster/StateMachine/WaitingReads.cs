@@ -179,6 +179,11 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             case IOException or UnauthorizedAccessException:
                 var problem = $"this node cannot read a file of its state, ask another node: {cause.Message}";
                 view.Warn(problem, read.EnqueuedAt);
+                if (cause is DamagedFileException { IsOfStore: true } damage)
+                {
+                    view.Damage.OfStore = damage.Problem;
+                }
+
                 view.Damage.IsSuspected = true;
                 read.Fail(problem, isOfDisk: true);
                 break;

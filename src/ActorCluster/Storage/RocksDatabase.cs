@@ -131,7 +131,7 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     }
 
     public IOException FailureOf(string error) => error.StartsWith("Corruption", StringComparison.Ordinal) || error.Contains("No such file")
-        ? new DamagedFileException(Folder, $"is damaged ({error})")
+        ? new DamagedFileException(Folder, $"is damaged ({error})") { IsOfStore = true }
         : new IOException($"the store in {Folder} has failed: {error}");
 
     protected override bool ReleaseHandle()

@@ -15,5 +15,8 @@ internal sealed class StateDamage
     /// <summary>The damage that keeps the node from applying the log until its state is replaced.</summary>
     public string? Fatal { get; set; }
 
-    public string? Problem => Fatal ?? Found;
+    /// <summary>The damage that a read has met in the running store. The scrub sees only the files of the last checkpoint.</summary>
+    public string? OfStore { get; set; }
+
+    public string? Problem => Fatal ?? Found ?? OfStore;
 }

@@ -16,6 +16,9 @@ internal sealed record LogHost(
     /// <summary>False for simulated nodes, which share one process, and so one release.</summary>
     public bool HasOwnFolder { get; init; }
 
+    /// <summary>Times the repairs. Only a simulation replaces it: a test's clock must not start scrubs.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Tells the role's actor that requests are waiting. If null, the actor is told at once.</summary>
     public Action<IActorRef>? Wake { get; init; }
 

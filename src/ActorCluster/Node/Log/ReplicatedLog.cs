@@ -16,7 +16,7 @@ namespace ActorCluster;
 /// <summary>A node's replica of one Raft log: admission, pending requests, the member's actors and their state. Thread-safe.</summary>
 internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 {
-    private static readonly TimeSpan SnapshotPoll = TimeSpan.FromMilliseconds(100);
+    private const int SnapshotPollMs = 100;
 
     private readonly LogHost _host;
     private readonly MemberParts _parts;
@@ -31,7 +31,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         View = new NodeView(settings.Name)
         {
             KeyCacheBytes = settings.Store.HeapBytes,
-            Damage = new() { IsRepairable = host.HasOwnFolder && settings.Repair.IsAutomatic },
+            Damage = new() { IsRepairable = settings.Repair.IsAutomatic },
         };
         Requests = new InFlightRequests(settings, View, system.Scheduler, host.Wake);
         Disk = host.HasOwnFolder ? new(View, () => DiskSpace.Of(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight } : null;
@@ -103,6 +103,15 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 
     public ActorSelection SnapshotActor => System.ActorSelection(_member.Path / "snapshots");
 
+    public ActorSelection Role => System.ActorSelection(_member.Path / "role");
+
+    public SpareState Spare { get; } = new();
+
+    /// <inheritdoc cref="LogHost.Time"/>
+    public TimeProvider Time => _host.Time;
+
+    public long NowMs => (long)Time.GetElapsedTime(0).TotalMilliseconds;
+
     private ActorSystem System => _host.System;
 
     /// <summary>Starts the actors. Subscribe to their notifications first.</summary>
@@ -128,6 +137,20 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
     public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) =>
         Admission.Agreement.AgreeOnFormatAsync(cancellationToken);
 
+    public Task DelayAsync(int milliseconds, CancellationToken cancellationToken) =>
+        Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
+
+    /// <inheritdoc cref="StateControl.Pause"/>
+    public Task<LogIndex> PauseAsync(CancellationToken cancellationToken)
+    {
+        var pause = new StateControl.Pause();
+        StateMachine.Tell(pause);
+        return pause.Taken.Task.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Begins to transfer leadership, without waiting for the outcome.</summary>
+    public void RequestTransfer() => _member.Tell(new TransferRequest(null), ActorRefs.NoSender);
+
     /// <inheritdoc cref="StateControl.Snapshot"/>
     public void RequestSnapshot(LogIndex through, long? rewriteBytes = null) =>
         StateMachine.Tell(new StateControl.Snapshot(through, rewriteBytes));
@@ -146,11 +169,11 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
             && !System.WhenTerminated.IsCompleted)
         {
             RequestSnapshot(new(index), rewriteBytes);
-            await Task.Delay(SnapshotPoll);
+            await DelayAsync(SnapshotPollMs, CancellationToken.None);
         }
 
         // The snapshot actor deletes the replaced files before it replies.
-        await SnapshotActor.Ask(new Identify(index), _host.Settings.Requests.Timeout);
+        await SnapshotActor.Ask(new Identify(index), _host.HasOwnFolder ? _host.Settings.Requests.Timeout : null);
         View.DropsTail = false;
         return View.Member.Snapshot.Value >= index;
     }

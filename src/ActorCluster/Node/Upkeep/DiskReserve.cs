@@ -14,7 +14,7 @@ internal enum DiskLevel
 
 /// <summary>
 /// Keeps part of the disk free for deletions, acknowledgements, elections, and the snapshots that free space. Growth is refused if this
-/// node's disk is low, or those of so many members that the rest are no majority. Thread-safe.
+/// node's disk is low, or those of so many members that the rest, as far as they answer, are no majority. Thread-safe.
 /// </summary>
 /// <param name="view">Provides the members.</param>
 /// <param name="measure">Returns the disk's size and free space.</param>
@@ -25,11 +25,14 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
     private const int ReportCountsMs = 4000;
 
     private readonly ConcurrentDictionary<NodeId, (DiskLevel Level, long UntilMs)> _peers = [];
+    private readonly ConcurrentDictionary<NodeId, long> _silentUntilMs = [];
     private volatile DiskLevel _own;
     private volatile DiskLevel _ofMajority;
     private long _bytesUntilMeasurement;
 
     public DiskLevel Own => _own;
+
+    public bool IsAnyPeerLow => _peers.Keys.Any(member => LevelOf(member) != DiskLevel.Roomy);
 
     /// <summary>The size of the store. Its compactions write new files before they delete the old ones.</summary>
     public long StoreBytes { get; set; }
@@ -64,6 +67,9 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
 
     public void Hear(NodeId member, DiskLevel level) => _peers[member] = (level, Environment.TickCount64 + ReportCountsMs);
 
+    /// <summary>While a member is down, every write needs the disks of the others.</summary>
+    public void NoteReply(NodeId member, bool isSilent) => _silentUntilMs[member] = isSilent ? Environment.TickCount64 + ReportCountsMs : 0;
+
     public void Measure()
     {
         var (total, free) = measure() ?? new(long.MaxValue, long.MaxValue);
@@ -74,8 +80,12 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
         Volatile.Write(ref _bytesUntilMeasurement, Math.Max(free - reserve, reserve / 4) / 32);
     }
 
-    private bool LeavesNoMajority(DiskLevel level) => !_peers.IsEmpty && !view.Member.Configuration.IsQuorum(
-        member => !_peers.TryGetValue(member, out var peer) || peer.Level < level || peer.UntilMs < Environment.TickCount64);
+    private DiskLevel LevelOf(NodeId member) =>
+        _peers.TryGetValue(member, out var peer) && Environment.TickCount64 <= peer.UntilMs ? peer.Level : DiskLevel.Roomy;
+
+    private bool LeavesNoMajority(DiskLevel level) => _peers.Keys.Any(member => LevelOf(member) >= level)
+        && !view.Member.Configuration.IsQuorum(
+            member => LevelOf(member) < level && _silentUntilMs.GetValueOrDefault(member) < Environment.TickCount64);
 
     private string? ProblemAt(DiskLevel level, string what) => _own < level && _ofMajority < level
         ? null

@@ -1,6 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
 using ActorCluster.Snapshots;
+using Akka.Event;
 
 namespace ActorCluster.Upkeep;
 
@@ -11,7 +13,7 @@ namespace ActorCluster.Upkeep;
 internal sealed class EventFileRepair(ClusterNode node, EventFile file)
 {
     /// <summary>Returns no bytes unless this node has all these events.</summary>
-    public static Task<byte[]> EncodeAsync(ClusterNode node, string topic, long first, int count) => node.InspectAsync(state =>
+    public static Task<byte[]> EncodeAsync(ClusterNode node, string topic, long first, int count) => InspectAsync(node, state =>
     {
         var chunk = new RecordWriter();
         var found = state.Get<EventStore>().Ask(new EventsQuery(topic, new(first), count, int.MaxValue)).Result?.Events ?? [];
@@ -23,9 +25,25 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
         return chunk.Written.ToArray();
     });
 
-    public async Task<bool> TryAsync()
+    /// <summary>Rebuilds the event files among these, and removes them from the list.</summary>
+    public static async Task RepairAsync(ClusterNode node, List<BadFile> bad)
     {
-        var chunks = await node.InspectAsync(state => (
+        foreach (var file in bad.ToList())
+        {
+            if (file.Listed is { StoreName: null } events && await new EventFileRepair(node, events).TryAsync())
+            {
+                node.System.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
+                bad.Remove(file);
+            }
+        }
+    }
+
+    private static Task<T> InspectAsync<T>(ClusterNode node, Func<RuleContext, T> read) =>
+        node.View.Damage.Fatal is null ? node.InspectAsync(read) : Task.FromResult(node.Log.Spare.Inspect(read));
+
+    private async Task<bool> TryAsync()
+    {
+        var chunks = await InspectAsync(node, state => (
             from topic in state.Get<EventStore>().AllTopics
             from chunk in topic.Log.Chunks
             where (chunk.Place?.File as EventFile)?.Name == file.Name

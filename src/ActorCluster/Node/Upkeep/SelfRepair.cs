@@ -1,5 +1,4 @@
 using ActorCluster.Replication;
-using Akka.Event;
 
 namespace ActorCluster.Upkeep;
 
@@ -9,6 +8,7 @@ namespace ActorCluster.Upkeep;
 /// </summary>
 internal sealed class SelfRepair(ClusterNode node, NodeFault fault, CancellationToken stopping)
 {
+    private const int FirstScrubAfterMs = 2000;
     private const int MinScrubPauseMs = 10_000;
     private const int MaxRetryPauseMs = 600_000;
 
@@ -16,7 +16,8 @@ internal sealed class SelfRepair(ClusterNode node, NodeFault fault, Cancellation
     private const int HopelessForMs = 20_000;
 
     private readonly StateRefetch _refetch = new(node, stopping);
-    private long _scrubAtMs = Environment.TickCount64 + 2000;
+    private readonly StateRebuild _rebuild = new(node, stopping);
+    private long _scrubAtMs = node.Log.NowMs + FirstScrubAfterMs;
     private long _retryPauseMs;
     private long? _hopelessSinceMs;
 
@@ -27,34 +28,36 @@ internal sealed class SelfRepair(ClusterNode node, NodeFault fault, Cancellation
         if (Damage.Fatal is not null)
         {
             await RecoverAsync();
+            return;
         }
-        else if (node.View.Counts is not null && (Environment.TickCount64 >= _scrubAtMs || Damage is { IsSuspected: true, Problem: null }))
+
+        _rebuild.End();
+        if (node.View.Counts is not null && (node.Log.NowMs >= _scrubAtMs || (Damage.IsSuspected && _retryPauseMs == 0)))
         {
-            var began = Environment.TickCount64;
+            var began = node.Log.NowMs;
             _scrubAtMs = began + MinScrubPauseMs;
             await RepairAsync();
             _retryPauseMs = Damage.Problem is null ? 0 : Math.Clamp(2 * _retryPauseMs, 1000, MaxRetryPauseMs);
 
             // A scrub runs for at most a tenth of the time.
-            var now = Environment.TickCount64;
+            var now = node.Log.NowMs;
             _scrubAtMs = now + (_retryPauseMs > 0 ? _retryPauseMs : Math.Max(MinScrubPauseMs, 10 * (now - began)));
         }
     }
 
     private async Task RecoverAsync()
     {
-        var refetching = _refetch.TryAsync();
+        var isAlone = node.Members.Members.Count == 1;
         if (node.View.Member.LeaderRules is not null)
         {
-            await node.TransferLeadershipAsync(null);
+            node.Log.RequestTransfer();
         }
 
-        if (await refetching || !_refetch.IsHopeless)
+        if (await _refetch.TryAsync() || await _rebuild.TryAsync() || !_refetch.IsHopeless)
         {
             _hopelessSinceMs = null;
         }
-        else if (node.Members.Members.Count == 1
-            || Environment.TickCount64 - (_hopelessSinceMs ??= Environment.TickCount64) > HopelessForMs)
+        else if (isAlone || node.Log.NowMs - (_hopelessSinceMs ??= node.Log.NowMs) > HopelessForMs)
         {
             fault.Report($"{Damage.Problem}, and no other member has a good copy: restore a backup", null, NodeFailureKind.Damaged);
         }
@@ -63,17 +66,14 @@ internal sealed class SelfRepair(ClusterNode node, NodeFault fault, Cancellation
     private async Task RepairAsync()
     {
         var bad = await ScrubAsync();
-        foreach (var file in node.Settings.Repair.IsAutomatic ? bad.ToList() : [])
+        if (!node.Settings.Repair.IsAutomatic)
         {
-            if (file.Listed is { StoreName: null } events && await new EventFileRepair(node, events).TryAsync())
-            {
-                node.System.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
-                bad.Remove(file);
-                Show(bad);
-            }
+            return;
         }
 
-        if (bad.Count > 0 && node.Settings.Repair.IsAutomatic && !(await node.Log.SnapshotAsync() && await ScrubAsync() is []))
+        await EventFileRepair.RepairAsync(node, bad);
+        Show(bad);
+        if (Damage.OfStore is not null || (bad.Count > 0 && !(await node.Log.SnapshotAsync() && await ScrubAsync() is [])))
         {
             await _refetch.TryAsync();
         }
@@ -89,6 +89,6 @@ internal sealed class SelfRepair(ClusterNode node, NodeFault fault, Cancellation
 
     private void Show(List<BadFile> bad) => Damage.Found = bad is [var first, ..] ? $"{first.Path} is damaged or missing" : null;
 
-    private Task PaceAsync(int bytes) => Task.Delay(
+    private Task PaceAsync(int bytes) => node.Log.DelayAsync(
         Damage is { IsSuspected: false, Problem: null } ? (int)(1000L * bytes / node.Settings.Repair.ScrubBytesPerSecond) : 0, stopping);
 }

@@ -14,8 +14,7 @@ namespace ActorCluster.Upkeep;
 internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
 {
     private const int OfferTimeoutMs = 5000;
-
-    private static readonly TimeSpan OfferPause = TimeSpan.FromMilliseconds(250);
+    private const int OfferPauseMs = 250;
 
     /// <summary>Whether every other member has reported damage of its own in the last attempt.</summary>
     public bool IsHopeless { get; private set; }
@@ -46,9 +45,7 @@ internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
 
     private async Task<bool> ReplaceAsync(NodeId member)
     {
-        var pause = new StateControl.Pause();
-        node.Log.StateMachine.Tell(pause);
-        var taken = await pause.Taken.Task.WaitAsync(stopping);
+        var taken = await node.Log.PauseAsync(stopping);
         var own = new SnapshotFiles(node.Log.Snapshots).List().Select(id => id.Last.Index).Append(taken).Max();
         if (await FetchAsync(member, own, isFinal: true) is not { Info: { } info, State: { } state })
         {
@@ -82,14 +79,14 @@ internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
     private async Task<SnapshotOffer?> OfferAsync(NodeId member, LogIndex through)
     {
         var question = new PeerQuestion(PeerTopic.Offer, through.Value);
-        for (var end = Environment.TickCount64 + OfferTimeoutMs; Environment.TickCount64 < end;)
+        for (var end = node.Log.NowMs + OfferTimeoutMs; node.Log.NowMs < end;)
         {
             if (await question.AskAsync<SnapshotOffer>(node, member) is { } offer)
             {
                 return offer;
             }
 
-            await Task.Delay(OfferPause, stopping);
+            await node.Log.DelayAsync(OfferPauseMs, stopping);
         }
 
         return null;

@@ -6,10 +6,10 @@ using Akka.Event;
 
 namespace ActorCluster.Upkeep;
 
-/// <summary>/user/upkeep: answers other members' <see cref="PeerQuestion"/>s. An empty answer means "not now".</summary>
+/// <summary>Answers other members' <see cref="PeerQuestion"/>s. An empty answer means "not now".</summary>
 internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IWithTimers
 {
-    public const string Name = "upkeep";
+    public const string Name = "actorcluster-upkeep";
 
     private static readonly TimeSpan OfferedFor = TimeSpan.FromMinutes(1);
 
@@ -47,14 +47,14 @@ internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IW
         {
             case PeerTopic.LowDisk:
                 node.Log.Disk?.Hear(new(question.From), (DiskLevel)question.Number);
-                return [];
+                return [1];
             case PeerTopic.Offer:
                 return Offer(node, question) is { } offer ? JsonSerializer.SerializeToUtf8Bytes(offer) : [];
             case PeerTopic.Bytes when _offered.TryGetValue(question.From, out var source):
                 Timers.StartSingleTimer(question.From, new OfferEnded(question.From), OfferedFor);
                 var length = Math.Min(node.Settings.Raft.Compaction.MaxChunkBytes, source.Length - question.Number);
                 return source.Read(question.Number, (int)length);
-            case PeerTopic.Events when node.View.Damage.Fatal is null:
+            case PeerTopic.Events:
                 return await EventFileRepair.EncodeAsync(node, question.Name, question.Number, question.Count);
             case PeerTopic.Hash:
                 return await StateHash.ReadAsync(node, question.Number) is { } hash ? JsonSerializer.SerializeToUtf8Bytes(hash) : [];

@@ -4,14 +4,17 @@ using Akka.Event;
 namespace ActorCluster.Upkeep;
 
 /// <summary>Runs the periodic care of a node's disk and files.</summary>
-internal sealed class UpkeepTasks(ClusterNode node, NodeFault fault, DiskReserve disk)
+internal sealed class UpkeepTasks(ClusterNode node)
 {
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(2);
+
     public async Task RunAsync()
     {
+        var disk = node.Log.Disk!;
         using var stop = new CancellationTokenSource();
         var all = Task.WhenAll(
-            RepeatAsync("Measuring the disk", TimeSpan.FromSeconds(1), ShareDiskLevelAsync, stop.Token),
-            RepeatAsync("Repairing files", TimeSpan.FromSeconds(1), new SelfRepair(node, fault, stop.Token).RunOnceAsync, stop.Token),
+            RepeatAsync("Measuring the disk", TimeSpan.FromSeconds(1), () => ShareDiskLevelAsync(disk), stop.Token),
+            RepairAsync(stop.Token),
             RepeatAsync("Freeing disk space", TimeSpan.FromSeconds(5), new SpaceReclaim(node, disk).RunOnceAsync, stop.Token),
             RepeatAsync("Comparing states", node.Settings.Repair.CompareEvery, () => StateHash.CompareAsync(node), stop.Token));
         await node.System.WhenTerminated;
@@ -19,13 +22,18 @@ internal sealed class UpkeepTasks(ClusterNode node, NodeFault fault, DiskReserve
         await all;
     }
 
-    private Task ShareDiskLevelAsync()
+    /// <summary>The only care that a simulated node gets.</summary>
+    public Task RepairAsync(CancellationToken stopping) =>
+        RepeatAsync("Repairing files", TimeSpan.FromSeconds(1), new SelfRepair(node, node.Fault, stopping).RunOnceAsync, stopping);
+
+    private Task ShareDiskLevelAsync(DiskReserve disk)
     {
         disk.StoreBytes = node.Log.Snapshots.Stores?.FileBytes ?? 0;
         disk.Measure();
         var report = new PeerQuestion(PeerTopic.LowDisk, (long)disk.Own);
-        var others = disk.Own == DiskLevel.Roomy ? [] : node.Log.Admission.OtherMembers;
-        return Task.WhenAll(others.Select(member => report.AskAsync(node, member, TimeSpan.FromSeconds(1))));
+        var others = disk.Own != DiskLevel.Roomy || disk.IsAnyPeerLow ? node.Log.Admission.OtherMembers : [];
+        return Task.WhenAll(others.Select(
+            async member => disk.NoteReply(member, isSilent: await report.AskAsync(node, member, ReportTimeout) is null)));
     }
 
     /// <summary>No failure ends the care: it matters most when the disk or the cluster is in trouble.</summary>
@@ -35,7 +43,7 @@ internal sealed class UpkeepTasks(ClusterNode node, NodeFault fault, DiskReserve
         {
             try
             {
-                await Task.Delay(pause, stopping);
+                await Task.Delay(pause, node.Log.Time, stopping);
                 await work();
                 hasFailed = false;
             }

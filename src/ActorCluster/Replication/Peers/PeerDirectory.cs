@@ -42,6 +42,9 @@ internal sealed class PeerDirectory
     /// <summary>A peer's address; null if the peer is unknown.</summary>
     public Address? AddressOf(NodeId peer) => _peers.TryGetValue(peer, out var known) ? known.Address : null;
 
+    /// <summary>Any actor of a peer; null if the peer is unknown.</summary>
+    public IActorRef? ActorOf(NodeId peer, string path) => AddressOf(peer) is { } address ? _resolve(address, path) : null;
+
     public NodeId? PeerAt(Address address)
     {
         foreach (var (peer, known) in _peers)

@@ -81,6 +81,13 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             case SnapshotMessage snapshot:
                 Rules.Take(snapshot);
                 break;
+            case RoleMessage.ReadCommitted(var after, var through):
+                Sender.Tell(new RoleMessage.Committed(
+                    through <= after ? []
+                    : Rules.Role is { } role && role.Log.Base.Index <= after && through <= role.Committed
+                        ? role.Log.Slice(after.Next, through)
+                        : null));
+                break;
             case RoleMessage.Suspend:
                 Rules.Suspend();
                 break;

@@ -20,6 +20,12 @@ internal abstract record RoleMessage : INoSerializationVerificationNeeded
     /// <summary>All appends up to and including this one are on disk.</summary>
     public sealed record Persisted(long AppendId) : RoleMessage;
 
+    /// <summary>Asks for the entries after one index and through another. The reply is <see cref="Committed"/>.</summary>
+    public sealed record ReadCommitted(LogIndex After, LogIndex Through) : RoleMessage;
+
+    /// <param name="Entries">Null unless the log holds them all and knows that they are committed.</param>
+    public sealed record Committed(IReadOnlyList<Entry>? Entries) : RoleMessage;
+
     /// <summary>Send the messages that are queued for the other members.</summary>
     public sealed record Flush : RoleMessage
     {

@@ -1,0 +1,123 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Replication;
+using ActorCluster.Runtime;
+using ActorCluster.Settings;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Remote;
+
+namespace ActorCluster.Rejoin;
+
+/// <summary>
+/// Does what <c>member repair</c> does, for a node that has stopped over a damaged journal. It may have forgotten votes and acknowledged
+/// entries, so it returns as a new member, which a majority of the others must admit.
+/// </summary>
+/// <param name="node">The terminated node.</param>
+/// <param name="stopping">Completes when the process is told to stop.</param>
+internal sealed class AutomaticRejoin(ClusterNode node, Task stopping)
+{
+    private static readonly TimeSpan FindTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan FindReplyTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>A removal first copies registers and shared data.</summary>
+    private static readonly TimeSpan ReplaceTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ReplaceReplyTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly NodeSettings _settings = node.Settings;
+
+    /// <summary>A new journal does not help a node whose state no member can replace.</summary>
+    public bool IsNeeded => node is { Failed.Kind: NodeFailureKind.Damaged, View.Damage.Fatal: null }
+        && _settings is { Repair.IsAutomatic: true, Journal.IsFile: true } && (_settings.Members.Count > 1 || _settings.Join.Count > 0);
+
+    /// <summary>Returns whether the node can start again, with an empty folder, and a sentence for the operator.</summary>
+    /// <param name="closeFiles">Closes the process's own files in the folder, before they are moved.</param>
+    public async Task<(bool IsDone, string Text)> TryAsync(Action? closeFiles = null)
+    {
+        try
+        {
+            using var folder = OfflineDataDirectory.Take(_settings);
+            if (await ReplaceMemberAsync() is { } problem)
+            {
+                return Failed(problem);
+            }
+
+            closeFiles?.Invoke();
+            return (true, $"{_settings.Name} rejoins as a new member. Its damaged data is in {folder.PutAside(DateTimeOffset.UtcNow)}");
+        }
+        catch (Exception cause) when (cause is ActorClusterException or NotAdmittedException or OperationCanceledException
+            or IOException or UnauthorizedAccessException or SettingsException or RemoteTransportException or AggregateException)
+        {
+            return Failed(cause.GetBaseException().Message);
+        }
+    }
+
+    private (bool IsDone, string Text) Failed(string problem) => (false, $"{_settings.Name} cannot rejoin as a new member: {problem}");
+
+    /// <summary>Asks from an actor system at the node's own address, which has no member and joins no gossip.</summary>
+    private async Task<string?> ReplaceMemberAsync()
+    {
+        var config = ConfigurationFactory.ParseString("akka.extensions = []").WithFallback(node.System.Settings.Config);
+        var system = ActorSystem.Create(node.System.Name, node.System.Settings.Setup.And(BootstrapSetup.Create().WithConfig(config)));
+        try
+        {
+            var (self, id) = (_settings.Self, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1);
+            var request = new RejoinRequest(self.Name.Name, id, $"{self.Remoting}", $"{self.Client}", $"{self.Http}");
+            var others = await OthersAsync(system);
+            request = await AskInTurnAsync(system, others, request, FindReplyTimeout, FindTimeout);
+            return request.Problem ?? (await AskInTurnAsync(system, others, request, ReplaceReplyTimeout, ReplaceTimeout)).Problem;
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+
+    /// <summary>Returns the first reply without a problem, or else the request with the last problem.</summary>
+    private async Task<RejoinRequest> AskInTurnAsync(
+        ActorSystem system, Queue<Address> others, RejoinRequest request, TimeSpan replyTimeout, TimeSpan timeout)
+    {
+        var (json, problem) = (JsonSerializer.SerializeToUtf8Bytes(request), "no other member answers");
+        for (var end = Task.Delay(timeout); !end.IsCompleted && others.TryPeek(out var member); others.Enqueue(others.Dequeue()))
+        {
+            var asking = ScheduledAsk.SendAsync(system, $"{member}/user/{RejoinActor.Name}", json, replyTimeout);
+            if (await Task.WhenAny(asking, stopping) == stopping)
+            {
+                return request with { Problem = "the node is stopping" };
+            }
+
+            var reply = await asking is { } bytes ? JsonSerializer.Deserialize<RejoinRequest>(bytes) : null;
+            if (reply is { Problem: null })
+            {
+                return reply;
+            }
+
+            problem = reply?.Problem ?? problem;
+            await Task.Delay(Pause);
+        }
+
+        return request with { Problem = problem };
+    }
+
+    /// <summary>An added member's file may name only client addresses of the others.</summary>
+    private async Task<Queue<Address>> OthersAsync(ActorSystem system)
+    {
+        var others = _settings.Members.Where(member => member.Name != _settings.Name).Select(member => member.Remoting).ToList();
+        if (others.Count == 0)
+        {
+            using var timeout = new CancellationTokenSource(FindTimeout);
+            var cluster = await new ClusterLookup(system.Log).MembersAsync(_settings, timeout.Token);
+            foreach (var member in cluster.Members.Members.Where(member => member.Name != _settings.Name))
+            {
+                if (HostPort.TryParse(member.Remoting, out var remoting))
+                {
+                    others.Add(remoting);
+                }
+            }
+        }
+
+        return new(others.Select(remoting => MemberAddress.Of(_settings, remoting)));
+    }
+}

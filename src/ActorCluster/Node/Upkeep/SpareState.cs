@@ -1,0 +1,32 @@
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>
+/// The state of a node's own newest snapshot, while the node cannot apply the log. It provides the intact events. Thread-safe.
+/// </summary>
+internal sealed class SpareState
+{
+    private readonly Lock _gate = new();
+    private ReplicatedState? _state;
+
+    /// <summary>Returns the previous state, which the caller then owns.</summary>
+    public ReplicatedState? Exchange(ReplicatedState? state)
+    {
+        lock (_gate)
+        {
+            (var previous, _state) = (_state, state);
+            return previous;
+        }
+    }
+
+    /// <exception cref="ReadUnavailableException">No snapshot is loaded.</exception>
+    public T Inspect<T>(Func<RuleContext, T> read)
+    {
+        lock (_gate)
+        {
+            return read(_state?.Context ?? throw new ReadUnavailableException("this node's state is damaged"));
+        }
+    }
+}

@@ -1,0 +1,124 @@
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Raft;
+using ActorCluster.Machine;
+using ActorCluster.Replication;
+using ActorCluster.Snapshots;
+using ActorCluster.StateMachine;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorCluster.Upkeep;
+
+/// <summary>
+/// Recovers a lost state when no member has a whole one to copy, because each lacks another event file. The node loads its own snapshot as
+/// a <see cref="SpareState"/>, exchanges events with the others, and then replays its log.
+/// </summary>
+internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
+{
+    private SnapshotInfo? _loaded;
+    private List<BadFile> _bad = [];
+    private bool _hasReplayFailed;
+
+    /// <summary>Returns whether a file or the whole state was repaired.</summary>
+    public async Task<bool> TryAsync()
+    {
+        if (!await LoadAsync())
+        {
+            return false;
+        }
+
+        var before = _bad.Count;
+        await EventFileRepair.RepairAsync(node, _bad);
+        return (_bad.Count == 0 && !_hasReplayFailed && await ReplayAsync(_loaded!)) || _bad.Count < before;
+    }
+
+    /// <summary>Frees the spare state once the node has a working one.</summary>
+    public void End()
+    {
+        Close(node.Log.Spare.Exchange(null));
+        (_loaded, _hasReplayFailed) = (null, false);
+    }
+
+    private static void Close(ReplicatedState? state) => (state?.Context.Store as IDisposable)?.Dispose();
+
+    /// <summary>False at an entry of a later release.</summary>
+    private static bool Apply(ReplicatedState state, Entry entry)
+    {
+        switch (entry.Kind)
+        {
+            case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
+                state.Apply(entry.Id, command, maxAnswerBytes: 0, out _);
+                break;
+            case EntryKind.Command when CommandCodec.WhyNotSkipped(entry.Payload) is not null:
+                return false;
+            case EntryKind.Configuration:
+                state.ApplyConfiguration(entry.Id, Configuration.Decode(entry.Payload.Span));
+                break;
+            default:
+                state.ApplyNothing(entry.Id);
+                break;
+        }
+
+        state.Commit();
+        return true;
+    }
+
+    private async Task<bool> LoadAsync()
+    {
+        var files = new SnapshotFiles(node.Log.Snapshots) { ChecksEventFiles = false };
+        if (files.List() is not [var newest, ..])
+        {
+            return false;
+        }
+
+        if (_loaded?.Id == newest)
+        {
+            return true;
+        }
+
+        try
+        {
+            var (info, state) = files.Load(newest);
+            Close(node.Log.Spare.Exchange(state));
+            _bad = await new Scrub(node.Log.Snapshots, _ => Task.CompletedTask).RunAsync(newest.Last.Index);
+            _loaded = info;
+            return true;
+        }
+        catch (Exception cause) when (cause is FormatException or FileNotFoundException or DamagedFileException)
+        {
+            node.System.Log.Debug("{0} cannot replace the lost state: {1}", files.PathOf(newest), cause.Message);
+            return false;
+        }
+    }
+
+    private async Task<bool> ReplayAsync(SnapshotInfo info)
+    {
+        var taken = await node.Log.PauseAsync(stopping);
+        var request = new RoleMessage.ReadCommitted(info.Last.Index, taken);
+        if (await node.Log.Role.Ask(request, stopping) is not RoleMessage.Committed(IReadOnlyList<Entry> entries))
+        {
+            return false;
+        }
+
+        // If the replay fails, the next attempt loads the snapshot again, but only for the other members.
+        (var state, _loaded, _hasReplayFailed) = (node.Log.Spare.Exchange(null)!, null, true);
+        var isReplayed = false;
+        try
+        {
+            isReplayed = entries.All(entry => Apply(state, entry));
+        }
+        finally
+        {
+            Close(isReplayed ? null : state);
+        }
+
+        if (isReplayed)
+        {
+            await node.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
+            node.System.Log.Warning("The damaged state is rebuilt from {0} and the log.", info);
+            End();
+        }
+
+        return isReplayed;
+    }
+}
