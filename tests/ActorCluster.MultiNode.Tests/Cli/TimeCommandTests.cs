@@ -44,6 +44,31 @@ public sealed class TimeCommandTests
         }
     }
 
+    [Fact, Long]
+    public async Task A_short_jump_ahead_expires_no_event_and_delays_no_redelivery()
+    {
+        var clock = new WrongClock();
+        await using var node = new ServedNode("n1", ServedNode.Member("n1"));
+        await node.StartAsync(time: new ActorCluster.Runtime.SteadyTime(clock));
+        await node.Node.WhenServing;
+        await node.RunAsync("topic", "create", "week", "--max-age", "7d");
+        await node.PostAsync("/v1/topics/week/events", "1");
+
+        clock.Stuck = DateTimeOffset.UtcNow.AddDays(365);
+        await node.PostAsync("/v1/topics/week/events", "2");
+        await node.ShowsAsync("has jumped");
+        clock.Stuck = null;
+        await node.StopAsync();
+        await node.StartAsync();
+        await node.Node.WhenServing;
+
+        Assert.Equal(2, await ReceiveAsync("""{"member": "a", "redeliverAfterMs": 1000}"""));
+        Assert.Equal(2, await ReceiveAsync("""{"member": "b", "waitMs": 30000}"""));
+
+        async Task<int> ReceiveAsync(string body) =>
+            JsonNode.Parse(await node.PostAsync("/v1/topics/week/groups/g/receive", body))!["events"]!.AsArray().Count;
+    }
+
     private sealed class WrongClock : TimeProvider
     {
         public DateTimeOffset? Stuck { get; set; }

@@ -10,19 +10,35 @@ internal static class DamageFaults
     [
         new("damaged state at two running nodes", target => DamageStateAsync(target, areKilled: false)),
         new("damaged state at two killed nodes", target => DamageStateAsync(target, areKilled: true)),
-        new("a damaged journal", async target =>
+        new("a damaged journal", target => DamageJournalAsync(target.Cluster, target.AnyNode, (FileDamage)target.Random.Next(3))),
+        new("damaged files beside the log at two killed nodes", async target =>
         {
-            var node = target.AnyNode;
-            await node.KillAsync();
-            await File.WriteAllTextAsync(Path.Combine(node.DataFolder, "journal.db"), new string('x', 8192));
-            File.Delete(Path.Combine(node.DataFolder, "journal.db-wal"));
-            node.Start();
-            await target.Cluster.WhenServingAsync();
-            using var calls = target.Cluster.Calls();
-            var members = new ActorCluster.Client.Administration.MembersClient(calls);
-            await Eventually.HoldsAsync("it votes again", async () => (await members.ListAsync()).All(member => !member.IsToVote));
+            var nodes = target.Shuffled[..2];
+            await Task.WhenAll(nodes.Select(node => node.KillAsync()));
+            string[] names = ["applied", "read-models.db"];
+            var files = nodes.SelectMany(node => names.Select(name => Path.Combine(node.DataFolder, name)));
+            foreach (var file in files.Where(File.Exists))
+            {
+                // Rows of read models have no checksums, so a flipped bit there would go unnoticed.
+                var isTables = file.EndsWith(".db");
+                (isTables ? FileDamage.Missing : (FileDamage)target.Random.Next(3)).Inflict(file);
+            }
+
+            Array.ForEach(nodes, node => node.Start());
         }),
     ];
+
+    /// <summary>Returns once the node votes again. Damage to unused or superseded pages needs no repair.</summary>
+    public static async Task DamageJournalAsync(FaultCluster cluster, FaultNode node, FileDamage damage)
+    {
+        await node.KillAsync();
+        damage.Inflict(Path.Combine(node.DataFolder, "journal.db"));
+        node.Start();
+        await cluster.WhenServingAsync(cluster.Nodes);
+        using var calls = cluster.Calls();
+        var members = new ActorCluster.Client.Administration.MembersClient(calls);
+        await Eventually.HoldsAsync("it votes again", async () => (await members.ListAsync()).All(member => !member.IsToVote));
+    }
 
     private static async Task DamageStateAsync(Target target, bool areKilled)
     {

@@ -34,7 +34,7 @@ internal sealed record Fault(string Name, Func<Target, Task> StrikeAsync)
     public static IReadOnlyList<Fault> Of(NamespaceNetwork? network) =>
     [
         .. ProcessFaults.All, .. MemberFaults.All, .. DamageFaults.All, .. network is null ? [] : NetworkFaults.Of(network),
-        .. SmallDisk.IsPossible ? [DiskFaults.FullDisk] : (Fault[])[],
+        .. SmallDisk.IsPossible ? [DiskFaults.FullDisk, DiskFaults.FullDisks] : (Fault[])[],
     ];
 }
 

@@ -95,5 +95,26 @@ internal static class DiskFaults
         node.Start();
     });
 
+    /// <summary>Another program fills the disks of a majority, and then frees them.</summary>
+    public static readonly Fault FullDisks = new("two full disks", async target =>
+    {
+        var nodes = target.Shuffled[..2];
+        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
+        await using var first = await SmallDisk.MountAsync(nodes[0].DataFolder);
+        await using var second = await SmallDisk.MountAsync(nodes[1].DataFolder);
+        Array.ForEach(nodes, node => node.Start());
+        await target.Cluster.WhenServingAsync();
+        first.Fill();
+        second.Fill();
+        await target.LastAsync(1000, 6000);
+        first.Empty();
+        second.Empty();
+        await target.Cluster.WhenServingAsync();
+        await target.Load.WhenWritingAsync();
+        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
+        await Task.WhenAll(first.MoveBackAsync(), second.MoveBackAsync());
+        Array.ForEach(nodes, node => node.Start());
+    });
+
     private static int Failures(FaultNode node) => node.Output.Count(line => line.Contains("could not write its event", StringComparison.Ordinal));
 }

@@ -5,7 +5,6 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 /// <summary>A file system of a few megabytes in memory, in the place of a folder, with what was in it. Takes root, for the mount.</summary>
 internal sealed class SmallDisk : IAsyncDisposable
 {
-    private const int SpareMegabytes = 24;
     private readonly string folder;
     private bool isMounted = true;
 
@@ -21,7 +20,7 @@ internal sealed class SmallDisk : IAsyncDisposable
     private string Filler => Path.Combine(folder, "filler");
 
     /// <summary>Nobody may use the folder meanwhile.</summary>
-    public static async Task<SmallDisk> MountAsync(string folder)
+    public static async Task<SmallDisk> MountAsync(string folder, int spareMegabytes = 24)
     {
         var disk = new SmallDisk(folder);
 
@@ -29,7 +28,7 @@ internal sealed class SmallDisk : IAsyncDisposable
         var bytes = new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
         Directory.Move(folder, disk.Aside);
         Directory.CreateDirectory(folder);
-        await RunAsync("mount", "-t", "tmpfs", "-o", $"size={SpareMegabytes + (2 * (bytes >> 20))}m", "tmpfs", folder);
+        await RunAsync("mount", "-t", "tmpfs", "-o", $"size={spareMegabytes + (2 * (bytes >> 20))}m", "tmpfs", folder);
         await RunAsync("cp", "-a", disk.Aside + "/.", folder);
         return disk;
     }

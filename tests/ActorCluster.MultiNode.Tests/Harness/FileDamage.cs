@@ -9,7 +9,8 @@ public enum FileDamage
 
 internal static class FileDamages
 {
-    public static void Inflict(this FileDamage damage, string path)
+    /// <summary>Strikes in the middle of the file, unless a position is given.</summary>
+    public static void Inflict(this FileDamage damage, string path, long? position = null)
     {
         if (damage == FileDamage.Missing)
         {
@@ -18,10 +19,10 @@ internal static class FileDamages
         }
 
         using var file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-        var middle = file.Position = file.Length / 2;
+        var at = file.Position = position ?? file.Length / 2;
         var octet = file.ReadByte();
-        file.Position = middle;
+        file.Position = at;
         file.WriteByte((byte)(octet ^ 1));
-        file.SetLength(damage == FileDamage.Truncated ? middle : file.Length);
+        file.SetLength(damage == FileDamage.Truncated ? at : file.Length);
     }
 }

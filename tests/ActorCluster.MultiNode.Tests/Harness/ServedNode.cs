@@ -18,6 +18,8 @@ internal sealed class ServedNode(string name, string settings) : IAsyncDisposabl
     /// <summary>The data directory, in which the node makes a folder with its name.</summary>
     public string Folder => _folder;
 
+    public string Settings => settings;
+
     public string Client => Node.Settings.Self.Client.ToString();
 
     public string Http => Node.Settings.Self.Http.ToString();

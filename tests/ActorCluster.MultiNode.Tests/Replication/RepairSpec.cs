@@ -9,11 +9,12 @@ namespace ActorCluster.MultiNode.Tests.Replication;
 public sealed class RepairSpec
 {
     private const int Keys = 30;
+    private const string ByHand = "actorcluster.repair.automatic = off";
 
     [Fact, Long]
     public async Task AMemberWithADamagedRowNamesItAndIsRepaired()
     {
-        await using var cluster = await FaultCluster.StartAsync();
+        await using var cluster = await FaultCluster.StartAsync(settings: ByHand);
         var (node, others) = (cluster.Nodes[1], OthersOf(cluster, 1));
         await PutAllAsync(cluster);
         Assert.Contains("is in use: another process runs this node", (await RepairAsync(cluster, 2, "n2")).Error);
@@ -40,7 +41,7 @@ public sealed class RepairSpec
     [Fact, Long]
     public async Task UnderUpItsNodeIsNotStartedAgainBeforeItIsRepaired()
     {
-        await using var cluster = await LocalCluster.StartAsync();
+        await using var cluster = await LocalCluster.StartAsync(ByHand);
         var (node, data) = (cluster.Nodes[1], cluster.Layout.DataDirectory);
         for (var i = 0; i < Keys; i++) await PutAsync(node.Client, $"key-{i}", $"value-{i}");
         DamagedRow.FlipABit(Path.Combine(data, "n2", "journal.db"));

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Upkeep;
 using Xunit;
 
@@ -44,6 +45,80 @@ public sealed class DiskSpaceTests
             await Task.WhenAll(members.Select(member => report.AskAsync(cluster.Nodes[member].Node, new("n1"))));
             disk.Measure();
         }
+    }
+
+    [Fact, Long]
+    public async Task One_low_disk_refuses_growth_while_another_member_is_down()
+    {
+        await using var cluster = await FilledCluster.StartAsync(3);
+        var disk = cluster.Nodes[0].Node.Log.Disk!;
+        await cluster.Nodes[2].StopAsync();
+
+        await Eventually.HoldsAsync("growth is refused", () =>
+        {
+            disk.Hear(new("n2"), DiskLevel.RefusesGrowth);
+            disk.Measure();
+            return disk.GrowthProblem is not null;
+        });
+
+        await Eventually.HoldsAsync("it ends with the reports", () => disk.EventsProblem is null);
+    }
+
+    [FactNeeding("mount"), Long]
+    public async Task A_topic_that_fills_all_disks_can_be_deleted_and_then_publishes_resume()
+    {
+        await using var cluster = await FaultCluster.LayOutAsync();
+        await using var first = await MountAsync(0);
+        await using var second = await MountAsync(1);
+        await using var third = await MountAsync(2);
+        cluster.Nodes.ToList().ForEach(node => node.Start());
+        await cluster.WhenServingAsync();
+        await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
+        await client.Keys.PutAsync("k", "v");
+        var big = new NewEvent("", "", FilledCluster.Value(0));
+
+        for (var (published, refusals) = (0, 0); refusals < 20; published++)
+        {
+            Assert.InRange(published, 0, 1000);
+            refusals += await IsRefusedAsync() ? 1 : 0;
+        }
+
+        Assert.Equal("v", (await client.Keys.GetAsync("k"))?.Value.ToString());
+        await client.Topics.DeleteAsync("big");
+        await Eventually.HoldsAsync(
+            "the space is free", () => cluster.Nodes.All(node => DiskSpace.Of(node.DataFolder)?.FreeBytes > 60 << 20));
+        await Eventually.HoldsAsync("publishes resume", async () => !await IsRefusedAsync());
+
+        Task<SmallDisk> MountAsync(int node) =>
+            SmallDisk.MountAsync(Directory.CreateDirectory(cluster.Nodes[node].DataFolder).FullName, 100);
+
+        async Task<bool> IsRefusedAsync()
+        {
+            var failure = await Record.ExceptionAsync(() => client.Topics.PublishAsync("big", big));
+            Assert.True(failure is null or ActorClusterException { Code: ErrorCodes.NoSpace }, $"{failure}");
+            return failure is not null;
+        }
+    }
+
+    [Fact, Long]
+    public async Task An_idle_node_repeats_a_failed_snapshot_on_request()
+    {
+        await using var served = await ServedNode.AloneAsync();
+        var (node, log) = (served.Node, served.Node.Log);
+        await Eventually.HoldsAsync("the format is agreed", () => log.AgreeOnFormatAsync(default).AsTask());
+        await node.CatchUpAsync(default(CancellationToken));
+        var last = node.View.Machine.Applied;
+        var obstacle = Directory.CreateDirectory(Path.Combine(log.Snapshots.Path, $"{last.Index}-{last.Term}.snapshot.part"));
+        log.RequestSnapshot(last.Index);
+        await Eventually.HoldsAsync("it fails", () => node.View.HasSnapshotFailed);
+
+        obstacle.Delete();
+
+        await Eventually.HoldsAsync("it is written", () =>
+        {
+            log.RequestSnapshot(last.Index);
+            return node.View.Member.Snapshot >= last.Index;
+        });
     }
 
     [Fact, Long]

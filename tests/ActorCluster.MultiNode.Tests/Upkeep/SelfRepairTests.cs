@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Storage;
+using ActorCluster.Server.Nodes;
 using ActorCluster.Upkeep;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Upkeep.FilledCluster;
@@ -42,6 +43,68 @@ public sealed class SelfRepairTests
         await cluster.AssertHealsAsync();
     }
 
+    [Fact, Long]
+    public async Task Nodes_that_all_meet_damage_in_one_entry_exchange_their_events()
+    {
+        await using var cluster = await StartAsync(3, "actorcluster.repair.scrub-bytes-per-second = 64KiB");
+        await cluster.StopAsync();
+        foreach (var (index, node) in cluster.Nodes.Index())
+        {
+            FileDamage.FlippedBit.Inflict(Files(node, "events")[0], position: 1000 + (index * Value(0).Length));
+        }
+
+        await cluster.StartAsync();
+        await Task.WhenAll(cluster.Nodes.Select(node => node.Node.WhenServing)).WaitAsync(ServedNode.Patience);
+        var receive = cluster.Nodes[0].PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m", "max": 5}""");
+
+        await Eventually.HoldsAsync("no node has a state", () => cluster.Nodes.All(node => node.Node.View.Damage.Fatal is not null));
+        await receive;
+        await cluster.AssertHealsAsync();
+        await cluster.StopAsync();
+        await cluster.StartAsync();
+        await cluster.AssertHealsAsync();
+    }
+
+    [Fact, Long]
+    public async Task Nodes_that_all_start_without_an_event_file_exchange_their_events()
+    {
+        await using var cluster = await StartAsync(3);
+        await cluster.StopAsync();
+        foreach (var (index, node) in cluster.Nodes.Index())
+        {
+            (index == 0 ? FileDamage.Truncated : FileDamage.Missing).Inflict(Files(node, "events")[index]);
+        }
+
+        await cluster.StartAsync();
+
+        await cluster.AssertHealsAsync();
+    }
+
+    [Fact, Long]
+    public async Task A_read_that_meets_damage_in_a_table_outside_the_checkpoint_starts_a_repair()
+    {
+        await using var cluster = await StartAsync(3);
+        var victim = cluster.Nodes[0];
+        await victim.StopAsync();
+        await victim.StartAsync();
+        await victim.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        foreach (var table in Files(victim, "table"))
+        {
+            // The copy is no longer a link to the store's file.
+            File.Copy(table, $"{table}.copy");
+            File.Move($"{table}.copy", table, overwrite: true);
+        }
+
+        var store = new DirectoryInfo(Path.Combine(victim.Node.Settings.DataDirectory, "store"));
+        FileDamage.FlippedBit.Inflict(store.GetFiles("*.sst", SearchOption.AllDirectories).MaxBy(file => file.Length)!.FullName);
+        var everything = new ActorCluster.Core.Kv.RangeQuery(new(ActorCluster.Core.Kv.KeyRange.Prefix(default)));
+        Task<Exception?> ReadAsync() => Record.ExceptionAsync(() => victim.Node.ReadAsync(everything, Consistency.Local, default));
+
+        Assert.IsType<ReadUnavailableException>(await ReadAsync());
+        await Eventually.HoldsAsync("the keys can be read again", async () => await ReadAsync() is null);
+        await cluster.AssertHealsAsync();
+    }
+
     [Theory, Long]
     [InlineData("table", FileDamage.FlippedBit, false)]
     [InlineData("table", FileDamage.Missing, false)]
@@ -77,6 +140,14 @@ public sealed class SelfRepairTests
         await node.WhenTerminated.WaitAsync(ServedNode.Patience);
         Assert.Equal(NodeFailureKind.Damaged, node.Failed?.Kind);
         Assert.Contains(file, node.Failed?.What);
+
+        // A process replays the receive, and meets the same damage.
+        var (folder, config) = (cluster.Nodes[0].Folder, Path.Combine(cluster.Nodes[0].Folder, "n1.conf"));
+        await cluster.StopAsync();
+        await File.WriteAllTextAsync(config, cluster.Nodes[0].Settings);
+        var process = await Tool.RunAsync(OwnProcess.Command("node", "--config", config, "--name", "n1", "--data", folder));
+        Assert.Equal(4, process.ExitCode);
+        Assert.Contains(file, process.Output);
     }
 
     [Fact, Long]

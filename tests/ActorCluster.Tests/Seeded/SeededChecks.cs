@@ -38,6 +38,7 @@ internal sealed class SeededChecks
     private readonly Dictionary<Term, NodeId> _leaders = [];
     private readonly Dictionary<EntryId, ReadOnlyMemory<byte>> _entries = [];
     private readonly Dictionary<NodeId, (int Life, LogIndex Applied)> _applied = [];
+    private readonly Dictionary<NodeId, (int Life, LogIndex Last)> _lastSnapshots = [];
     private SeededNode? _due;
 
     public SeededChecks(SeededCluster cluster)
@@ -59,6 +60,9 @@ internal sealed class SeededChecks
 
     /// <summary>Snapshots of a leader's that have taken the place of a node's state.</summary>
     public int Installed { get; private set; }
+
+    /// <summary>Lost or damaged states that were replaced.</summary>
+    public int Repaired { get; private set; }
 
     /// <summary>Journals that were read again by the same process after a write that failed.</summary>
     public int ReadAgain { get; private set; }
@@ -135,6 +139,13 @@ internal sealed class SeededChecks
             case ("/user/raft/machine", MachineMessage.Begin begin):
                 BeginsWith(node, begin.State);
                 break;
+            case ("/user/raft/machine", MachineMessage.Lost lost):
+                _applied[node.Name] = (node.Lives, lost.Through);
+                break;
+            case ("/user/raft/machine", ActorCluster.StateMachine.StateControl.Replace replace):
+                Repaired++;
+                Holds(node, replace.State);
+                break;
             case ("/user/raft/machine", MachineMessage.Restore restore):
                 Installed++;
                 GoesOnAfter(node, restore.Snapshot.Last);
@@ -145,7 +156,8 @@ internal sealed class SeededChecks
             case ("/user/raft", MemberMessage.Recovered) when node.Status?.Voters.Count > 0:
                 ReadAgain++;
                 break;
-            case ("/user/raft", SnapshotMessage.Written):
+            case ("/user/raft", SnapshotMessage.Written(var written)):
+                _lastSnapshots[node.Name] = (node.Lives, written.Last.Index);
                 Snapshots++;
                 break;
         }
@@ -187,7 +199,11 @@ internal sealed class SeededChecks
     private void Applied(SeededNode node, Entry entry)
     {
         var before = _applied.TryGetValue(node.Name, out var applied) && applied.Life == node.Lives ? applied.Applied : LogIndex.Zero;
-        Demand.That(entry.Index == before.Next, $"{node.Name} applies {entry.Id} after {before}");
+        var snapshot = _lastSnapshots.GetValueOrDefault(node.Name) is var last && last.Life == node.Lives ? last.Last : LogIndex.Zero;
+
+        // A repair's snapshot can be ahead of the entries that were handed on.
+        var followsRepair = snapshot > before && entry.Index == snapshot.Next;
+        Demand.That(entry.Index == before.Next || followsRepair, $"{node.Name} applies {entry.Id} after {before}");
         _applied[node.Name] = (node.Lives, entry.Index);
         var isFirst = entry.Index > _history.Agreed;
         var command = entry.Kind == EntryKind.Command && CommandCodec.TryDecode(entry.Payload, out var decoded, out _) ? decoded : null;

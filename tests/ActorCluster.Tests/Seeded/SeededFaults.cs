@@ -13,6 +13,8 @@ internal sealed class SeededFaults(SeededCluster cluster)
     /// <summary>How often something struck.</summary>
     public int Struck { get; private set; }
 
+    public SeededDamage Damage { get; } = new(cluster);
+
     public async Task RunAsync()
     {
         while (!_areOver)
@@ -102,6 +104,12 @@ internal sealed class SeededFaults(SeededCluster cluster)
                 break;
             case SeededFault.FailReadModel when cluster.Orders is { } orders:
                 orders.StrikeReadModel(Any());
+                break;
+            case SeededFault.DamageFiles:
+                Damage.DamageFiles(CrashForAWhile);
+                break;
+            case SeededFault.FillDisks:
+                Damage.FillDisks();
                 break;
             case SeededFault.StallLeader when cluster.Leader is { } slow:
                 slow.Disk.Next = DiskFault.Stall;

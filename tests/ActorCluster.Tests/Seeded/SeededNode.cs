@@ -4,6 +4,7 @@ using ActorCluster.Replication;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Snapshots;
+using ActorCluster.Upkeep;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -79,6 +80,9 @@ internal sealed class SeededNode
     /// <summary>By how much its wall clock is ahead of the world's.</summary>
     public TimeSpan WallOffset { get; init; }
 
+    /// <summary>Whether it scrubs and repairs its snapshots.</summary>
+    public bool Repairs { get; init; }
+
     /// <summary>Names the folder of its next process, where there is one.</summary>
     public Func<string>? Folder { get; set; }
 
@@ -136,6 +140,7 @@ internal sealed class SeededNode
         HalfFounded += Disk.Stored.Count > 0 && Disk.Stored.All(stored => stored.Event is JournalEvent.Started) ? 1 : 0;
         HasReadModelFailed = false;
         _settings = Folder is null ? _settings : _settings with { DataDirectory = Folder() };
+        _settings = Repairs ? _settings : _settings with { Repair = RepairSettings.Off };
         var process = new SeededProcess(_loop, Name.Name, new Random(_loop.Random.Next()), Disk) { WallOffset = WallOffset };
         _loop.Trace.Say(Name.Name, "starts");
         Process = process;
@@ -146,7 +151,15 @@ internal sealed class SeededNode
             var witness = system.SystemActorOf(Props.Create(() => new ErrorWitness(this, process)), "witness");
             system.EventStream.Subscribe(witness, typeof(Error));
             var peers = new PeerAccess(Endpoint.ActorAt, Watcher: null);
-            return new ClusterNode(_settings, new NodeFeatures(_settings, Sagas), system, peers, process.Random, Snapshots, (_, _) => Task.FromResult(Lookup()));
+            var features = new NodeFeatures(_settings, Sagas);
+            var node = new ClusterNode(_settings, features, system, peers, process.Random, Snapshots, (_, _) => Task.FromResult(Lookup()));
+            if (Repairs)
+            {
+                system.ActorOf(UpkeepActor.Props(() => node), UpkeepActor.Name);
+                _ = new UpkeepTasks(node).RepairAsync(CancellationToken.None);
+            }
+
+            return node;
         });
         Started?.Invoke();
     }

@@ -28,6 +28,9 @@ public enum SeededScenario
 
     /// <summary>Sagas, a topic with a consumer group, and read models, while all of it strikes: see <see cref="SeededOrders"/>.</summary>
     Orders,
+
+    /// <summary>Snapshot files are damaged and disks are full, at several nodes at once: see <see cref="SeededDamage"/>.</summary>
+    Damage,
 }
 
 /// <summary>What can strike a seeded cluster.</summary>
@@ -49,6 +52,8 @@ internal enum SeededFault
     StallLeader,
     FailSnapshot,
     FailReadModel,
+    DamageFiles,
+    FillDisks,
 }
 
 /// <summary>What one seed's world is like; every seed draws its own mixture.</summary>
@@ -104,6 +109,7 @@ internal sealed record SeededProfile(
             DownFor: scenario == SeededScenario.LeaderCrash ? Milliseconds(50, 1500, 1500) : Milliseconds(50, 400, 1500),
             Lasts: TimeSpan.FromSeconds(scenario switch
             {
+                SeededScenario.Damage => 10,
                 SeededScenario.Everything or SeededScenario.Membership => 6,
                 SeededScenario.LeaderCrash or SeededScenario.Orders => 5,
                 _ => 4,
@@ -111,7 +117,7 @@ internal sealed record SeededProfile(
             FaultsOf(scenario, random))
         {
             SnapshotEvery = scenario == SeededScenario.Orders ? Pick(8, 30, 100) : 8,
-            ChunkBytes = scenario == SeededScenario.Orders ? 4096 : 64,
+            ChunkBytes = scenario is SeededScenario.Orders or SeededScenario.Damage ? 4096 : 64,
             WallClocksDiffer = scenario == SeededScenario.Orders ? Milliseconds(0, 50, 1000) : TimeSpan.Zero,
         };
     }
@@ -145,9 +151,15 @@ internal sealed record SeededProfile(
             SeededFault.Partition, SeededFault.CutOneWay, SeededFault.Heal, SeededFault.Heal, SeededFault.Disassociate, SeededFault.FailWrite, SeededFault.RejectWrite, SeededFault.StallLeader,
             SeededFault.FailSnapshot, SeededFault.FailReadModel,
         ],
+        SeededScenario.Damage =>
+        [
+            SeededFault.DamageFiles, SeededFault.DamageFiles, SeededFault.DamageFiles, SeededFault.FillDisks, SeededFault.CrashLeader,
+            SeededFault.CrashAll, SeededFault.Partition, SeededFault.Heal, SeededFault.Heal,
+        ],
         SeededScenario.Everything =>
         [
-            .. Enum.GetValues<SeededFault>().Where(_ => random.Next(100) < 65), SeededFault.Heal, SeededFault.Crash,
+            .. Enum.GetValues<SeededFault>().Where(fault => fault < SeededFault.DamageFiles && random.Next(100) < 65),
+            SeededFault.Heal, SeededFault.Crash,
         ],
         _ => throw new ArgumentOutOfRangeException(nameof(scenario), scenario, "a scenario that nobody knows"),
     };

@@ -27,6 +27,9 @@ public sealed record SeededResult(
 {
     /// <summary>What it met of orders, where it was about them.</summary>
     public SeededOrdersResult? Orders { get; init; }
+
+    /// <summary>Lost or damaged states that were replaced.</summary>
+    public int Repaired { get; init; }
 }
 
 /// <summary>Runs ActorCluster's own actors under a seed: a time of faults, then a time without, in which everybody must be served again.</summary>
@@ -80,6 +83,7 @@ public static class SeededRun
             cluster?.Checks.Snapshots ?? 0, cluster?.Checks.Installed ?? 0, cluster?.Operators.Changed ?? 0, cluster?.Checks.ReadAgain ?? 0, cluster?.Nodes.Sum(node => node.HalfFounded) ?? 0, wayBack)
         {
             Orders = orders?.Result,
+            Repaired = cluster?.Checks.Repaired ?? 0,
         };
     }
 
@@ -101,7 +105,8 @@ public static class SeededRun
         var (ended, agreed, completed) = (loop.Now, cluster.Checks.Agreed, cluster.Clients.FewestCompleted);
         var isWhole = loop.Run(
             () => cluster.Clients.FewestCompleted >= completed + 2 && cluster.Operators.IsSettled
-                && cluster.Nodes.All(node => cluster.Members.Agreed.Find(node.Name) is null || (node.Status is { } status && status.Applied > agreed)) && cluster.Orders?.IsSettled != false,
+                && cluster.Nodes.All(node => cluster.Members.Agreed.Find(node.Name) is null || (node.Status is { } status && status.Applied > agreed)) && cluster.Orders?.IsSettled != false
+                && (cluster.Profile.Scenario != SeededScenario.Damage || cluster.Faults.Damage.IsRepaired),
             Patience);
         var wayBack = isWhole ? loop.Now - ended : throw new SeededFailure($"no progress: {Patience} after the faults ended not everybody is served; applied through {cluster.Checks.Agreed}; {cluster.Orders}");
         if (cluster.Orders is { } orders)

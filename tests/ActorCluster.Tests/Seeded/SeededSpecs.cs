@@ -19,6 +19,7 @@ public sealed class SeededSpecs(ITestOutputHelper output)
     [InlineData(SeededScenario.JournalFaults)]
     [InlineData(SeededScenario.Everything)]
     [InlineData(SeededScenario.Membership)]
+    [InlineData(SeededScenario.Damage)]
     public void Every_promise_is_kept_under_every_seed(SeededScenario scenario)
     {
         var clock = Stopwatch.StartNew();
@@ -50,6 +51,7 @@ public sealed class SeededSpecs(ITestOutputHelper output)
         }
 
         Assert.True(scenario != SeededScenario.Membership || results.Sum(result => result.Changes) > Seeds, "the runs must meet changes of the members");
+        Assert.True(scenario != SeededScenario.Damage || results.Sum(result => result.Repaired) > Seeds / 2, "the runs must meet repairs");
         if (scenario != SeededScenario.Elections)
         {
             Assert.True(results.Sum(result => result.Installed) > Seeds / 5, "the runs must meet snapshots that are sent");

@@ -13,6 +13,8 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
     /// <summary>So many writes go on as usual, and then one fails; below zero: none fails.</summary>
     public int WritesUntilFailure { get; set; } = -1;
 
+    public bool IsFull { get; set; }
+
     public IReadOnlyList<string> Names() => [.. _files.Keys];
 
     public Stream Open(string file) => _files.TryGetValue(file, out var found)
@@ -34,6 +36,25 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
     }
 
     public void Delete(string file) => _files.Remove(file);
+
+    /// <summary>Flips a bit of a file, truncates it or deletes it, and says which.</summary>
+    public string Damage(string file, Random random)
+    {
+        var content = _files[file].Content;
+        var at = random.Next((int)content.Length);
+        switch (content.Length == 0 ? 0 : random.Next(3))
+        {
+            case 0:
+                Delete(file);
+                return "deleted";
+            case 1:
+                content.SetLength(_files[file].Flushed = at);
+                return $"truncated at {at}";
+            default:
+                content.GetBuffer()[at] ^= (byte)(1 << random.Next(8));
+                return $"a bit is flipped at {at}";
+        }
+    }
 
     /// <summary>Another folder, with what is in this one now.</summary>
     public SeededFolder Copy()
@@ -62,7 +83,7 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
 
     private void Strike()
     {
-        if (WritesUntilFailure == 0)
+        if (IsFull || WritesUntilFailure == 0)
         {
             WritesUntilFailure = -1;
             throw new IOException("the disk is full");

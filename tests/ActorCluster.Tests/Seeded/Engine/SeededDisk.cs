@@ -51,6 +51,8 @@ internal sealed class SeededDisk(string name)
     /// <summary>Strikes the next write.</summary>
     public DiskFault Next { get; set; }
 
+    public bool IsFull { get; set; }
+
     /// <summary>It has failed or refused a write of the present process.</summary>
     public bool HasFailed { get; private set; }
 
@@ -78,7 +80,7 @@ internal sealed class SeededDisk(string name)
     public void Write(SeededProcess process, IReadOnlyList<StoredEvent> events, Action<bool> ended, Action<Exception> failed)
     {
         var loop = process.Loop;
-        var fault = _isBroken ? DiskFault.Fail : Next;
+        var fault = _isBroken ? DiskFault.Fail : IsFull ? DiskFault.Reject : Next;
         Next = DiskFault.None;
         if (fault != DiskFault.None)
         {

@@ -1,0 +1,78 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.Hosting;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.MultiNode.Tests.Faults;
+using ActorCluster.Rejoin;
+using ActorCluster.Server.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Upkeep;
+
+[Long]
+public sealed class RejoinTests
+{
+    [Fact]
+    public async Task A_process_with_a_damaged_journal_rejoins_by_itself()
+    {
+        await using var cluster = await FaultCluster.StartAsync(settings: FaultCluster.FewEntries);
+        var load = Workload.Start(cluster);
+        foreach (var damage in Enum.GetValues<FileDamage>())
+        {
+            await load.WhenWritingAsync();
+            await DamageFaults.DamageJournalAsync(cluster, cluster.Nodes[(int)damage], damage);
+        }
+
+        Assert.Null(await load.StopAndJudgeAsync());
+        Assert.Contains("n3 rejoins as a new member", cluster.Log);
+    }
+
+    [Fact]
+    public async Task An_embedded_node_needs_no_login_and_is_a_new_voter_at_its_next_start()
+    {
+        await using var cluster = await FilledCluster.StartAsync(3);
+        var (other, victim) = (cluster.Nodes[0].Node, cluster.Nodes[2]);
+        var (name, oldId) = (victim.Node.Name, other.MemberId(victim.Node.Name));
+        await other.EnableAuthAsync();
+        await DamageJournalAsync(victim);
+
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorCluster(options => (options.Node, options.Hocon) =
+            (name.Name, $"{victim.Settings}\nactorcluster.data-directory = {ConfigFile.Quote(victim.Folder)}"));
+        await builder.Build().RunAsync().WaitAsync(ServedNode.Patience);
+        Environment.ExitCode = 0;
+        await victim.StartAsync();
+
+        await Eventually.HoldsAsync("it votes again", () => other.Members.IsVoter(name) && other.MemberId(name) != oldId);
+        await victim.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        await using var client = TestUsers.ClientOf(victim.Client, "root");
+        Assert.Equal(FilledCluster.Value(0), (await client.Keys.GetAsync("k0"))?.Value.ToString());
+    }
+
+    [Fact]
+    public async Task A_removed_member_does_not_return_and_keeps_its_files()
+    {
+        await using var cluster = await FilledCluster.StartAsync(3);
+        var (other, victim) = (cluster.Nodes[0].Node, cluster.Nodes[2]);
+        var journal = await DamageJournalAsync(victim);
+        await Eventually.HoldsAsync("it is removed", async () =>
+            (await other.ChangeMembersAsync(new ConfigurationChange.Remove(victim.Node.Name), default)).Outcome == ChangeOutcome.Done);
+        await victim.StartAsync();
+        await victim.Node.WhenTerminated.WaitAsync(ServedNode.Patience);
+
+        var (isDone, text) = await new AutomaticRejoin(victim.Node, new TaskCompletionSource().Task).TryAsync();
+
+        Assert.Equal((false, true, 2), (isDone, File.Exists(journal), other.Members.Members.Count));
+        Assert.Contains("knows no member n3", text);
+    }
+
+    private static async Task<string> DamageJournalAsync(ServedNode node)
+    {
+        await node.StopAsync();
+        var journal = Path.Combine(node.Node.Settings.DataDirectory, "journal.db");
+        await File.WriteAllTextAsync(journal, new string('x', 8192));
+        File.Delete($"{journal}-wal");
+        return journal;
+    }
+}
