@@ -47,6 +47,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     /// <summary>Whether a snapshot is being written, or the snapshot actor has not yet reported its end.</summary>
     public bool IsBusy { get; private set; }
 
+    /// <inheritdoc cref="NodeView.SnapshotInProgress"/>
+    public long InProgress => IsBusy ? _lastBegun.Value : 0;
+
     /// <summary>Counts the applied entries, and begins a snapshot if one is due.</summary>
     /// <param name="isReplay">
     /// No leader has confirmed these entries since the node's start, so they are counted but begin no snapshot.

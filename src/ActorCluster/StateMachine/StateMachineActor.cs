@@ -46,6 +46,7 @@ internal sealed class StateMachineActor(
         try
         {
             Handle(message);
+            view.SnapshotInProgress = _pump.InProgress;
         }
         catch (DamagedFileException damage) when (view.Damage.IsRepairable && view.Member.Configuration.Members.Count != 1)
         {

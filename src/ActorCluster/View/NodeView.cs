@@ -99,6 +99,12 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Whether the last snapshot could not be written. Written by the state machine's actor.</summary>
     public bool HasSnapshotFailed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The last entry of the snapshot that is being written; 0 if there is none.</summary>
+    public long SnapshotInProgress { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The member takes no more entries while committed ones of this weight wait in memory.</summary>
+    public long MaxBacklogBytes { get; set; } = Settings.HeapLimit.Bytes / 12;
+
     /// <summary>Why this node has no cluster yet; null if nothing blocks the bootstrap. Written by the bootstrap actor.</summary>
     public string? BootstrapObstacle { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

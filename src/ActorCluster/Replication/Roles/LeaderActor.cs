@@ -20,7 +20,7 @@ internal sealed class LeaderActor(RoleParts parts, RuleRunner rules) : RoleActor
 
     /// <summary>Commands wait during a leadership transfer. They go to the new leader, or into this log if the transfer fails.</summary>
     protected override bool MaySubmitCommands =>
-        Rules.Role is Leader { Disk.IsFlushed: true, TransferringTo: null }
+        Rules.Role is Leader { Disk.IsFlushed: true, TransferringTo: null } && !Rules.Backlog.IsFull
         && (Parts.Requests.Commands.HasAny() || (_waiting.Count > 0 && _pace.MayAppend(Rules.Role.Committed)));
 
     protected override void Handle(object message)

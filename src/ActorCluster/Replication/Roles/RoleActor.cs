@@ -125,7 +125,10 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         Rules.Outbox.Heard(envelope.From);
         for (var i = 0; i < envelope.Messages.Count; i++)
         {
-            Rules.Take(new Input.Received(envelope.From, InOwnTicks(envelope.Messages[i], envelope.Tick), envelope.Identity));
+            if (Rules.Backlog.Admit(envelope.Messages[i], Parts.Scheduler) is { } message)
+            {
+                Rules.Take(new Input.Received(envelope.From, InOwnTicks(message, envelope.Tick), envelope.Identity));
+            }
         }
 
         if (envelope.Identity.ClusterId == Parts.View.ClusterId)

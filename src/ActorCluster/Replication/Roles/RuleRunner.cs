@@ -37,6 +37,8 @@ internal sealed class RuleRunner(RoleParts parts)
 
     public OtherCluster OtherCluster { get; } = new(parts);
 
+    public ApplyBacklog Backlog { get; } = new(parts.View);
+
     public ReadRouter Reads { get; } = new(
         parts.Requests, parts.StateMachine, new RequestIds(parts.Scheduler.Now.ToUnixTimeMilliseconds()));
 
@@ -244,7 +246,9 @@ internal sealed class RuleRunner(RoleParts parts)
         {
             var first = _handedOn.Next;
             _handedOn = output.Committed - _handedOn > MaxEntriesApplied ? _handedOn + MaxEntriesApplied : output.Committed;
-            parts.StateMachine.Tell(new MachineMessage.Apply(output.Next.Log.Slice(first, _handedOn)), ActorRefs.NoSender);
+            var entries = output.Next.Log.Slice(first, _handedOn);
+            Backlog.HandedOn(entries);
+            parts.StateMachine.Tell(new MachineMessage.Apply(entries), ActorRefs.NoSender);
         }
     }
 

@@ -1,0 +1,62 @@
+using ActorCluster.StateMachine;
+using Xunit;
+
+namespace ActorCluster.Tests.Replication;
+
+public sealed class ApplyBacklogTests
+{
+    private const int Puts = 100;
+
+    private static readonly string Value = new('v', 10_000);
+
+    [Fact]
+    public async Task A_follower_that_cannot_apply_stops_taking_entries_and_catches_up_later()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        var leader = await cluster.LeaderAsync();
+        var slow = cluster.Nodes.First(node => node != leader);
+        await PauseAsync(slow);
+
+        for (var number = 0; number < Puts; number++)
+        {
+            await leader.Keys.PutAsync($"k{number}", Value);
+        }
+
+        await Eventually.HoldsAsync("it holds some entries", () => slow.View.Member.Last.Value > slow.View.Machine.Applied.Index.Value);
+        Assert.InRange(slow.View.Member.Last.Value, 0, leader.View.Member.Last.Value - (Puts / 2));
+        slow.Log.StateMachine.Tell(new StateControl.Resume());
+        await Eventually.HoldsAsync("it has caught up", () => slow.View.Machine.Revision == leader.View.Machine.Revision);
+    }
+
+    [Fact]
+    public async Task A_leader_that_cannot_apply_delays_writes_until_it_can()
+    {
+        await using var cluster = await LocalCluster.StartAsync("requests.timeout = 60s");
+        var leader = await cluster.LeaderAsync();
+        var follower = cluster.Nodes.First(node => node != leader);
+        await PauseAsync(leader);
+        for (var number = 0; number < 3; number++)
+        {
+            await follower.Keys.PutAsync($"k{number}", Value + Value);
+        }
+
+        var last = leader.View.Member.Last;
+        var delayed = follower.Keys.PutAsync("delayed", Value);
+        for (var read = 0; read < 20; read++)
+        {
+            await follower.CatchUpAsync(CancellationToken.None);
+        }
+
+        Assert.Equal(last, leader.View.Member.Last);
+        leader.Log.StateMachine.Tell(new StateControl.Resume());
+        await delayed;
+    }
+
+    private static Task PauseAsync(ClusterNode node)
+    {
+        var pause = new StateControl.Pause();
+        node.View.MaxBacklogBytes = 5 * Value.Length;
+        node.Log.StateMachine.Tell(pause);
+        return pause.Taken.Task;
+    }
+}
