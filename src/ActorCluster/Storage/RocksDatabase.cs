@@ -19,11 +19,13 @@ internal sealed unsafe class RocksDatabase : NativeHandle
         skip_stats_update_on_db_open=true; avoid_flush_during_shutdown=true; allow_fallocate=false; bytes_per_sync=1M;
         info_log_level=WARN_LEVEL; max_log_file_size=256K; keep_log_file_num=2; stats_dump_period_sec=0; stats_persist_period_sec=0;
         max_manifest_file_size=64K; max_manifest_space_amp_pct=100; allow_concurrent_memtable_write=false;
-        compression=kLZ4Compression; target_file_size_base=32M; max_bytes_for_level_base=64M; compaction_readahead_size=256K;
+        compression=kLZ4Compression; compaction_readahead_size=256K;
         memtable_max_range_deletions=1000; arena_block_size=256K;
         """;
 
+    /// <summary>Checkpoints flush small files, and each merge of those rewrites the whole first level. So that level is small.</summary>
     private const string Scattered = """
+        target_file_size_base=16M; max_bytes_for_level_base=8M;
         memtable_whole_key_filtering=true; memtable_prefix_bloom_size_ratio=0.03;
         block_based_table_factory={format_version=6; cache_index_and_filter_blocks=true; filter_policy=bloomfilter:10;
         index_type=kTwoLevelIndexSearch; partition_filters=true}
@@ -34,6 +36,7 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     /// the bottom after any snapshot, only to clear their sequence numbers.
     /// </summary>
     private const string Appended = """
+        target_file_size_base=32M; max_bytes_for_level_base=64M;
         level0_file_num_compaction_trigger=1; bottommost_file_compaction_delay=315360000;
         block_based_table_factory={format_version=6; cache_index_and_filter_blocks=true; block_size=8K}
         """;

@@ -5,7 +5,8 @@ namespace ActorCluster.Storage;
 
 /// <summary>
 /// The store on disk. It has no write-ahead log and is never reopened: after a crash, a node opens its last checkpoint and replays the
-/// journal. Writes collect in a native batch until a commit, or until a read needs one of them.
+/// journal. Writes collect in a native batch until it is full or a read needs one of them: RocksDB inserts many rows at once much faster
+/// than a few at each commit.
 /// </summary>
 internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDisposable
 {
@@ -21,6 +22,7 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     private nint _batch = Rocks.CreateBatch();
     private int _pendingBytes;
     private long _appliedIndex;
+    private long _writtenDeletions;
 
     public RocksDatabase Database => database;
 
@@ -89,7 +91,12 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     public void Commit(long appliedIndex)
     {
         _appliedIndex = appliedIndex;
-        WritePending();
+
+        // On an idle node, a pending deletion would keep its row's space.
+        if (Deletions > _writtenDeletions)
+        {
+            WritePending();
+        }
     }
 
     public IStoreSnapshot Snapshot()
@@ -153,7 +160,7 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
             {
                 Rocks.ClearBatch(_batch);
                 _pendingKeyHashes.Clear();
-                _pendingBytes = 0;
+                (_pendingBytes, _writtenDeletions) = (0, Deletions);
             }
             else
             {

@@ -16,6 +16,9 @@ namespace ActorCluster;
 /// <summary>A node's replica of one Raft log: admission, pending requests, the member's actors and their state. Thread-safe.</summary>
 internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 {
+    /// <summary>A busy cluster agrees on the log format before its first snapshot, so that this is a checkpoint too.</summary>
+    private const int EntriesBeforeAgreement = 10_000;
+
     private const int SnapshotPollMs = 100;
 
     private readonly LogHost _host;
@@ -204,7 +207,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         while (!Admission.Agreement.IsAgreed && !System.WhenTerminated.IsCompleted)
         {
             await Admission.Agreement.SurveyAsync(Admission.OtherMembers);
-            if (View.Member is { Snapshot.Value: > 0, LeaderRules: not null })
+            if (View.Member is { LeaderRules: not null } and ({ Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement }))
             {
                 await AgreeForCheckpointsAsync();
             }
