@@ -46,8 +46,17 @@ internal static class LargeStateCommand
         await using var client = new ActorClusterClient(string.Join(',', cluster.Nodes.Select(node => node.Client)));
         await RestartAsync(cluster);
         int[] processes = [.. cluster.Nodes.Select(node => node.Pid)];
-        await ReportAsync($"{keys} keys", processes, put(client, keys));
-        await ReportAsync($"{sagas} sagas", processes, StartAsync(client, sagas));
+        try
+        {
+            await ReportAsync($"{keys} keys", processes, put(client, keys));
+            await ReportAsync($"{sagas} sagas", processes, StartAsync(client, sagas));
+        }
+        catch (Exception cause) when (cause is IOException or ActorClusterException)
+        {
+            // A node has ended or has refused the load.
+            Console.Error.WriteLine(cluster.Log);
+            throw;
+        }
 
         // Idle nodes take a checkpoint. Under load, a start also replays the journal since the last one.
         await Task.Delay(TimeSpan.FromSeconds(15));

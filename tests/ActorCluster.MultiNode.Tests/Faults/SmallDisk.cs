@@ -43,8 +43,8 @@ internal sealed class SmallDisk : IAsyncDisposable
         Directory.Move(Aside, folder);
     }
 
-    /// <summary>Takes all the room that is left.</summary>
-    public void Fill()
+    /// <summary>Takes all the room that is left, except so many bytes.</summary>
+    public void Fill(int leftBytes = 0)
     {
         using var file = new FileStream(Filler, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
         var block = new byte[4096];
@@ -55,6 +55,7 @@ internal sealed class SmallDisk : IAsyncDisposable
         catch (IOException)
         {
             // Full, as it is meant to be.
+            file.SetLength(file.Length - leftBytes);
         }
     }
 
