@@ -49,14 +49,19 @@ internal sealed class ActorLoad
     {
         using var calls = _cluster.Calls();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        for (; await pace.WaitForNextTickAsync() && (!_isStopping || _written == 0); _written++)
+        while (await pace.WaitForNextTickAsync() && (!_isStopping || _written == 0))
         {
             var next = _written + 1;
             var append = new Append { Writer = 1, First = next, Last = next };
             append.Events.Add(new StoredEvent { SequenceNr = next, Body = BodyOf(next) });
             var changes = new Changes { Store = Store, Items = { new Change { Id = _id, Write = next, Append = append } } };
-            var outcome = (await calls.CallAsync(Service + "Change", changes, Outcomes.Parser, Repetition.Idempotent, default)).Items[0];
-            if (outcome.Code.Length > 0)
+            var outcome = (await LowDisk.UntilRoomAsync(
+                () => calls.CallAsync(Service + "Change", changes, Outcomes.Parser, Repetition.Idempotent, default))).Items[0];
+            if (outcome.Code.Length == 0)
+            {
+                _written++;
+            }
+            else if (outcome.Code != ActorCluster.Client.ErrorCodes.NoSpace)
             {
                 return outcome.Message;
             }

@@ -144,7 +144,8 @@ internal sealed class OrderLoad : IDisposable
         {
             var (number, began) = (Interlocked.Increment(ref _count), Stopwatch.GetTimestamp());
             var order = NewEvent.Of("placed", $"{number % 50}", new { number, round = _round }) with { MessageId = IdOf(number) };
-            Assert.True(_acknowledged.TryAdd(await _topics.PublishAsync(Topic, order), IdOf(number)), "two orders got one offset");
+            var offset = await LowDisk.UntilRoomAsync(() => _topics.PublishAsync(Topic, order));
+            Assert.True(_acknowledged.TryAdd(offset, IdOf(number)), "two orders got one offset");
             Times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
         while (await pace.WaitForNextTickAsync() && !_isStopping);
@@ -154,7 +155,7 @@ internal sealed class OrderLoad : IDisposable
     {
         await foreach (var order in _topics.ReceiveAsync(Topic, "shipping", cancellationToken: _ended.Token))
         {
-            await new SagasClient(_calls).StartAsync(Saga, order.Data, order.MessageId);
+            await LowDisk.UntilRoomAsync(() => new SagasClient(_calls).StartAsync(Saga, order.Data, order.MessageId));
             try
             {
                 await order.AcknowledgeAsync();
