@@ -27,6 +27,9 @@ public sealed class ReplicatedState
     private readonly SagaStore _sagas;
     private readonly ActorState _actors;
 
+    /// <summary>The topics that the entry being applied has changed.</summary>
+    private List<TopicInfo>? _topics;
+
     /// <summary>Creates the empty state, with no entry applied.</summary>
     public ReplicatedState()
         : this(new MemoryStore())
@@ -159,7 +162,7 @@ public sealed class ReplicatedState
         ApplyNothing(id);
         NowUnixMs = Math.Max(NowUnixMs, command.AtUnixMs);
         var (prepared, rejection) = Prepare(command.Operations);
-        return rejection is null ? ApplyPrepared(prepared) : new ApplyResult([], rejection, Changes.None);
+        return rejection is null ? Seal(ApplyPrepared(prepared)) : new ApplyResult([], rejection, Changes.None);
     }
 
     /// <summary>Applies a command in the same way, but leaves keys out of its results once they would take too much memory.</summary>
@@ -237,6 +240,7 @@ public sealed class ReplicatedState
         context.Add(_events);
         context.Add(_sagas);
         context.Add(_actors);
+        context.Add<INestedCommands>(new NestedCommands(this));
         return context;
     }
 
@@ -335,10 +339,9 @@ public sealed class ReplicatedState
         }
     }
 
-    private ApplyResult ApplyPrepared(Operation[] prepared)
+    private OperationResult[] ApplyPrepared(Operation[] prepared)
     {
         var results = new OperationResult[prepared.Length];
-        List<TopicInfo>? topics = null;
         for (var i = 0; i < results.Length; i++)
         {
             switch (prepared[i])
@@ -354,7 +357,7 @@ public sealed class ReplicatedState
                     results[i] = _events.Apply(events, NowUnixMs);
                     foreach (var topic in _events.Touched)
                     {
-                        (topics ??= []).Add(new TopicInfo(topic.Name, new(topic.Log.Last)));
+                        (_topics ??= []).Add(new TopicInfo(topic.Name, new(topic.Log.Last)));
                     }
 
                     if (events is Publish publish)
@@ -382,6 +385,13 @@ public sealed class ReplicatedState
             }
         }
 
+        return results;
+    }
+
+    private ApplyResult Seal(OperationResult[] results)
+    {
+        var topics = _topics;
+        _topics = null;
         _kv.Seal();
         var touched = _sagas.Seal(NowUnixMs, Applied.Index);
         var changes = topics is null && touched is null ? Changes.None : new Changes(LastOfEach(topics ?? []), touched ?? []);
@@ -390,6 +400,15 @@ public sealed class ReplicatedState
 
     private static List<TopicInfo> LastOfEach(List<TopicInfo> topics) =>
         topics.Count <= 1 ? topics : [.. Enumerable.Reverse(topics).DistinctBy(topic => topic.Topic).Reverse()];
+
+    private sealed class NestedCommands(ReplicatedState state) : INestedCommands
+    {
+        public (IReadOnlyList<OperationResult> Results, Rejection? Rejection) Apply(IReadOnlyList<Operation> operations)
+        {
+            var (prepared, rejection) = state.Prepare(operations);
+            return rejection is null ? (state.ApplyPrepared(prepared), null) : ([], rejection);
+        }
+    }
 
     /// <summary>A start in a command that was applied before. Its saga must not run again, even if it was deleted meanwhile.</summary>
     private sealed record RepeatedStart(string Id) : Operation;

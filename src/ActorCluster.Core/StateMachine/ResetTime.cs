@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Machine;
 
@@ -23,6 +24,7 @@ internal sealed record ResetTime(long ToUnixMs) : RuleOperation
         context.NowUnixMs = ToUnixMs;
         EventTimes.Shift(context.Get<EventStore>(), context.Store, shift);
         SagaTimes.Shift(context.Get<SagaStore>(), shift);
+        WorkflowTimes.Shift(context, shift);
         return new TimeWasReset(shift.FromUnixMs - ToUnixMs);
     }
 }

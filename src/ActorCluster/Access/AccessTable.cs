@@ -66,7 +66,7 @@ internal static class AccessTable
         ["GET /ui/api/topics"] = Request(CheckTopicPrefix),
         ["POST /ui/api/breakers/isolate"] = Local(Root),
         ["POST /ui/api/breakers/reset"] = Local(Root),
-    }.ToFrozenDictionary(StringComparer.Ordinal);
+    }.Concat(WorkflowAccess.Rules).ToFrozenDictionary(StringComparer.Ordinal);
 
     public static IEnumerable<string> Listed => Rules.Keys;
 

@@ -37,8 +37,9 @@ internal sealed class CallOutcomes(ClusterNode node) : Interceptor
             };
             RequestSpans.EndGrpc(span, outcome, (int)status);
 
-            // These take as long as another client holds the lock, or writes nothing.
-            if (request is not (Wire.LockRequest or Wire.CampaignRequest or ActorStores.Wire.PageRequest { Waits: true }))
+            // These take as long as another client holds the lock or writes nothing, or as a workflow runs.
+            if (request is not (Wire.LockRequest or Wire.CampaignRequest or ActorStores.Wire.PageRequest { Waits: true })
+                && !context.Method.StartsWith($"{DurableTask.ResponseEndpoint.Service}WaitFor", StringComparison.Ordinal))
             {
                 node.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
             }

@@ -38,8 +38,9 @@ internal sealed class GrpcEndpoint(
     private static readonly string[] Trailers = ["grpc-status", "grpc-message"];
 
     /// <summary>The request is gRPC, and for none of the <see cref="GrpcServices"/>: this endpoint must answer it.</summary>
-    public static bool Takes(HttpRequest request) =>
-        request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true && !GrpcServices.Has(request.Path);
+    public static bool Takes(HttpRequest request) => IsGrpc(request) && !GrpcServices.Has(request.Path);
+
+    public static bool IsGrpc(HttpRequest request) => request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
 
     /// <summary>Answers one call.</summary>
     public async Task AnswerAsync(HttpContext context)

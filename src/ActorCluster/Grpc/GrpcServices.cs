@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+using TaskHub = Microsoft.DurableTask.Protobuf.TaskHubSidecarService;
 
 namespace ActorCluster.Grpc;
 
@@ -24,6 +25,7 @@ internal static class GrpcServices
         Service.Of<AuthService>(Auth.Wire.Auth.BindService, () => Auth.Wire.Auth.Descriptor),
         Service.Of<ActorsService>(ActorStores.Wire.Actors.BindService, () => ActorStores.Wire.Actors.Descriptor),
         Service.Of<HealthService>(Health.BindService, () => Health.Descriptor),
+        Service.Of<DurableTask.TaskHubService>(TaskHub.BindService, () => TaskHub.Descriptor),
     ];
 
     private static readonly HashSet<string> Paths = [.. All.SelectMany(service => service.Paths)];

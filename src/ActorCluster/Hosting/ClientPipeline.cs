@@ -1,6 +1,8 @@
 using ActorCluster.Access;
 using ActorCluster.Grpc;
+using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Http;
+using ActorCluster.Http.Commits;
 using ActorCluster.Page;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,6 +37,7 @@ internal static class ClientPipeline
         web.Use(JsonGateway.AnswerAsync);
         web.Use(new GrpcGuard(node, largest).PassAsync);
         web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
+        web.Use(new ResponseEndpoint(node, answers, WorkflowCommits.Read).PassAsync);
         web.UseRouting();
         HttpApi.Map(web, node);
         PageRoutes.Map(web, node, ownsRoot: true);

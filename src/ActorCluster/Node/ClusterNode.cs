@@ -128,6 +128,8 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     internal SagaService SagaService => _features.Sagas;
 
+    internal Workflows.WorkflowService WorkflowService => _features.Workflows;
+
     internal RegisterService RegisterService => _features.Registers;
 
     internal QueryService QueryService => _features.ReadModels;

@@ -102,6 +102,13 @@ internal sealed class NodeCapacity(
             : TryExecute(command, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(command, cancellation);
     }
 
+    /// <summary>Why a command would be refused now. For operations that enter the log inside another one; it reserves no room.</summary>
+    public string? ProblemOf(ParsedCommand command) =>
+        (Disk?.EventsProblem is { } lowDisk ? RefusalOnLowDisk(command, lowDisk) : null)
+            ?? (command.Operations.Any(each => each.Cost.NeedsHeap) ? HeapProblem() : null)
+            ?? (command.Operations.Any(each => each.Cost.NeedsKeySpace) ? KeysProblem : null)
+            ?? Problem(GrowthBy(command, newSagas: 0));
+
     private string? RefusalOnLowDisk(ParsedCommand command, string ofEvents) => command.Operations[0].Cost.ContinuesSaga ? null
         : command.Operations.Any(each => each.Cost is { NeedsHeap: true, Topic: not null }) ? ofEvents
         : command.Operations.Any(each => each.Cost is { NeedsHeap: true } or { NeedsKeySpace: true }) ? Disk!.GrowthProblem

@@ -10,6 +10,7 @@ using ActorCluster.Replication;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
+using ActorCluster.Workflows;
 using Akka.Actor;
 using Akka.Event;
 
@@ -74,6 +75,8 @@ internal sealed class NodeFeatures
 
     public SagaService Sagas => _sagas ?? throw NotStarted();
 
+    public WorkflowService Workflows { get => field ?? throw NotStarted(); private set; }
+
     public CircuitBreakers Breakers { get; } = new();
 
     public RegisterService Registers { get; }
@@ -136,6 +139,7 @@ internal sealed class NodeFeatures
             SagasActor.Props(replica.ForSagas, _registry, _settings.Sagas, _sagaSignals, _sagas, Breakers), SagasActor.Name);
         Subscribe<LeadershipChanged>(sagasActor);
         Subscribe<SagaTouched>(sagasActor);
+        StartWorkflows(system, replica, topicTime);
         if (_settings.Keys.KeepRevisions > 0)
         {
             Subscribe<LeadershipChanged>(
@@ -234,6 +238,17 @@ internal sealed class NodeFeatures
         view.ErasChanged = () => actor.Tell(RegisterNews.MembersChanged.Instance, ActorRefs.NoSender);
         system.EventStream.Subscribe(actor, typeof(LeadershipChanged));
         system.RegisterOnTermination(Registers.Close);
+    }
+
+    private void StartWorkflows(ActorSystem system, ClusterNode node, TimeProvider time)
+    {
+        Workflows = new WorkflowService(node.Log, _settings, time);
+        system.RegisterOnTermination(Workflows.Changes.Close);
+        var actor = system.ActorOf(WorkflowsActor.Props(Workflows), WorkflowsActor.Name);
+        foreach (var type in WorkflowsActor.Subscriptions)
+        {
+            system.EventStream.Subscribe(actor, type);
+        }
     }
 
     private static InvalidOperationException NotStarted() => new("the node is not started yet");

@@ -53,6 +53,8 @@ public sealed record NodeSettings(
 
     internal RepairSettings Repair { get; init; } = RepairSettings.Off;
 
+    internal WorkflowSettings Workflows { get => field ?? WorkflowSettings.Default; init; }
+
     internal BackupSettings? Backups { get; init; }
 
     /// <summary>This node's own entry among the members.</summary>

@@ -61,6 +61,7 @@ internal static partial class NodeSettingsReader
             Queries = ReadQueries(reader.Section("queries")),
             Store = StoreSettings.Read(reader.Section("store")),
             Repair = RepairSettings.Read(reader.Section("repair")),
+            Workflows = WorkflowSettings.Read(reader.Section("workflows")),
             Backups = BackupSettings.Read(reader.Section("backups")),
             Actors = ReadActors(reader.Section("actors")),
             Auth = ReadAuth(reader.Section("auth")),

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using Akka.Actor;
@@ -35,6 +36,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
         await SurveyReadModelsAsync();
         await SurveySagasAsync();
         await DeleteEndedSagasAsync();
+        await SurveyWorkflowsAsync();
         foreach (var lease in node.Leases.Ids().Except(time.KeptLeases()))
         {
             DueAt(NowUnixMs + (long)node.Leases.Remaining(lease).TotalMilliseconds, $"the end of lease {lease}");
@@ -116,6 +118,18 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
                 var command = CommandBytes.Of(time.GetUtcNow(), [.. ended.Select(saga => SagaCommands.Delete(saga.Id, before))]);
                 (await node.ForSagas.ExecuteAsync(command, cancellation)).EnsureSuccess();
             }
+        }
+    }
+
+    private async Task SurveyWorkflowsAsync()
+    {
+        var keepEndedMs = node.Settings.Workflows.KeepEndedMs;
+        var duties = await AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(keepEndedMs) { WithLeases = true });
+        Unfinished.UnionWith(duties.Leases.Select(lease => $"{lease.Name} of workflow instance {lease.Key.Id} (lease {lease.Number})"));
+        DueAt(duties.DueUnixMs, $"the timers of workflows (due at {duties.DueUnixMs})");
+        if (duties.DueUnixMs <= NowUnixMs)
+        {
+            await node.WorkflowService.ExecuteAsync(new AdvanceWorkflows(keepEndedMs), cancellation);
         }
     }
 

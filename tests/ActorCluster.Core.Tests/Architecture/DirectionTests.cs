@@ -15,6 +15,7 @@ public sealed class DirectionTests
         ["Storage"],
         ["Events", "Paxos"],
         ["Kv", "Sagas", "ActorStores"],
+        ["Workflows"],
         ["Auth", "Linearizability"],
         ["StateMachine"],
     ];
@@ -37,6 +38,7 @@ public sealed class DirectionTests
         ["Settings"],
         ["View", "Journal", "Backups", "Breakers"],
         ["Replication", "Kv", "Events", "Sagas", "ReadModels", "Auth", "Shared"],
+        ["Workflows"],
         ["Modules"],
         ["StateMachine", "Registers"],
         ["Compatibility"],

@@ -17,11 +17,13 @@ internal sealed record CommitRequest(
     IReadOnlyList<Compare> Conditions, IReadOnlyList<RequestOp> Writes, IReadOnlyList<Publish> Batches, IReadOnlyList<StartSaga> Starts)
 {
     /// <exception cref="BadRequestException">The body is not a commit. The message names the place.</exception>
-    public static async Task<CommitRequest> ReadAsync(HttpContext context)
+    public static async Task<CommitRequest> ReadAsync(HttpContext context) =>
+        Read(await JsonBodies.ReadAsync(context), context.Request.Headers["Idempotency-Key"].ToString());
+
+    /// <inheritdoc cref="ReadAsync"/>
+    public static CommitRequest Read(JsonElement body, string idempotencyKey)
     {
-        var body = await JsonBodies.ReadAsync(context);
         Fields<CommitBody>.Require(body, "the body");
-        var idempotencyKey = context.Request.Headers["Idempotency-Key"].ToString();
         var request = new CommitRequest(
             Items<ConditionBody, Compare>(body, "conditions", (item, _) => ConditionOf(item)),
             [

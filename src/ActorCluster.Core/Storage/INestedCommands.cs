@@ -1,0 +1,8 @@
+namespace ActorCluster.Core.Storage;
+
+/// <summary>Lets a rule write keys, publish events or start sagas as a part of its own entry.</summary>
+internal interface INestedCommands
+{
+    /// <summary>Applies all operations or none. An entry makes one revision, so the caller must not write a key twice in it.</summary>
+    (IReadOnlyList<OperationResult> Results, Rejection? Rejection) Apply(IReadOnlyList<Operation> operations);
+}

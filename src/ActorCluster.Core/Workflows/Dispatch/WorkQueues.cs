@@ -1,0 +1,76 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Dispatch;
+
+/// <summary>All that decides whether a worker takes an item.</summary>
+internal readonly record struct QueueName(WorkKind Kind, string Name, string Version, bool IsSuspect)
+{
+    public static QueueName Of(WorkItem item) => new(item.Kind, item.Name, item.Version, item.IsSuspect);
+
+    public StoreKey Encode() => new StoreKey().Raw([(byte)Kind, IsSuspect ? (byte)1 : (byte)0]).Text(Name).Text(Version);
+}
+
+/// <summary>The items that wait for a worker, on disk. Only the first item of each queue is in memory.</summary>
+internal sealed class WorkQueues
+{
+    private readonly IStore _store;
+    private readonly Dictionary<QueueName, WorkItem> _firsts = [];
+
+    public WorkQueues(IStore store)
+    {
+        _store = store;
+        for (byte[] from = []; FirstIn(from, []) is { } first;)
+        {
+            _firsts[QueueName.Of(first)] = first;
+            from = StoreKey.PrefixEnd(QueueName.Of(first).Encode());
+        }
+    }
+
+    public void Add(WorkItem queued)
+    {
+        var name = QueueName.Of(queued);
+        _store.Put(WorkflowTables.Queues, name.Encode().Number(queued.Number), queued.Key.Encode());
+        _firsts.TryAdd(name, queued);
+    }
+
+    public void Remove(WorkItem queued)
+    {
+        var name = QueueName.Of(queued);
+        _store.Delete(WorkflowTables.Queues, name.Encode().Number(queued.Number));
+        if (_firsts[name].Number != queued.Number)
+        {
+            return;
+        }
+
+        if (FirstIn(name.Encode().Number(queued.Number + 1), StoreKey.PrefixEnd(name.Encode())) is { } next)
+        {
+            _firsts[name] = next;
+        }
+        else
+        {
+            _firsts.Remove(name);
+        }
+    }
+
+    /// <summary>The item that has waited longest among those that the worker can take now.</summary>
+    public WorkItem? NextFor(WorkerSlots worker)
+    {
+        WorkItem? oldest = null;
+        foreach (var (name, first) in _firsts)
+        {
+            if ((oldest is null || first.Number < oldest.Number) && worker.CanTake(name))
+            {
+                oldest = first;
+            }
+        }
+
+        return oldest;
+    }
+
+    private WorkItem? FirstIn(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        using var cursor = _store.Scan(WorkflowTables.Queues, from, to);
+        return cursor.MoveNext() ? WorkItem.Find(_store, cursor.Value) : null;
+    }
+}

@@ -1,0 +1,63 @@
+namespace ActorCluster.Core.Workflows.Dispatch;
+
+/// <summary>A worker and the items that it holds.</summary>
+internal sealed class WorkerSlots(Worker worker)
+{
+    private readonly ILookup<string, WorkFilter> _filters = worker.Filters.ToLookup(each => each.Name, StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<long, WorkItem> _items = [];
+    private readonly SortedSet<long> _order = [];
+    private readonly int[] _held = new int[(int)WorkKind.Entity + 1];
+    private int _suspects;
+
+    public Worker Worker { get; set; } = worker;
+
+    public int Count => _items.Count;
+
+    /// <summary>When the first of its leases ends.</summary>
+    public long DueUnixMs => _items.Values.Select(DeadlineOf).Append(long.MaxValue).Min();
+
+    public int Held(WorkKind kind) => _held[(int)kind];
+
+    public WorkItem? Find(long lease) => _items.GetValueOrDefault(lease);
+
+    /// <summary>The items in the order of their leases.</summary>
+    public IEnumerable<WorkItem> After(long lease) =>
+        lease == long.MaxValue ? [] : _order.GetViewBetween(lease + 1, long.MaxValue).Select(number => _items[number]);
+
+    public long DeadlineOf(WorkItem item) => Math.Min(
+        Worker.IsClosed ? Worker.GraceEndUnixMs : long.MaxValue,
+        item.SinceUnixMs + (item.Kind == WorkKind.Turn ? Worker.Limits.TurnTimeoutMs : Worker.Limits.ActivityTimeoutMs));
+
+    public bool CanTake(QueueName queue) =>
+        !Worker.IsClosed && Held(queue.Kind) < LimitOf(queue.Kind) && !(queue.IsSuspect && _suspects > 0) && Matches(queue);
+
+    /// <summary>Whether a smaller share of its slots is taken than of the other's.</summary>
+    public bool IsLessBusyThan(WorkerSlots other, WorkKind kind) =>
+        (long)Held(kind) * other.LimitOf(kind) < (long)other.Held(kind) * LimitOf(kind);
+
+    public void Add(WorkItem item)
+    {
+        _items.Add(item.Number, item);
+        _order.Add(item.Number);
+        _held[(int)item.Kind]++;
+        _suspects += item.IsSuspect ? 1 : 0;
+    }
+
+    public void Remove(WorkItem item)
+    {
+        _items.Remove(item.Number);
+        _order.Remove(item.Number);
+        _held[(int)item.Kind]--;
+        _suspects -= item.IsSuspect ? 1 : 0;
+    }
+
+    private int LimitOf(WorkKind kind) => kind switch
+    {
+        WorkKind.Turn => Worker.MaxTurns,
+        WorkKind.Activity => Worker.MaxActivities,
+        _ => Worker.MaxEntities,
+    };
+
+    private bool Matches(QueueName queue) => _filters.Count == 0 || _filters[queue.Name].Any(filter => filter.Kind == queue.Kind
+        && (filter.Versions.Count == 0 || filter.Versions.Contains(queue.Version, StringComparer.OrdinalIgnoreCase)));
+}

@@ -1,0 +1,71 @@
+using System.Buffers.Text;
+using System.Text;
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows;
+
+internal sealed record EntityInfo(string Id, long UpdatedUnixMs, long Backlog, string? LockedBy, bool HasState, string? State)
+{
+    public static EntityInfo Of(IStoreReader rows, Entity entity, bool withState) => new(
+        entity.Id,
+        entity.UpdatedUnixMs,
+        entity.Backlog,
+        entity.LockedBy?.Id,
+        entity.HasState,
+        withState ? rows.Payload(entity.Id, PayloadSlot.EntityState)?.Data : null);
+}
+
+internal sealed record EntityPage(IReadOnlyList<EntityInfo> Entities, string? Next) : QueryResult;
+
+/// <summary>Gives a page with the entity, or an empty one.</summary>
+internal sealed record EntityQuery(string Id, bool WithState) : RuleQuery
+{
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
+        (new EntityPage(WorkflowRows.Entity(context.Store, Id) is { } found ? [EntityInfo.Of(context.Store, found, WithState)] : [], null), null);
+}
+
+/// <summary>Lists entities by ID.</summary>
+internal sealed record EntitiesQuery(int Limit) : RuleQuery
+{
+    public string IdPrefix { get; init; } = "";
+
+    public long UpdatedFromUnixMs { get; init; }
+
+    public long UpdatedToUnixMs { get; init; } = long.MaxValue;
+
+    public bool WithState { get; init; }
+
+    /// <summary>Whether to list entities that have only messages or a lock.</summary>
+    public bool WithStateless { get; init; }
+
+    public string? After { get; init; }
+
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) => Base64Url.IsValid(After)
+        ? (new DeferredResult(context.Store, rows => (Read(rows), null)), null)
+        : (null, InstanceListing.BadToken);
+
+    private EntityPage Read(IStoreReader rows)
+    {
+        var (after, scanned, bytes) = (Base64Url.DecodeFromChars(After), 0, 0L);
+        List<EntityInfo> page = [];
+        foreach (var row in InstanceListing.RowsAfter(rows, WorkflowTables.Entities, IdPrefix, after))
+        {
+            if (page.Count >= Math.Max(1, Limit) || bytes >= InfoReader.PageBytes || ++scanned > InstanceListing.MaxScanned)
+            {
+                return new(page, Base64Url.EncodeToString(after));
+            }
+
+            after = row.Key;
+            var entity = Entity.Decode(Encoding.UTF8.GetString(row.Key), row.Value);
+            if ((entity.HasState || WithStateless) && entity.UpdatedUnixMs >= UpdatedFromUnixMs && entity.UpdatedUnixMs <= UpdatedToUnixMs)
+            {
+                page.Add(EntityInfo.Of(rows, entity, WithState));
+                bytes += InfoReader.SizeOf(entity.Id, page[^1].State);
+            }
+        }
+
+        return new(page, null);
+    }
+}

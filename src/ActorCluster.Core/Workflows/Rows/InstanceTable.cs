@@ -1,0 +1,131 @@
+using System.Text;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Workflows.Rows;
+
+/// <summary>Holds the instances that one operation uses, and then writes them with their counts, indexes and feed.</summary>
+internal sealed class InstanceTable(RuleContext context, Totals totals)
+{
+    private const int PurgesInFeed = 10_000;
+
+    private readonly IStore _store = context.Store;
+    private readonly OrderedDictionary<string, (Instance Instance, Indexed? Stored)> _open = [];
+    private readonly HashSet<string> _announced = [];
+
+    /// <summary>The ended instances, by the time of their end.</summary>
+    public TimerQueue Ended { get; } = new(context.Store, WorkflowTables.Ended);
+
+    public static StoreKey ListingKey(WorkflowStatus status, long createdUnixMs) => new StoreKey().Raw([(byte)status]).Number(createdUnixMs);
+
+    /// <summary>Changes to the result are saved by <see cref="Flush"/>.</summary>
+    public Instance? Find(string id)
+    {
+        if (!_open.TryGetValue(id, out var open) && WorkflowRows.Instance(_store, id) is { } stored)
+        {
+            _open[id] = open = (stored, Indexed.Of(stored));
+        }
+
+        return open.Instance;
+    }
+
+    public void Add(Instance instance) => _open.Add(instance.Id, (instance, null));
+
+    /// <summary>Moves an instance in the feed although its status stays the same.</summary>
+    public void Announce(string id)
+    {
+        if (Find(id) is not null)
+        {
+            _announced.Add(id);
+        }
+    }
+
+    public void Delete(Instance instance)
+    {
+        var id = Encoding.UTF8.GetBytes(instance.Id);
+        _open.Remove(instance.Id, out var open);
+        Unindex(instance, id, open.Stored);
+        _store.Delete(WorkflowTables.Instances, id);
+        instance.Inbox.Clear(_store);
+        instance.History.Clear(_store);
+        foreach (var slot in (ReadOnlySpan<PayloadSlot>)[PayloadSlot.Start, PayloadSlot.End, PayloadSlot.CustomStatus])
+        {
+            _store.SetPayload(instance.Id, slot, null);
+        }
+
+        MoveInFeed(instance, id, isPurged: true);
+        _store.SetCount(WorkflowTables.Totals, WorkflowTables.KeyOf(++totals.Purges), instance.Change);
+        if (totals.Purges > PurgesInFeed)
+        {
+            var oldest = WorkflowTables.KeyOf(totals.Purges - PurgesInFeed);
+            totals.LastDroppedChange = _store.Count(WorkflowTables.Totals, oldest);
+            _store.Delete(WorkflowTables.Totals, oldest);
+            _store.Delete(WorkflowTables.Feed, WorkflowTables.KeyOf(totals.LastDroppedChange));
+        }
+    }
+
+    public void Flush()
+    {
+        foreach (var (instance, stored) in _open.Values)
+        {
+            var id = Encoding.UTF8.GetBytes(instance.Id);
+            var hasMoved = stored != Indexed.Of(instance);
+            if (hasMoved)
+            {
+                Unindex(instance, id, stored);
+                Index(instance, id);
+            }
+
+            if (hasMoved || _announced.Contains(instance.Id))
+            {
+                MoveInFeed(instance, id, isPurged: false);
+            }
+
+            _store.Put(WorkflowTables.Instances, id, instance.Encode().Span);
+        }
+
+        _open.Clear();
+        _announced.Clear();
+    }
+
+    private void Index(Instance instance, byte[] id)
+    {
+        totals.ByStatus[(int)instance.Status]++;
+        _store.Put(WorkflowTables.Listing, ListingKey(instance.Status, instance.CreatedUnixMs).Raw(id), []);
+        if (instance.Status.IsEnded())
+        {
+            Ended.Add(instance.EndedUnixMs, id);
+        }
+    }
+
+    private void Unindex(Instance instance, byte[] id, Indexed? stored)
+    {
+        if (stored is not var (status, endedUnixMs))
+        {
+            return;
+        }
+
+        totals.ByStatus[(int)status]--;
+        _store.Delete(WorkflowTables.Listing, ListingKey(status, instance.CreatedUnixMs).Raw(id));
+        if (status.IsEnded())
+        {
+            Ended.Remove(endedUnixMs, id);
+        }
+    }
+
+    private void MoveInFeed(Instance instance, byte[] id, bool isPurged)
+    {
+        if (instance.Change != 0)
+        {
+            _store.Delete(WorkflowTables.Feed, WorkflowTables.KeyOf(instance.Change));
+        }
+
+        instance.Change = totals.NextNumber();
+        _store.Put(WorkflowTables.Feed, WorkflowTables.KeyOf(instance.Change), [isPurged ? (byte)1 : (byte)0, .. id]);
+        context.Notify(new WorkflowChanged(instance.Id, instance.Name, isPurged ? null : instance.Status));
+    }
+
+    private readonly record struct Indexed(WorkflowStatus Status, long EndedUnixMs)
+    {
+        public static Indexed Of(Instance instance) => new(instance.Status, instance.EndedUnixMs);
+    }
+}

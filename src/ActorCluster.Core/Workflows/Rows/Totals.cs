@@ -1,0 +1,49 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Workflows.Rows;
+
+/// <summary>The module's counters, in one row.</summary>
+internal sealed class Totals
+{
+    public Totals(IStoreReader store)
+    {
+        if (store.Get(WorkflowTables.Totals, []) is not { } row)
+        {
+            return;
+        }
+
+        var reader = new CompactReader(row);
+        (LastNumber, Parked, Queued) = (reader.Number(), reader.Number(), reader.Number());
+        (Purges, LastDroppedChange) = (reader.Number(), reader.Number());
+        for (var i = 0; i < ByStatus.Length; i++)
+        {
+            ByStatus[i] = reader.Number();
+        }
+    }
+
+    /// <summary>Executions, leases, places in queues and changes take their numbers from this one sequence.</summary>
+    public long LastNumber { get; private set; }
+
+    public long Parked { get; set; }
+
+    public long Queued { get; set; }
+
+    public long Purges { get; set; }
+
+    /// <summary>The latest purge that the feed no longer has.</summary>
+    public long LastDroppedChange { get; set; }
+
+    public long[] ByStatus { get; } = new long[(int)WorkflowStatus.Terminated + 1];
+
+    public long NextNumber() => ++LastNumber;
+
+    public void Save(IStore store)
+    {
+        var writer = new RecordWriter();
+        writer.Expect(64);
+        writer.Numbers(LastNumber, Parked, Queued, Purges, LastDroppedChange);
+        writer.Numbers(ByStatus);
+        store.Put(WorkflowTables.Totals, [], writer.Written.Span);
+    }
+}

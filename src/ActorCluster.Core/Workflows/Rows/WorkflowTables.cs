@@ -1,0 +1,70 @@
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Workflows.Rows;
+
+/// <summary>The tables of workflows. An ID is that of an instance or of an entity.</summary>
+internal static class WorkflowTables
+{
+    /// <summary>ID → <see cref="Instance"/>.</summary>
+    public static readonly Table Instances = new(144);
+
+    /// <summary>ID and <see cref="PayloadSlot"/>, or the key of a work item → an event.</summary>
+    public static readonly Table Payloads = new(145);
+
+    /// <summary>ID and chunk number → events.</summary>
+    public static readonly Table Histories = new(146);
+
+    /// <summary>ID, lane and message number → an event.</summary>
+    public static readonly Table Mailboxes = new(147);
+
+    /// <summary>ID, execution and task → a work item.</summary>
+    public static readonly Table Work = new(148);
+
+    /// <summary>The empty key → <see cref="Rows.Totals"/>; a purge's ordinal → its place in the feed.</summary>
+    public static readonly Table Totals = new(149);
+
+    /// <summary>Queue and number → the key of a queued item.</summary>
+    public static readonly Table Queues = new(150);
+
+    /// <summary>Number → the key of a leased item.</summary>
+    public static readonly Table Leases = new(151);
+
+    /// <summary>Worker's ID → <see cref="Worker"/>.</summary>
+    public static readonly Table Workers = new(152);
+
+    /// <summary>Due time and the key of a delayed item.</summary>
+    public static readonly Table Timers = new(153);
+
+    /// <summary>Lease, chunk and piece → the first events of a response that takes several entries.</summary>
+    public static readonly Table Parts = new(154);
+
+    /// <summary>Status, creation time and ID.</summary>
+    public static readonly Table Listing = new(155);
+
+    /// <summary>End time and ID.</summary>
+    public static readonly Table Ended = new(156);
+
+    /// <summary>Number of an instance's latest change → whether it was a purge, and the ID.</summary>
+    public static readonly Table Feed = new(157);
+
+    /// <summary>The keys of parked items.</summary>
+    public static readonly Table Parked = new(158);
+
+    /// <summary>ID → <see cref="Entity"/>.</summary>
+    public static readonly Table Entities = new(159);
+
+    public static StoreKey KeyOf(string id) => new StoreKey().Text(id);
+
+    public static StoreKey KeyOf(long number) => new StoreKey().Number(number);
+
+    public static StoreKey KeyOf(string id, PayloadSlot slot) => KeyOf(id).Raw([(byte)slot]);
+}
+
+/// <summary>Values that may be large stand apart from the rows that change with every event.</summary>
+internal enum PayloadSlot : byte
+{
+    Start,
+    End,
+    CustomStatus,
+    EntityState,
+}

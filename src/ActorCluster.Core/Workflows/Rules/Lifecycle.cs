@@ -1,0 +1,193 @@
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>Starts, ends and removes instances. Trees of instances are walked with queues, because users decide their depth.</summary>
+internal sealed class Lifecycle(WorkflowStore workflows)
+{
+    /// <summary>Returns false if an instance with this ID exists and may not be replaced.</summary>
+    public bool Start(string id, WorkflowEvent start, WorkflowStatuses replaces = WorkflowStatuses.Ended)
+    {
+        if (workflows.Instances.Find(id) is { } earlier)
+        {
+            if (!replaces.Has(earlier.Status))
+            {
+                return false;
+            }
+
+            Terminate(id, output: null, isRecursive: true);
+            Delete(earlier);
+        }
+
+        var instance = new Instance(id, start.Name!)
+        {
+            CreatedUnixMs = workflows.NowUnixMs,
+            StartAtUnixMs = start.DueUnixMs,
+            Parent = start.Sender,
+        };
+        workflows.Instances.Add(instance);
+        BeginExecution(instance, start);
+        return true;
+    }
+
+    /// <summary>Activities of the old execution still run, but their results are dropped. External events pass to the new one.</summary>
+    public void Continue(Instance instance, WorkflowEvent action, IEnumerable<WorkflowEvent> carriedOver)
+    {
+        var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count);
+        var start = workflows.Store.Payload(instance.Id, PayloadSlot.Start)!;
+        ReleaseLocks(instance);
+        RemoveWaits(instance);
+        workflows.Inboxes.CancelTurn(instance);
+        instance.History.Clear(workflows.Store);
+        workflows.Instances.Announce(instance.Id);
+        BeginExecution(instance, start with
+        {
+            Data = action.Data,
+            Version = action.Version is null or "" ? start.Version : action.Version,
+            Tags = action.Tags ?? start.Tags,
+            DueUnixMs = 0,
+        });
+        foreach (var raised in carriedOver.Concat(unread.Where(each => each.Kind == WorkflowEventKind.EventRaised)))
+        {
+            workflows.Inboxes.Raise(instance.Id, raised.Name, raised.Data);
+        }
+    }
+
+    /// <summary>Activities that the code has not awaited still run. A failed instance keeps its inbox and waits, for a rewind.</summary>
+    public void End(Instance instance, WorkflowEvent end)
+    {
+        var (store, now) = (workflows.Store, workflows.NowUnixMs);
+        end = end with { AtUnixMs = now, TaskId = WorkflowEvent.NoTask };
+        (instance.Status, instance.EndedUnixMs, instance.UpdatedUnixMs) = (end.Status, now, now);
+        instance.History.Append(store, [end]);
+        store.SetPayload(instance.Id, PayloadSlot.End, end);
+        workflows.Inboxes.CancelTurn(instance);
+        ReleaseLocks(instance);
+        if (end.Status != WorkflowStatus.Failed)
+        {
+            instance.Inbox.Clear(store);
+            RemoveWaits(instance);
+        }
+
+        TellParent(instance, end);
+    }
+
+    public void Fail(Instance instance, WorkflowFailure failure) =>
+        End(instance, new(WorkflowEventKind.Ended) { Status = WorkflowStatus.Failed, Failure = failure });
+
+    public void TellParent(Instance child, WorkflowEvent end)
+    {
+        if (child.Parent is not { } parent || workflows.Work.Find(new WorkKey(parent.Id, parent.ExecutionId, parent.TaskId)) is not { } wait)
+        {
+            return;
+        }
+
+        var failure = end.Failure ?? WorkflowFailure.Permanent(end.Status.ToString(), $"workflow instance '{child.Id}' {Outcome(end)}");
+        workflows.Inboxes.Resolve(wait, end.Status == WorkflowStatus.Completed
+            ? new(WorkflowEventKind.ChildCompleted) { Data = end.Data }
+            : new(WorkflowEventKind.ChildFailed) { Failure = failure });
+
+        static string Outcome(WorkflowEvent end) => end.Status == WorkflowStatus.Failed ? "has failed" : "was terminated";
+    }
+
+    /// <summary>Needs no worker. Activities that have not begun never run. Returns how many instances have ended.</summary>
+    public int Terminate(string id, string? output, bool isRecursive)
+    {
+        var (open, count) = (new Queue<string>([id]), 0);
+        while (open.TryDequeue(out var next))
+        {
+            if (workflows.Instances.Find(next) is not { } instance || instance.Status.IsEnded())
+            {
+                continue;
+            }
+
+            foreach (var item in workflows.Work.ItemsOf(next))
+            {
+                workflows.Work.Remove(item);
+                if (isRecursive && item.Kind == WorkKind.Child)
+                {
+                    open.Enqueue(item.Name);
+                }
+            }
+
+            var unreadStart = instance.Inbox.Peek(workflows.Store).Take(1).Where(each => each.Kind == WorkflowEventKind.Started);
+            instance.History.Append(workflows.Store, [.. unreadStart, workflows.NewEvent(WorkflowEventKind.Terminated, output)]);
+            End(instance, new(WorkflowEventKind.Ended) { Status = WorkflowStatus.Terminated, Data = output });
+            count++;
+        }
+
+        return count;
+    }
+
+    public bool SetSuspended(string id, bool isSuspended, string? reason)
+    {
+        var instance = workflows.Instances.Find(id);
+        if (instance is null || instance.Status.IsEnded() || isSuspended == (instance.Status == WorkflowStatus.Suspended))
+        {
+            return false;
+        }
+
+        var kind = isSuspended ? WorkflowEventKind.Suspended : WorkflowEventKind.Resumed;
+        instance.History.Append(workflows.Store, [workflows.NewEvent(kind, reason)]);
+        instance.Status = isSuspended ? WorkflowStatus.Suspended : instance.HasHadTurn ? WorkflowStatus.Running : WorkflowStatus.Pending;
+        (instance.UpdatedUnixMs, instance.HasUrgentEvents) = (workflows.NowUnixMs, true);
+        workflows.Inboxes.CancelTurn(instance);
+        workflows.Inboxes.Wake(instance);
+        return true;
+    }
+
+    /// <summary>Leaves out instances that have not ended. Returns how many it has removed.</summary>
+    public int Purge(string id, bool isRecursive)
+    {
+        var (open, count) = (new Queue<(string Id, string? Parent)>([(id, null)]), 0);
+        while (open.TryDequeue(out var next))
+        {
+            var instance = workflows.Instances.Find(next.Id);
+            if (instance is null || !instance.Status.IsEnded() || (next.Parent is not null && instance.Parent?.Id != next.Parent))
+            {
+                continue;
+            }
+
+            var history = isRecursive ? instance.History.Page(workflows.Store).Events : [];
+            foreach (var child in history.Where(each => each.Kind == WorkflowEventKind.ChildStarted))
+            {
+                open.Enqueue((child.Target!, instance.Id));
+            }
+
+            Delete(instance);
+            count++;
+        }
+
+        return count;
+    }
+
+    private void Delete(Instance instance)
+    {
+        workflows.Work.ItemsOf(instance.Id).ForEach(workflows.Work.Remove);
+        workflows.Instances.Delete(instance);
+    }
+
+    private void BeginExecution(Instance instance, WorkflowEvent start)
+    {
+        var now = workflows.NowUnixMs;
+        var started = start with { Kind = WorkflowEventKind.Started, TaskId = WorkflowEvent.NoTask, AtUnixMs = now, Target = null };
+        (instance.ExecutionId, instance.Version) = ($"{now:x16}{workflows.Totals.NextNumber():x16}", start.Version);
+        (instance.UpdatedUnixMs, instance.OpenTasks, instance.TraceSpan) = (now, 0, null);
+        instance.Locks.Clear();
+        workflows.Store.SetPayload(instance.Id, PayloadSlot.Start, started);
+        workflows.Inboxes.Deliver(instance, started);
+    }
+
+    private void ReleaseLocks(Instance instance) =>
+        instance.Locks.ForEach(entity => workflows.Entities.Unlock(entity, new(instance.Id, instance.ExecutionId)));
+
+    private void RemoveWaits(Instance instance)
+    {
+        if (instance.HasWaits)
+        {
+            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child).ForEach(workflows.Work.Remove);
+            instance.HasWaits = false;
+        }
+    }
+}

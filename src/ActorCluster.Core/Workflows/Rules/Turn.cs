@@ -1,0 +1,209 @@
+using System.Text;
+using System.Text.Json;
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>Records one turn of an instance: the events that its worker has read, and the actions that the code has asked for.</summary>
+internal sealed class Turn(WorkflowStore workflows, Instance instance)
+{
+    private const int MaxReasonLength = 2000;
+
+    private readonly TurnCommits _commits = new(workflows.Context);
+    private readonly List<WorkflowEvent> _carriedOver = [];
+
+    public static WorkflowEvent StartOf(WorkItem lease) => new(WorkflowEventKind.TurnStarted) { AtUnixMs = lease.SinceUnixMs };
+
+    /// <param name="lease">The turn.</param>
+    /// <param name="response">The worker's response.</param>
+    /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
+    public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
+    {
+        var (store, now) = (workflows.Store, workflows.NowUnixMs);
+        var limits = workflows.Work.FindWorker(lease.Worker)!.Worker.Limits;
+        var end = response.LastOrDefault(each => each.Kind is WorkflowEventKind.Ended or WorkflowEventKind.Continued);
+        List<WorkflowEvent> actions = [.. response.Where(each => each.IsAction).Select(each => each with { AtUnixMs = now })];
+        List<WorkflowEvent> read = [StartOf(lease), .. instance.Inbox.Take(store, lease.Messages)];
+        (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
+        if ((refusal ?? Check(actions, end) ?? (end is null ? CheckSize([.. read, .. actions], limits) : null)) is { } failure)
+        {
+            instance.History.Append(store, read);
+            workflows.Lifecycle.Fail(instance, failure);
+            return;
+        }
+
+        // The lease stays until the actions are done, so that their results schedule no turn.
+        instance.History.Append(store, [.. read, .. actions.Select(each => each with { Commit = null, Failure = null })]);
+        Note(response);
+        actions.ForEach(action => Perform(action, isContinuing: end?.Kind == WorkflowEventKind.Continued));
+        workflows.Work.Remove(lease);
+        switch (end?.Kind)
+        {
+            case WorkflowEventKind.Ended:
+                workflows.Lifecycle.End(instance, end);
+                break;
+            case WorkflowEventKind.Continued:
+                workflows.Lifecycle.Continue(instance, end, _carriedOver);
+                break;
+            default:
+                workflows.Inboxes.Wake(instance);
+                break;
+        }
+    }
+
+    /// <summary>Checks the names and IDs in an action of a workflow or an entity.</summary>
+    public static Rejection? CheckNames(WorkflowEvent action) => action.Kind switch
+    {
+        WorkflowEventKind.ActivityScheduled =>
+            WorkflowNames.CheckName("activity's name", action.Name) ?? WorkflowNames.CheckVersion(action.Version),
+        WorkflowEventKind.ChildStarted => WorkflowNames.CheckId(action.Target)
+            ?? WorkflowNames.CheckName("workflow's name", action.Name) ?? WorkflowNames.CheckVersion(action.Version),
+        WorkflowEventKind.EventSent => WorkflowNames.CheckId(action.Target) ?? WorkflowNames.CheckName("event's name", action.Name),
+        WorkflowEventKind.EntitySignaled or WorkflowEventKind.EntityCalled or WorkflowEventKind.LockReleased =>
+            WorkflowNames.CheckEntityId(action.Target),
+        WorkflowEventKind.LockRequested => action.LockSet is not { Count: > 0 } entities
+            ? new(RejectionReason.Invalid, "a lock needs at least one entity")
+            : entities.Select(WorkflowNames.CheckEntityId).FirstOrDefault(problem => problem is not null),
+        WorkflowEventKind.Continued => WorkflowNames.CheckVersion(action.Version),
+        _ => null,
+    };
+
+    /// <summary>The input is <c>{"reason": "…"}</c>, which the .NET SDK puts into an array. Any other input is shown as it is.</summary>
+    private static string ReasonIn(string input)
+    {
+        string reason;
+        try
+        {
+            var json = JsonElement.Parse(input);
+            json = json.ValueKind == JsonValueKind.Array && json.GetArrayLength() == 1 ? json[0] : json;
+            reason = json.ValueKind == JsonValueKind.Object && json.TryGetProperty("reason", out var given) ? given.ToString() : input;
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException)
+        {
+            reason = input;
+        }
+
+        return reason[..Math.Min(reason.Length, MaxReasonLength)];
+    }
+
+    private WorkflowFailure? Check(List<WorkflowEvent> actions, WorkflowEvent? end)
+    {
+        HashSet<int> taken = [];
+        foreach (var action in actions)
+        {
+            var problem = CheckNames(action)?.Message
+                ?? (taken.Add(action.TaskId) && workflows.Work.Find(KeyOf(action)) is null ? null : "its number is in use");
+            if (problem is not null)
+            {
+                return WorkflowFailure.OfAction($"action {action.TaskId}: {problem}");
+            }
+        }
+
+        return end is { Kind: WorkflowEventKind.Ended } && !end.Status.IsEnded()
+            ? WorkflowFailure.OfAction($"a workflow cannot end as {end.Status.Text()}")
+            : end is not null && CheckNames(end) is { } rejection ? WorkflowFailure.OfAction(rejection.Message) : null;
+    }
+
+    private WorkflowFailure? CheckSize(List<WorkflowEvent> added, WorkLimits limits)
+    {
+        var events = instance.History.Events + added.Count;
+        var bytes = instance.History.Bytes + added.Sum(each => (long)EventCoding.Encode(each with { Commit = null }).Length);
+        return events > limits.MaxHistoryEvents
+                ? WorkflowFailure.OfLimit("events in the history", events, "max-history-events", limits.MaxHistoryEvents)
+            : bytes > limits.MaxHistoryBytes
+                ? WorkflowFailure.OfLimit("bytes in the history", bytes, "max-history-bytes", limits.MaxHistoryBytes)
+            : null;
+    }
+
+    private void Note(IReadOnlyList<WorkflowEvent> response)
+    {
+        _carriedOver.AddRange(response.Where(each => each.Kind == WorkflowEventKind.CarriedOver));
+        instance.TraceSpan = response.LastOrDefault(each => each.Kind == WorkflowEventKind.TraceSpan) ?? instance.TraceSpan;
+        if (response.LastOrDefault(each => each.Kind == WorkflowEventKind.CustomStatus) is not { } status)
+        {
+            return;
+        }
+
+        var hash = status.Data is null ? 0 : (long)StableId.Of(Encoding.UTF8.GetBytes(status.Data));
+        if (hash != instance.CustomStatusHash)
+        {
+            instance.CustomStatusHash = hash;
+            workflows.Store.SetPayload(instance.Id, PayloadSlot.CustomStatus, hash == 0 ? null : status);
+            workflows.Instances.Announce(instance.Id);
+        }
+    }
+
+    private void Perform(WorkflowEvent action, bool isContinuing)
+    {
+        var sender = new WorkflowSender(instance.Id, instance.ExecutionId);
+        switch (action.Kind)
+        {
+            case WorkflowEventKind.ActivityScheduled:
+                Schedule(action);
+                break;
+            case WorkflowEventKind.ChildStarted:
+                StartChild(action, sender with { TaskId = action.TaskId, Name = instance.Name, Version = instance.Version });
+                break;
+            case WorkflowEventKind.TimerCreated:
+                instance.HasWaits = true;
+                workflows.Work.Delay(new(KeyOf(action), WorkKind.Timer), action.DueUnixMs);
+                break;
+            case WorkflowEventKind.EventSent when isContinuing && action.Target == instance.Id:
+                _carriedOver.Add(action); // The .NET SDK keeps unread events in this way. They are older than those in the inbox.
+                break;
+            case WorkflowEventKind.EventSent:
+                workflows.Inboxes.Raise(action.Target!, action.Name, action.Data);
+                break;
+            case WorkflowEventKind.LockRequested:
+                // All requests take their entities in the same order, so they cannot deadlock.
+                List<string> entities = [.. action.LockSet!.Distinct().Order(StringComparer.Ordinal)];
+                instance.Locks.AddRange(entities);
+                workflows.Entities.Send(entities[0], action with { Sender = sender, LockSet = entities });
+                break;
+            case WorkflowEventKind.LockReleased:
+                instance.Locks.Remove(action.Target!);
+                workflows.Entities.Unlock(action.Target!, sender);
+                break;
+            default:
+                workflows.Entities.Send(action.Target!, action with { Sender = sender });
+                break;
+        }
+    }
+
+    private void Schedule(WorkflowEvent action)
+    {
+        var item = new WorkItem(KeyOf(action), WorkKind.Activity, action.Name!, action.Version ?? "");
+        instance.OpenTasks++;
+        switch (action.Name)
+        {
+            case WorkflowNames.Commit:
+                workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, _commits.Apply(action) with { TaskId = action.TaskId });
+                break;
+            case WorkflowNames.Stuck:
+                workflows.Work.Park(item, ReasonIn(action.Data ?? ""));
+                break;
+            default:
+                workflows.Store.Put(WorkflowTables.Payloads, item.Key.Encode(), EventCoding.Encode(action).Span);
+                workflows.Work.Offer(item);
+                break;
+        }
+    }
+
+    private void StartChild(WorkflowEvent action, WorkflowSender parent)
+    {
+        var wait = new WorkItem(KeyOf(action), WorkKind.Child, action.Target!);
+        (instance.OpenTasks, instance.HasWaits) = (instance.OpenTasks + 1, true);
+        if (workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }))
+        {
+            workflows.Work.AwaitChild(wait);
+        }
+        else
+        {
+            var failure = new WorkflowFailure("AlreadyExists", $"workflow instance '{action.Target}' exists and has not ended");
+            workflows.Inboxes.Resolve(wait, new(WorkflowEventKind.ChildFailed) { Failure = failure });
+        }
+    }
+
+    private WorkKey KeyOf(WorkflowEvent action) => new(instance.Id, instance.ExecutionId, action.TaskId);
+}

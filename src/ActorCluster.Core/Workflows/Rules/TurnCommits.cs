@@ -1,0 +1,62 @@
+using System.Text;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>Applies the commits of one turn, in the entry that records the turn. So each applies exactly once.</summary>
+internal sealed class TurnCommits(RuleContext context)
+{
+    private const int MaxKeyBytesShown = 200;
+
+    private HashSet<string>? _written;
+
+    /// <param name="action">Has either a commit, or the failure with which the worker's node has refused it.</param>
+    /// <returns>The activity's result.</returns>
+    public WorkflowEvent Apply(WorkflowEvent action)
+    {
+        if (action.Commit is not { } commit)
+        {
+            return Failed(action.Failure ?? WorkflowFailure.Permanent("invalid", "the commit is empty"));
+        }
+
+        _written ??= [];
+        List<ReadOnlyMemory<byte>> keys = [.. commit.Puts.Select(put => put.Key), .. commit.Deletes.Select(delete => delete.Keys.Key)];
+        if (keys.Concat(commit.Conditions.Select(each => each.Keys.Key)).FirstOrDefault(WasWritten) is { IsEmpty: false } twice)
+        {
+            var key = Encoding.UTF8.GetString(twice.Span[..Math.Min(twice.Length, MaxKeyBytesShown)]);
+            return Failed(WorkflowFailure.Permanent("conflict", $"another commit of this turn writes key '{key}': await that one first"));
+        }
+
+        var store = context.Get<KvStore>();
+        var txn = new Txn([], [.. commit.Puts, .. commit.Deletes], []) { MaxOperations = int.MaxValue };
+        var (results, rejection) = context.Get<INestedCommands>().Apply([new RequireKeys(commit.Conditions), txn, .. commit.Batches]);
+        if (rejection is not null)
+        {
+            return Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));
+        }
+
+        _written.UnionWith(keys.Select(NameOf));
+
+        // A topic's name needs no escapes.
+        var batches = commit.Batches.Zip(results.OfType<Published>(), (batch, stored) =>
+            $$"""{"topic":"{{batch.Topic}}","firstOffset":{{stored.First.Value}},"lastOffset":{{stored.Last.Value}}}""");
+        var json = $$"""{"revision":{{store.Reader.Revision.Value}},"batches":[{{string.Join(',', batches)}}]}""";
+        return new(WorkflowEventKind.ActivityCompleted) { Data = json };
+    }
+
+    private static WorkflowEvent Failed(WorkflowFailure failure) => new(WorkflowEventKind.ActivityFailed) { Failure = failure };
+
+    private static string NameOf(ReadOnlyMemory<byte> key) => Encoding.Latin1.GetString(key.Span);
+
+    private static string TypeOf(RejectionReason reason) => reason switch
+    {
+        RejectionReason.Conflict => "conflict",
+        RejectionReason.NotFound => "not_found",
+        _ => "invalid",
+    };
+
+    private bool WasWritten(ReadOnlyMemory<byte> key) => _written!.Contains(NameOf(key));
+}

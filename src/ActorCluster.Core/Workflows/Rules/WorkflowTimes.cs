@@ -1,0 +1,81 @@
+using System.Text;
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>What the log's clock does to workflows: timers, ends of leases, and retention.</summary>
+internal static class WorkflowTimes
+{
+    /// <summary>These bound the time for which one entry holds up the others.</summary>
+    private const int TimersPerEntry = 1000;
+    private const int PurgesPerEntry = 500;
+
+    public static long DueUnixMs(WorkflowStore workflows, long keepEndedMs) => Math.Min(
+        workflows.Work.DueUnixMs, (keepEndedMs > 0 ? workflows.Instances.Ended.NextDueUnixMs + keepEndedMs : null) ?? long.MaxValue);
+
+    /// <summary>Returns how many timers, leases and ended instances were due.</summary>
+    public static int Advance(WorkflowStore workflows, long keepEndedMs)
+    {
+        var count = workflows.Work.Workers.Sum(workflows.Redelivery.TakeBackOverdue);
+        foreach (var due in workflows.Work.Due(TimersPerEntry))
+        {
+            // An earlier timer may have woken this turn.
+            if (due.Kind != WorkKind.Turn || workflows.Work.Find(due.Key) == due)
+            {
+                Fire(workflows, due);
+                count++;
+            }
+        }
+
+        var ended = keepEndedMs > 0 ? workflows.Instances.Ended.Due(workflows.NowUnixMs - keepEndedMs, PurgesPerEntry) : [];
+        return count + ended.Sum(each => workflows.Lifecycle.Purge(Encoding.UTF8.GetString(each.Id), isRecursive: false));
+    }
+
+    /// <summary>Timers that were set under the wrong time keep the time that they had left. Leases from that time are issued again.</summary>
+    public static void Shift(RuleContext context, TimeShift shift)
+    {
+        if (context.Store.Get(WorkflowTables.Totals, []) is null)
+        {
+            return;
+        }
+
+        var workflows = context.Open<WorkflowStore>();
+        foreach (var item in workflows.Work.DelayedBeyond(shift.ToUnixMs))
+        {
+            workflows.Work.Delay(item, shift.OfDeadline(item.Number, item.SinceUnixMs));
+        }
+
+        foreach (var worker in workflows.Work.Workers)
+        {
+            var isGraceAhead = worker.Worker.GraceEndUnixMs > shift.ToUnixMs;
+            worker.After(0).Where(item => isGraceAhead || item.SinceUnixMs > shift.ToUnixMs).ToList().ForEach(workflows.Work.Offer);
+        }
+
+        foreach (var ended in workflows.Instances.Ended.From(shift.ToUnixMs + 1, []))
+        {
+            workflows.Instances.Find(Encoding.UTF8.GetString(ended.Id))!.EndedUnixMs = shift.ToUnixMs;
+        }
+
+        workflows.Flush();
+    }
+
+    private static void Fire(WorkflowStore workflows, WorkItem due)
+    {
+        switch (due.Kind)
+        {
+            case WorkKind.Timer:
+                workflows.Inboxes.Resolve(due, new(WorkflowEventKind.TimerFired) { DueUnixMs = due.Number });
+                break;
+            case WorkKind.ScheduledMessage:
+                var message = workflows.Store.Payload(due.Key.Encode())!;
+                workflows.Work.Remove(due);
+                workflows.Entities.Send(due.Key.Id, message with { DueUnixMs = 0 });
+                break;
+            default:
+                workflows.Work.Offer(due);
+                break;
+        }
+    }
+}

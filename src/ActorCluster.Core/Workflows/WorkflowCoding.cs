@@ -1,0 +1,145 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows;
+
+/// <summary>The operations' form in the log: the operation's place in this list, and then its fields.</summary>
+internal static class WorkflowCoding
+{
+    private static readonly Codec[] All =
+    [
+        Codec.Of<StartWorkflow>(WriteStart, ReadStart),
+        Codec.Of<RaiseWorkflowEvent>(
+            (to, raise) => WriteAbout(to, raise.Id, raise.Input, raise.IsOptional).Text(raise.Name),
+            ReadRaise),
+        About<TerminateWorkflow>(
+            terminate => (terminate.Id, terminate.Output, terminate.IsRecursive), (id, output, flag) => new(id, output) { IsRecursive = flag }),
+        About<SuspendWorkflow>(suspend => (suspend.Id, suspend.Reason, false), (id, reason, _) => new(id, reason)),
+        About<ResumeWorkflow>(resume => (resume.Id, resume.Reason, false), (id, reason, _) => new(id, reason)),
+        About<RewindWorkflow>(rewind => (rewind.Id, rewind.Reason, false), (id, reason, _) => new(id, reason)),
+        About<RetryParkedWork>(retry => (retry.Id, null, retry.Skips), (id, _, flag) => new(id) { Skips = flag }),
+        Codec.Of<PurgeWorkflow>(
+            (to, purge) => WriteAbout(to, purge.Id, purge.ExecutionId, purge.IsRecursive).Flag(purge.IsOptional),
+            (ref from) => new(from.Text()) { ExecutionId = from.OptionalText(), IsRecursive = from.Flag(), IsOptional = from.Flag() }),
+        Codec.Of<SignalEntity>(WriteSignal, ReadSignal),
+        Codec.Of<ConnectWorker>((to, connect) => connect.Worker.Write(to), (ref from) => new(Worker.Read(ref from))),
+        Codec.Of<DisconnectWorker>((to, each) => to.Numbers(each.Id, each.LastSentLease), (ref from) => new(from.Number(), from.Number())),
+        Codec.Of<RenewWorkers>((to, renew) => to.Text(renew.Node), (ref from) => new(from.Text())),
+        Codec.Of<ExpireWorker>((to, expire) => to.Numbers(expire.Id, expire.Renewals), (ref from) => new(from.Number(), from.Number())),
+        Codec.Of<AdvanceWorkflows>((to, advance) => to.Number(advance.KeepEndedMs), (ref from) => new(from.Number())),
+        Codec.Of<AbandonWork>(
+            (to, abandon) => WriteLease(to, abandon).Text(abandon.Reason),
+            (ref from) => new(ReadToken(ref from), from.Choice<WorkKind>(), from.Text())),
+        Codec.Of<StageWork>(
+            WriteStage, (ref from) => new(ReadToken(ref from), from.Choice<WorkKind>(), from.Number(), from.List(EventCoding.Read))),
+        Codec.Of<CompleteWork>(WriteCompletion, (ref from) => new(ReadToken(ref from), from.Choice<WorkKind>(), from.List(EventCoding.Read))
+        {
+            Refusal = from.Flag() ? EventCoding.ReadFailure(ref from) : null,
+        }),
+    ];
+
+    private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
+
+    public static ReadOnlyMemory<byte> Encode(WorkflowOperation operation)
+    {
+        var (writer, place) = (new RecordWriter(), Places[operation.GetType()]);
+        writer.Expect(128);
+        writer.Octet((byte)place);
+        All[place].Write(writer, operation);
+        return writer.Written;
+    }
+
+    /// <exception cref="FormatException">The bytes have a part that this release does not know.</exception>
+    public static WorkflowOperation Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        var place = reader.Octet();
+        var operation = place < All.Length ? All[place].Read(ref reader) : throw new FormatException($"workflows have no operation {place}");
+        return reader.IsAtEnd ? operation : throw new FormatException($"a {operation.GetType().Name} has an unknown part");
+    }
+
+    /// <summary>Most operations on an instance are its ID, a text and a flag.</summary>
+    private static Codec About<T>(Func<T, (string Id, string? Text, bool Flag)> split, Func<string, string?, bool, T> join)
+        where T : WorkflowOperation => Codec.Of<T>(
+            (to, operation) =>
+            {
+                var (id, text, flag) = split(operation);
+                WriteAbout(to, id, text, flag);
+            },
+            (ref from) => join(from.Text(), from.OptionalText(), from.Flag()));
+
+    private static RecordWriter WriteAbout(RecordWriter writer, string id, string? text, bool flag)
+    {
+        writer.Text(id);
+        writer.OptionalText(text);
+        writer.Flag(flag);
+        return writer;
+    }
+
+    private static RaiseWorkflowEvent ReadRaise(ref CompactReader reader)
+    {
+        var (id, input, isOptional) = (reader.Text(), reader.OptionalText(), reader.Flag());
+        return new(id, reader.Text(), input) { IsOptional = isOptional };
+    }
+
+    private static void WriteStart(RecordWriter writer, StartWorkflow start)
+    {
+        writer.Text(start.Id);
+        EventCoding.Write(writer, start.ToEvent());
+        writer.Octet((byte)start.Replaces);
+        writer.Flag(start.KeepsExisting);
+    }
+
+    private static StartWorkflow ReadStart(ref CompactReader reader)
+    {
+        var (id, start) = (reader.Text(), EventCoding.Read(ref reader));
+        return new(id, start.Name ?? "", start.Data)
+        {
+            Version = start.Version,
+            StartAtUnixMs = start.DueUnixMs,
+            Tags = start.Tags,
+            Trace = start.Trace,
+            Replaces = (WorkflowStatuses)reader.Octet(),
+            KeepsExisting = reader.Flag(),
+        };
+    }
+
+    private static void WriteSignal(RecordWriter writer, SignalEntity signal)
+    {
+        writer.Text(signal.Id);
+        EventCoding.Write(writer, signal.ToEvent());
+    }
+
+    private static SignalEntity ReadSignal(ref CompactReader reader)
+    {
+        var (id, signal) = (reader.Text(), EventCoding.Read(ref reader));
+        return new(id, signal.Name ?? "", signal.Data) { RequestId = signal.RequestId ?? "", DueUnixMs = signal.DueUnixMs };
+    }
+
+    private static RecordWriter WriteLease(RecordWriter writer, LeaseOperation operation)
+    {
+        writer.Numbers(operation.Token.Worker, operation.Token.Lease);
+        writer.Octet((byte)operation.Kind);
+        return writer;
+    }
+
+    private static WorkToken ReadToken(ref CompactReader reader) => new(reader.Number(), reader.Number());
+
+    private static void WriteStage(RecordWriter writer, StageWork stage)
+    {
+        WriteLease(writer, stage).Number(stage.Place);
+        writer.List(stage.Events, EventCoding.Write);
+    }
+
+    private static void WriteCompletion(RecordWriter writer, CompleteWork completion)
+    {
+        WriteLease(writer, completion).List(completion.Events, EventCoding.Write);
+        writer.Optional(completion.Refusal, EventCoding.WriteFailure);
+    }
+
+    private sealed record Codec(Type Type, Action<RecordWriter, WorkflowOperation> Write, FieldReader<WorkflowOperation> Read)
+    {
+        public static Codec Of<T>(Action<RecordWriter, T> write, FieldReader<T> read)
+            where T : WorkflowOperation => new(typeof(T), (to, operation) => write(to, (T)operation), (ref from) => read(ref from));
+    }
+}

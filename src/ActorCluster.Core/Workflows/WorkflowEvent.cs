@@ -1,0 +1,124 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Core.Workflows;
+
+/// <summary>The numbers are stored.</summary>
+internal enum WorkflowEventKind : byte
+{
+    TurnStarted,
+    Started,
+    Ended,
+    Terminated,
+    Suspended,
+    Resumed,
+    Rewound,
+    ActivityScheduled,
+    ActivityCompleted,
+    ActivityFailed,
+    ChildStarted,
+    ChildCompleted,
+    ChildFailed,
+    TimerCreated,
+    TimerFired,
+    EventSent,
+    EventRaised,
+    EntitySignaled,
+    EntityCalled,
+    EntityCompleted,
+    EntityFailed,
+    LockRequested,
+    LockGranted,
+    LockReleased,
+
+    // These occur only in a worker's response.
+    Continued,
+    CarriedOver,
+    CustomStatus,
+    TraceSpan,
+    EntityState,
+}
+
+/// <summary>An entry of a history, a message on its way to an instance or an entity, or an action in a worker's response.</summary>
+internal sealed record WorkflowEvent(WorkflowEventKind Kind)
+{
+    public const int NoTask = -1;
+
+    /// <summary>The number that the workflow's code gave an action. A result has the number of its action.</summary>
+    public int TaskId { get; init; } = NoTask;
+
+    public long AtUnixMs { get; init; }
+
+    /// <summary>The name of the workflow, activity, event or entity operation.</summary>
+    public string? Name { get; init; }
+
+    public string? Version { get; init; }
+
+    /// <summary>The input, output or reason.</summary>
+    public string? Data { get; init; }
+
+    /// <summary>The instance or entity that an action is for.</summary>
+    public string? Target { get; init; }
+
+    /// <summary>Identifies a call of an entity, or a critical section.</summary>
+    public string? RequestId { get; init; }
+
+    public long DueUnixMs { get; init; }
+
+    public WorkflowStatus Status { get; init; }
+
+    public WorkflowFailure? Failure { get; init; }
+
+    public IReadOnlyDictionary<string, string>? Tags { get; init; }
+
+    public WorkflowTrace? Trace { get; init; }
+
+    /// <summary>The parent of a started instance, or the sender of a message to an entity.</summary>
+    public WorkflowSender? Sender { get; init; }
+
+    public IReadOnlyList<string>? LockSet { get; init; }
+
+    /// <summary>The name of the external event that carried a message to an entity. The response then is an external event too.</summary>
+    public string? CarrierName { get; init; }
+
+    /// <summary>What an activity named <see cref="WorkflowNames.Commit"/> changes. Histories keep only its input.</summary>
+    public WorkflowCommit? Commit { get; init; }
+
+    /// <summary>Whether the workflow's code has asked for it, and must ask for it again in each replay.</summary>
+    public bool IsAction => Kind is WorkflowEventKind.ActivityScheduled or WorkflowEventKind.ChildStarted or WorkflowEventKind.TimerCreated
+        or WorkflowEventKind.EventSent or WorkflowEventKind.EntitySignaled or WorkflowEventKind.EntityCalled
+        or WorkflowEventKind.LockRequested or WorkflowEventKind.LockReleased;
+}
+
+internal sealed record WorkflowFailure(string Type, string Message)
+{
+    public const string LimitType = "LimitExceeded";
+
+    public string? StackTrace { get; init; }
+
+    public bool IsNonRetriable { get; init; }
+
+    /// <summary>Inner failures and properties, in the protocol's encoding.</summary>
+    public ReadOnlyMemory<byte> Details { get; init; }
+
+    public static WorkflowFailure Permanent(string type, string message) => new(type, message) { IsNonRetriable = true };
+
+    public static WorkflowFailure OfLimit(string what, long size, string setting, long limit) =>
+        Permanent(LimitType, $"{what}: {size}; actorcluster.workflows.{setting} allows {limit}");
+
+    public static WorkflowFailure OfAction(string problem) => Permanent("InvalidAction", problem);
+}
+
+/// <summary>W3C trace context.</summary>
+internal sealed record WorkflowTrace(string Parent, string? State);
+
+internal sealed record WorkflowSender(string Id, string ExecutionId, int TaskId = WorkflowEvent.NoTask)
+{
+    public string? Name { get; init; }
+
+    public string? Version { get; init; }
+}
+
+/// <summary>Conditions and writes on single keys, and events to publish. All of them apply, or none.</summary>
+internal sealed record WorkflowCommit(
+    IReadOnlyList<KeyCompare> Conditions, IReadOnlyList<Put> Puts, IReadOnlyList<DeleteRange> Deletes, IReadOnlyList<Publish> Batches);

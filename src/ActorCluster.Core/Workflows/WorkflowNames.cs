@@ -1,0 +1,33 @@
+namespace ActorCluster.Core.Workflows;
+
+/// <summary>The SDKs make IDs from class names, GUIDs and users' keys, so these rules are wider than those of <see cref="Names"/>.</summary>
+internal static class WorkflowNames
+{
+    public const int MaxLength = 512;
+
+    /// <summary>The activity that writes keys and publishes events in the entry that records its turn.</summary>
+    public const string Commit = "actorcluster.commit";
+
+    /// <summary>The activity that is parked at once, until an operator retries or skips it.</summary>
+    public const string Stuck = "actorcluster.stuck";
+
+    public static bool IsEntity(string id) => id.StartsWith('@');
+
+    /// <summary>The name in a valid entity ID.</summary>
+    public static string EntityName(string id) => id[1..id.IndexOf('@', 1)];
+
+    public static Rejection? CheckName(string what, string? name) =>
+        name is { Length: > 0 and <= MaxLength } && !name.AsSpan().ContainsAnyInRange('\0', '\x1f')
+            ? null
+            : new(RejectionReason.Invalid, $"the {what} must have 1 to {MaxLength} characters, and no control characters");
+
+    public static Rejection? CheckVersion(string? version) => version is null or "" ? null : CheckName("version", version);
+
+    public static Rejection? CheckId(string? id) => CheckName("instance ID", id)
+        ?? (IsEntity(id!) ? new(RejectionReason.Invalid, $"instance ID '{id}' begins with '@', which marks an entity") : null);
+
+    public static Rejection? CheckEntityId(string? id) => CheckName("entity ID", id)
+        ?? (IsEntity(id!) && id!.IndexOf('@', 1) > 1 ? null : new(RejectionReason.Invalid, $"entity ID '{id}' is not like @name@key"));
+
+    public static Rejection NotFound(string id) => new(RejectionReason.NotFound, $"workflow instance '{id}' does not exist");
+}

@@ -1,0 +1,181 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rules;
+
+namespace ActorCluster.Core.Workflows;
+
+/// <summary>Each operation looks at the state again when it is applied, so any of them can share an entry.</summary>
+internal abstract record WorkflowOperation : RuleOperation
+{
+    public override Rejection? Check(RuleContext context) => null;
+
+    public sealed override OperationResult Apply(RuleContext context)
+    {
+        var workflows = context.Open<WorkflowStore>();
+        var changed = Change(workflows);
+        workflows.Flush();
+        return new WorkflowOutcome(changed);
+    }
+
+    protected static Rejection? RequireInstance(RuleContext context, string id) =>
+        WorkflowRows.Instance(context.Store, id) is null ? WorkflowNames.NotFound(id) : null;
+
+    protected static Rejection Conflict(string id, string problem) => new(RejectionReason.Conflict, $"workflow instance '{id}' {problem}");
+
+    protected abstract int Change(WorkflowStore workflows);
+}
+
+/// <param name="Changed">How many instances or items the operation has changed.</param>
+internal sealed record WorkflowOutcome(int Changed) : LocalResult;
+
+internal sealed record StartWorkflow(string Id, string Name, string? Input) : WorkflowOperation
+{
+    public string? Version { get; init; }
+
+    public long StartAtUnixMs { get; init; }
+
+    public IReadOnlyDictionary<string, string>? Tags { get; init; }
+
+    public WorkflowTrace? Trace { get; init; }
+
+    /// <summary>The statuses in which an instance with the same ID is replaced. One that has not ended is terminated first.</summary>
+    public WorkflowStatuses Replaces { get; init; } = WorkflowStatuses.Ended;
+
+    /// <summary>Whether an instance that may not be replaced makes the operation do nothing, instead of being a conflict.</summary>
+    public bool KeepsExisting { get; init; }
+
+    public override string? Subject => KeepsExisting ? null : $"workflow instance '{Id}'";
+
+    public WorkflowEvent ToEvent() =>
+        new(WorkflowEventKind.Started) { Name = Name, Version = Version, Data = Input, DueUnixMs = StartAtUnixMs, Tags = Tags, Trace = Trace };
+
+    public override Rejection? Check(RuleContext context) =>
+        WorkflowNames.CheckId(Id) ?? WorkflowNames.CheckName("workflow's name", Name) ?? WorkflowNames.CheckVersion(Version)
+        ?? (!KeepsExisting && WorkflowRows.Instance(context.Store, Id) is { Status: var status } && !Replaces.Has(status)
+            ? Conflict(Id, $"exists already, and is {status.Text()}")
+            : null);
+
+    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.Start(Id, ToEvent(), Replaces) ? 1 : 0;
+}
+
+internal sealed record RaiseWorkflowEvent(string Id, string Name, string? Input) : WorkflowOperation
+{
+    /// <summary>Whether the event is dropped if the instance is missing or has ended.</summary>
+    public bool IsOptional { get; init; }
+
+    public override Rejection? Check(RuleContext context) => WorkflowNames.CheckName("event's name", Name)
+        ?? (IsOptional ? null : WorkflowRows.Instance(context.Store, Id) switch
+        {
+            null => WorkflowNames.NotFound(Id),
+            { Status: var status } when status.IsEnded() => Conflict(Id, $"has ended as {status.Text()}, and takes no events"),
+            _ => null,
+        });
+
+    protected override int Change(WorkflowStore workflows) => workflows.Inboxes.Raise(Id, Name, Input) ? 1 : 0;
+}
+
+internal sealed record TerminateWorkflow(string Id, string? Output) : WorkflowOperation
+{
+    public bool IsRecursive { get; init; }
+
+    public override Rejection? Check(RuleContext context) => RequireInstance(context, Id);
+
+    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.Terminate(Id, Output, IsRecursive);
+}
+
+internal sealed record SuspendWorkflow(string Id, string? Reason) : WorkflowOperation
+{
+    public override Rejection? Check(RuleContext context) => RequireInstance(context, Id);
+
+    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.SetSuspended(Id, isSuspended: true, Reason) ? 1 : 0;
+}
+
+internal sealed record ResumeWorkflow(string Id, string? Reason) : WorkflowOperation
+{
+    public override Rejection? Check(RuleContext context) => RequireInstance(context, Id);
+
+    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.SetSuspended(Id, isSuspended: false, Reason) ? 1 : 0;
+}
+
+internal sealed record RewindWorkflow(string Id, string? Reason) : WorkflowOperation
+{
+    public override Rejection? Check(RuleContext context) => WorkflowRows.Instance(context.Store, Id) is not { } instance
+        ? WorkflowNames.NotFound(Id)
+        : Rewind.Obstacle(instance) is { } obstacle ? Conflict(Id, obstacle) : null;
+
+    protected override int Change(WorkflowStore workflows) => new Rewind(workflows, Reason).Apply(Id);
+}
+
+internal sealed record PurgeWorkflow(string Id) : WorkflowOperation
+{
+    public bool IsRecursive { get; init; }
+
+    /// <summary>Whether an instance that has not ended is left alone, instead of being a conflict.</summary>
+    public bool IsOptional { get; init; }
+
+    /// <summary>If set, only this execution is purged, and not one that has taken its ID meanwhile.</summary>
+    public string? ExecutionId { get; init; }
+
+    public override Rejection? Check(RuleContext context) =>
+        !IsOptional && WorkflowRows.Instance(context.Store, Id) is { Status: var status } && !status.IsEnded()
+            ? Conflict(Id, $"is {status.Text()}: terminate it before purging it")
+            : null;
+
+    protected override int Change(WorkflowStore workflows) =>
+        ExecutionId is null || workflows.Instances.Find(Id)?.ExecutionId == ExecutionId ? workflows.Lifecycle.Purge(Id, IsRecursive) : 0;
+}
+
+/// <summary>Gives the parked items of an instance or an entity new attempts.</summary>
+internal sealed record RetryParkedWork(string Id) : WorkflowOperation
+{
+    /// <summary>Whether an activity, or the first operation of an entity, fails instead. A turn cannot be skipped.</summary>
+    public bool Skips { get; init; }
+
+    public override Rejection? Check(RuleContext context) =>
+        WorkflowNames.IsEntity(Id) ? WorkflowNames.CheckEntityId(Id) : RequireInstance(context, Id);
+
+    protected override int Change(WorkflowStore workflows)
+    {
+        var parked = workflows.Work.ItemsOf(Id).FindAll(item => item.State == WorkState.Parked);
+        foreach (var item in parked)
+        {
+            var skipped = WorkflowFailure.Permanent("Skipped", $"an operator has skipped it after it was parked: {item.Reason}");
+            switch (item)
+            {
+                case { Kind: WorkKind.Activity, Name: WorkflowNames.Stuck }:
+                    workflows.Inboxes.Resolve(item, new(WorkflowEventKind.ActivityCompleted) { Data = Skips ? "\"skip\"" : "\"retry\"" });
+                    break;
+                case { Kind: WorkKind.Activity } when Skips:
+                    workflows.Inboxes.Resolve(item, new(WorkflowEventKind.ActivityFailed) { Failure = skipped });
+                    break;
+                case { Kind: WorkKind.Entity } when Skips:
+                    new EntityTurn(workflows, item).FailFirst(skipped);
+                    break;
+                default:
+                    workflows.Work.Offer(item with { Losses = 0, Abandons = 0, IsSuspect = false });
+                    break;
+            }
+        }
+
+        return parked.Count;
+    }
+}
+
+internal sealed record SignalEntity(string Id, string Operation, string? Input) : WorkflowOperation
+{
+    public string RequestId { get; init; } = "";
+
+    public long DueUnixMs { get; init; }
+
+    public override Rejection? Check(RuleContext context) =>
+        WorkflowNames.CheckEntityId(Id) ?? WorkflowNames.CheckName("operation's name", Operation);
+
+    public WorkflowEvent ToEvent() =>
+        new(WorkflowEventKind.EntitySignaled) { Name = Operation, Data = Input, RequestId = RequestId, DueUnixMs = DueUnixMs };
+
+    protected override int Change(WorkflowStore workflows)
+    {
+        workflows.Entities.Send(Id, ToEvent());
+        return 1;
+    }
+}

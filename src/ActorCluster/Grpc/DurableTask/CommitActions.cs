@@ -1,0 +1,71 @@
+using ActorCluster.Auth;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Events;
+using ActorCluster.Kv;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine;
+using ActorCluster.Modules;
+using Microsoft.AspNetCore.Http;
+using WireOperation = ActorCluster.Machine.Wire.Operation;
+
+namespace ActorCluster.Grpc.DurableTask;
+
+/// <summary>Reads the JSON of a commit. The transaction's comparisons are its conditions.</summary>
+/// <exception cref="FormatException">The text is not a commit. The message names the place.</exception>
+internal delegate (TxnRequest Keys, IReadOnlyList<Publish> Batches) CommitReader(string json);
+
+/// <summary>Does for an <see cref="WorkflowNames.Commit"/> what admission does for a command: syntax, permissions and capacity.</summary>
+internal sealed class CommitActions(ClusterNode node, CommitReader read)
+{
+    /// <summary>Gives the action its commit, or the failure that the workflow will get.</summary>
+    /// <param name="action">The scheduled activity.</param>
+    /// <param name="call">The worker's call, whose permissions count.</param>
+    public async ValueTask<WorkflowEvent> PrepareAsync(WorkflowEvent action, HttpContext call)
+    {
+        try
+        {
+            var (keys, batches) = read(action.Data ?? "");
+            WireOperation[] operations =
+                [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
+            await node.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations));
+            if (ProblemOfRoom(operations) is { } problem)
+            {
+                return action with { Failure = new("no_space", problem) };
+            }
+
+            var txn = KvTranslation.ToCore(keys);
+            return action with { Commit = new(txn.Compares, [.. txn.Success.OfType<Put>()], [.. txn.Success.OfType<DeleteRange>()], batches) };
+        }
+        catch (FormatException wrong)
+        {
+            return action with { Failure = WorkflowFailure.Permanent("invalid", wrong.Message) };
+        }
+        catch (AccessRefusedException refusal) when (refusal.Code == Client.Wire.GrpcStatusCode.PermissionDenied)
+        {
+            return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
+        }
+    }
+
+    private static async ValueTask AuthorizeAsync(Caller caller, WireOperation[] operations)
+    {
+        foreach (var operation in operations)
+        {
+            await OperationCatalog.AuthorizeAsync(caller, operation);
+        }
+    }
+
+    private string? ProblemOfRoom(WireOperation[] operations)
+    {
+        var (keys, most) = (operations[0].Txn, node.Settings.Requests.MaxOperations);
+        if (keys.Compare.Count > most || keys.Success.Count > most)
+        {
+            throw new FormatException($"a commit has at most {most} each of conditions and key writes: see actorcluster.requests.max-operations");
+        }
+
+        return node.Log.Admission.TryParse(CommandBytes.Of(operations), out var command, out var refusal)
+            ? node.Log.Admission.Capacity.ProblemOf(command)
+            : throw new FormatException(refusal.Failure.Message);
+    }
+}

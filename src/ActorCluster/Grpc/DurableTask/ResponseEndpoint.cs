@@ -1,0 +1,121 @@
+using System.Buffers;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Grpc.DurableTask;
+
+/// <summary>
+/// Serves the three methods that complete work items. They accept larger messages than other methods: a fan-out can take several log
+/// entries, and an oversized result must reach the rules to fail its instance.
+/// </summary>
+internal sealed class ResponseEndpoint
+{
+    public const string Service = "/TaskHubSidecarService/";
+
+    private const int MinMessageBytes = 64 << 20;
+
+    private static readonly P.CompleteTaskResponse Done = new();
+
+    private readonly WorkResponses _responses;
+    private readonly CommitActions _commits;
+    private readonly Dictionary<string, GrpcRead> _methods;
+    private readonly GrpcEndpoint _endpoint;
+    private readonly int _maxBytes;
+
+    public ResponseEndpoint(ClusterNode node, AnswerLimit answers, CommitReader readCommit)
+    {
+        (_responses, _commits) = (new(node.WorkflowService), new(node, readCommit));
+        _maxBytes = (int)Math.Max(MinMessageBytes, 2 * node.Settings.Workflows.Limits.MaxHistoryBytes);
+        _methods = new()
+        {
+            [$"{Service}CompleteOrchestratorTask"] = Method(() => P.OrchestratorResponse.Parser, CompleteTurnAsync),
+            [$"{Service}CompleteActivityTask"] = Method(() => P.ActivityResponse.Parser, CompleteActivityAsync),
+            [$"{Service}CompleteEntityTask"] = Method(() => P.EntityBatchResult.Parser, CompleteEntityAsync),
+        };
+        _endpoint = new(new Dictionary<string, GrpcMethod>(), _methods, _maxBytes, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
+    }
+
+    /// <exception cref="GrpcException">No node has issued this token.</exception>
+    public static WorkToken TokenOf(string text) =>
+        WorkToken.Parse(text) ?? throw new GrpcException(GrpcStatusCode.InvalidArgument, "the completion token is missing or malformed");
+
+    public Task PassAsync(HttpContext context, RequestDelegate next)
+    {
+        if (!_methods.ContainsKey(context.Request.Path.Value ?? "") || !GrpcEndpoint.IsGrpc(context.Request))
+        {
+            return next(context);
+        }
+
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
+        {
+            body.MaxRequestBodySize = _maxBytes + GrpcClient.FrameHeaderSize;
+        }
+
+        return _endpoint.AnswerAsync(context);
+    }
+
+    /// <summary>The parser is loaded on first use, so that a node without workflows starts faster.</summary>
+    private static GrpcRead Method<T>(Func<MessageParser<T>> parser, Func<T, HttpContext, Task> record)
+        where T : IMessage<T>
+    {
+        return (ReadOnlySequence<byte> bytes, HttpContext call) => new(ProtocolValues.ExplainAsync(AnswerAsync(parser().ParseFrom(bytes), call)));
+
+        async Task<IMessage?> AnswerAsync(T response, HttpContext call)
+        {
+            await record(response, call).WaitAsync(call.RequestAborted);
+            return Done;
+        }
+    }
+
+    private static CompleteWork Read(string token, WorkKind kind, Func<List<WorkflowEvent>> events)
+    {
+        try
+        {
+            return new(TokenOf(token), kind, events());
+        }
+        catch (FormatException wrong)
+        {
+            return new(TokenOf(token), kind, []) { Refusal = WorkflowFailure.OfAction(wrong.Message) };
+        }
+    }
+
+    private async Task CompleteTurnAsync(P.OrchestratorResponse wire, HttpContext call)
+    {
+        // The .NET worker fails an instance whose history it could not fetch. A workflow's own code makes no gRPC calls.
+        if (wire.Actions is [{ CompleteOrchestration.FailureDetails: { ErrorType: "Grpc.Core.RpcException" } broken }])
+        {
+            await AbandonAsync(wire.CompletionToken, WorkKind.Turn, broken);
+            return;
+        }
+
+        var response = Read(wire.CompletionToken, WorkKind.Turn, () => WorkerActions.EventsOf(wire));
+        List<WorkflowEvent> events = [];
+        foreach (var item in response.Events)
+        {
+            var isCommit = item is { Kind: WorkflowEventKind.ActivityScheduled, Name: WorkflowNames.Commit };
+            events.Add(isCommit ? await _commits.PrepareAsync(item, call) : item);
+        }
+
+#pragma warning disable CS0612 // The protocol has deprecated chunks, but released workers send them.
+        await _responses.RecordAsync(response with { Events = events }, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
+#pragma warning restore CS0612
+    }
+
+    private Task CompleteActivityAsync(P.ActivityResponse wire, HttpContext call) =>
+        _responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Activity, () => WorkerActions.EventsOf(wire)));
+
+    private Task CompleteEntityAsync(P.EntityBatchResult wire, HttpContext call) => wire.FailureDetails is { } failure
+        ? AbandonAsync(wire.CompletionToken, WorkKind.Entity, failure)
+        : _responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Entity, () => WorkerActions.EventsOf(wire)));
+
+    private Task AbandonAsync(string token, WorkKind kind, P.TaskFailureDetails failure)
+    {
+        var reason = $"{failure.ErrorType}: {failure.ErrorMessage}";
+        return _responses.SubmitAsync(new AbandonWork(TokenOf(token), kind, reason[..Math.Min(reason.Length, WorkflowNames.MaxLength)]));
+    }
+}

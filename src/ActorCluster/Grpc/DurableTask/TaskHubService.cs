@@ -1,0 +1,180 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using static ActorCluster.Grpc.DurableTask.ProtocolValues;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Grpc.DurableTask;
+
+/// <summary>
+/// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> serves the completions. The base class answers the other methods
+/// that are not here with UNIMPLEMENTED.
+/// </summary>
+internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
+{
+    private const string Abandoned = "a worker has refused its version, or could not run it";
+
+    private readonly WorkflowService _service = node.WorkflowService;
+
+    public override Task<Empty> Hello(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
+
+    public override async Task<P.CreateInstanceResponse> StartInstance(P.CreateInstanceRequest request, ServerCallContext context)
+    {
+        var start = new StartWorkflow(request.InstanceId is "" ? NewId() : request.InstanceId, request.Name, request.Input)
+        {
+            Version = request.Version,
+            StartAtUnixMs = DueOf(request.ScheduledStartTimestamp),
+            Tags = TagsOf(request.Tags),
+            Trace = ToCore(request.ParentTraceContext),
+            Replaces = request.OrchestrationIdReusePolicy is { } policy ? ToCore(policy.ReplaceableStatus) : WorkflowStatuses.Ended,
+        };
+        await ExplainAsync(_service.ExecuteAsync(start, context.CancellationToken), ofConflict: GrpcStatusCode.AlreadyExists);
+        return new() { InstanceId = start.Id };
+    }
+
+    public override async Task<P.RestartInstanceResponse> RestartInstance(P.RestartInstanceRequest request, ServerCallContext context)
+    {
+        var old = await FindAsync(new(request.InstanceId, WithPayloads: true), context) ?? throw NotFound(request.InstanceId);
+        var start = new StartWorkflow(request.RestartWithNewInstanceId ? NewId() : old.Id, old.Name, old.Input)
+        {
+            Version = old.Version,
+            Tags = old.Tags,
+        };
+        return await ExecuteAsync(start, context, new P.RestartInstanceResponse { InstanceId = start.Id });
+    }
+
+    public override async Task<P.GetInstanceResponse> GetInstance(P.GetInstanceRequest request, ServerCallContext context) =>
+        await ResponseOfAsync(await FindAsync(new(request.InstanceId, request.GetInputsAndOutputs), context), context);
+
+    public override Task<P.GetInstanceResponse> WaitForInstanceStart(P.GetInstanceRequest request, ServerCallContext context) =>
+        WaitAsync(request, WorkflowStatuses.All & ~WorkflowStatuses.Pending, context);
+
+    public override Task<P.GetInstanceResponse> WaitForInstanceCompletion(P.GetInstanceRequest request, ServerCallContext context) =>
+        WaitAsync(request, WorkflowStatuses.Ended, context);
+
+    public override Task<P.RaiseEventResponse> RaiseEvent(P.RaiseEventRequest request, ServerCallContext context) =>
+        ExecuteAsync(new RaiseWorkflowEvent(request.InstanceId, request.Name, request.Input), context, new P.RaiseEventResponse());
+
+    public override Task<P.TerminateResponse> TerminateInstance(P.TerminateRequest request, ServerCallContext context) => ExecuteAsync(
+        new TerminateWorkflow(request.InstanceId, request.Output) { IsRecursive = request.Recursive }, context, new P.TerminateResponse());
+
+    public override Task<P.SuspendResponse> SuspendInstance(P.SuspendRequest request, ServerCallContext context) =>
+        ExecuteAsync(new SuspendWorkflow(request.InstanceId, request.Reason), context, new P.SuspendResponse());
+
+    public override Task<P.ResumeResponse> ResumeInstance(P.ResumeRequest request, ServerCallContext context) =>
+        ExecuteAsync(new ResumeWorkflow(request.InstanceId, request.Reason), context, new P.ResumeResponse());
+
+    public override Task<P.RewindInstanceResponse> RewindInstance(P.RewindInstanceRequest request, ServerCallContext context) =>
+        ExecuteAsync(new RewindWorkflow(request.InstanceId, request.Reason), context, new P.RewindInstanceResponse());
+
+    public override Task<P.QueryInstancesResponse> QueryInstances(P.QueryInstancesRequest request, ServerCallContext context) =>
+        ExplainAsync(Lists(context).QueryAsync(request.Query ?? new P.InstanceQuery()));
+
+    public override Task<P.ListInstanceIdsResponse> ListInstanceIds(P.ListInstanceIdsRequest request, ServerCallContext context) =>
+        ExplainAsync(Lists(context).ListAsync(request));
+
+    public override Task<P.PurgeInstancesResponse> PurgeInstances(P.PurgeInstancesRequest request, ServerCallContext context) =>
+        request.RequestCase == P.PurgeInstancesRequest.RequestOneofCase.None
+            ? throw new GrpcException(GrpcStatusCode.InvalidArgument, "a purge needs an instance ID, a list of them or a filter")
+            : ExplainAsync(Lists(context).PurgeAsync(request));
+
+    public override Task GetWorkItems(
+        P.GetWorkItemsRequest request, IServerStreamWriter<P.WorkItem> responseStream, ServerCallContext context) =>
+        RunLongAsync(context, cancellation => new WorkerStream(node, context).SendWorkAsync(request, cancellation));
+
+    public override Task StreamInstanceHistory(
+        P.StreamInstanceHistoryRequest request, IServerStreamWriter<P.HistoryChunk> responseStream, ServerCallContext context) =>
+        RunLongAsync(context, cancellation => new WorkerStream(node, context).SendHistoryAsync(request, responseStream, cancellation));
+
+    public override Task<P.AbandonActivityTaskResponse> AbandonTaskActivityWorkItem(
+        P.AbandonActivityTaskRequest request, ServerCallContext context) =>
+        AbandonAsync<P.AbandonActivityTaskResponse>(request.CompletionToken, WorkKind.Activity, context);
+
+    public override Task<P.AbandonOrchestrationTaskResponse> AbandonTaskOrchestratorWorkItem(
+        P.AbandonOrchestrationTaskRequest request, ServerCallContext context) =>
+        AbandonAsync<P.AbandonOrchestrationTaskResponse>(request.CompletionToken, WorkKind.Turn, context);
+
+    public override Task<P.AbandonEntityTaskResponse> AbandonTaskEntityWorkItem(
+        P.AbandonEntityTaskRequest request, ServerCallContext context) =>
+        AbandonAsync<P.AbandonEntityTaskResponse>(request.CompletionToken, WorkKind.Entity, context);
+
+    public override Task<P.SignalEntityResponse> SignalEntity(P.SignalEntityRequest request, ServerCallContext context)
+    {
+        // The .NET worker parses the request's ID as a GUID.
+        var signal = new SignalEntity(request.InstanceId, request.Name, request.Input)
+        {
+            RequestId = (Guid.TryParse(request.RequestId, out var given) ? given : Guid.NewGuid()).ToString(),
+            DueUnixMs = DueOf(request.ScheduledTime),
+        };
+        return ExecuteAsync(signal, context, new P.SignalEntityResponse());
+    }
+
+    public override async Task<P.GetEntityResponse> GetEntity(P.GetEntityRequest request, ServerCallContext context)
+    {
+        var query = new EntityQuery(request.InstanceId, request.IncludeState);
+        var page = await ExplainAsync(_service.AskAsync<EntityPage>(query, Consistency.Linearizable, context.CancellationToken));
+        return page.Entities is [{ HasState: true } entity] ? new() { Exists = true, Entity = ToWire(entity) } : new();
+    }
+
+    public override Task<P.QueryEntitiesResponse> QueryEntities(P.QueryEntitiesRequest request, ServerCallContext context) =>
+        ExplainAsync(Lists(context).QueryAsync(request.Query ?? new P.EntityQuery()));
+
+    /// <summary>Finds nothing: the rules remove an empty entity at once, and release an instance's locks when it ends.</summary>
+    public override Task<P.CleanEntityStorageResponse> CleanEntityStorage(P.CleanEntityStorageRequest request, ServerCallContext context) =>
+        Task.FromResult(new P.CleanEntityStorageResponse());
+
+    private static string NewId() => $"{Guid.CreateVersion7():N}";
+
+    private static GrpcException NotFound(string id) => new(GrpcStatusCode.NotFound, WorkflowNames.NotFound(id).Message);
+
+    private InstanceLists Lists(ServerCallContext context) => new(_service, context.CancellationToken);
+
+    private async Task<T> ExecuteAsync<T>(WorkflowOperation operation, ServerCallContext context, T response)
+    {
+        await ExplainAsync(_service.ExecuteAsync(operation, context.CancellationToken));
+        return response;
+    }
+
+    private Task<T> AbandonAsync<T>(string token, WorkKind kind, ServerCallContext context)
+        where T : new() => ExecuteAsync(new AbandonWork(ResponseEndpoint.TokenOf(token), kind, Abandoned), context, new T());
+
+    private async Task<WorkflowInfo?> FindAsync(WorkflowQuery query, ServerCallContext context) =>
+        (await ExplainAsync(_service.AskAsync<WorkflowFound>(query, Consistency.Linearizable, context.CancellationToken))).Workflow;
+
+    private async Task<P.GetInstanceResponse> WaitAsync(P.GetInstanceRequest request, WorkflowStatuses statuses, ServerCallContext context)
+    {
+        var (query, found) = (new WorkflowQuery(request.InstanceId, request.GetInputsAndOutputs), default(WorkflowInfo));
+        await RunLongAsync(context, async cancellation => found = await _service.WaitAsync(query, statuses, cancellation));
+        return await ResponseOfAsync(found ?? throw NotFound(request.InstanceId), context);
+    }
+
+    /// <summary>Checks the permission again, because another workflow may have taken the ID since the call was admitted.</summary>
+    private async ValueTask<P.GetInstanceResponse> ResponseOfAsync(WorkflowInfo? found, ServerCallContext context)
+    {
+        if (found is null)
+        {
+            return new();
+        }
+
+        await node.Gate.CheckAsync(context.GetHttpContext(), caller =>
+        {
+            caller.Require(KeyAccess.Read, WorkflowPermissions.Of(found.Name));
+            return default;
+        });
+        return new() { Exists = true, OrchestrationState = ToWire(found) };
+    }
+
+    private Task<bool> RunLongAsync(ServerCallContext context, Func<CancellationToken, Task> call)
+    {
+        return ExplainAsync(RunAsync());
+
+        async Task<bool> RunAsync()
+        {
+            await longCalls.RunAsync(context, call);
+            return true;
+        }
+    }
+}

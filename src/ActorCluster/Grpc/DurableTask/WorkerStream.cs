@@ -1,0 +1,110 @@
+using ActorCluster.Auth;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Settings;
+using ActorCluster.Workflows;
+using Grpc.Core;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Grpc.DurableTask;
+
+/// <summary>The two streams that a worker reads: its work items, and long histories.</summary>
+internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
+{
+    private static readonly TimeSpan ReadPause = TimeSpan.FromMilliseconds(250);
+
+    private readonly WorkflowService _service = node.WorkflowService;
+
+    public async Task SendWorkAsync(P.GetWorkItemsRequest request, CancellationToken cancellation)
+    {
+        var writer = await BatchedWriter.OpenAsync(call);
+        var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
+        await new WorkerSession(_service, WorkerOf(request), streamsHistory).RunAsync(SendAsync, cancellation);
+
+        async ValueTask SendAsync(IReadOnlyList<LeasedItem> items, CancellationToken sending)
+        {
+            if (items.Count == 0 && node.View.WithoutLeader > _service.Settings.WorkerTimeout)
+            {
+                throw new GrpcException(GrpcStatusCode.Unavailable, "this node has no leader: connect to another node");
+            }
+
+            foreach (var item in items.Select(HistoryEvents.ToWire).DefaultIfEmpty(new() { HealthPing = new() }))
+            {
+                await writer.WriteAsync(item, sending);
+            }
+
+            await writer.FlushAsync(sending);
+        }
+    }
+
+    public async Task SendHistoryAsync(
+        P.StreamInstanceHistoryRequest request, IServerStreamWriter<P.HistoryChunk> chunks, CancellationToken cancellation)
+    {
+        var first = await ReadFirstPageAsync(request, cancellation);
+        if (request.ExecutionId is { Length: > 0 } wanted && wanted != first.ExecutionId)
+        {
+            throw new GrpcException(GrpcStatusCode.NotFound, $"workflow instance '{request.InstanceId}' no longer has that execution");
+        }
+
+        var instance = new P.OrchestrationInstance { InstanceId = request.InstanceId, ExecutionId = first.ExecutionId };
+        for (var page = first; ;)
+        {
+            var events = request.ForWorkItemProcessing
+                ? HistoryEvents.ForWorker(page.Events, instance)
+                : page.Events.Select(each => HistoryEvents.ToWire(each, instance));
+            await chunks.WriteAsync(new() { Events = { events } }, cancellation);
+            if (page.Next is not { } next)
+            {
+                return;
+            }
+
+            page = await _service.AskAsync<WorkflowHistory>(new WorkflowHistoryQuery(request.InstanceId, next), Consistency.Local, cancellation);
+            if (page.Edition != first.Edition)
+            {
+                throw new GrpcException(GrpcStatusCode.Unavailable, $"the history of '{request.InstanceId}' was replaced: read it again");
+            }
+        }
+    }
+
+    /// <summary>A worker's read outlasts an election, because the worker would give up its turn.</summary>
+    private async Task<WorkflowHistory> ReadFirstPageAsync(P.StreamInstanceHistoryRequest request, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                var query = new WorkflowHistoryQuery(request.InstanceId);
+                return await _service.AskAsync<WorkflowHistory>(query, Consistency.Linearizable, cancellation);
+            }
+            catch (ReadUnavailableException cause) when (request.ForWorkItemProcessing && !cause.IsOfDisk
+                && node.View.Member.Leader is null && node.View.WithoutLeader < _service.Settings.WorkerTimeout)
+            {
+                await Task.Delay(ReadPause, cancellation);
+            }
+        }
+    }
+
+    private Worker WorkerOf(P.GetWorkItemsRequest request)
+    {
+        var filters = request.WorkItemFilters ?? new();
+        return new(0, _service.Node)
+        {
+            Address = call.GetHttpContext().Connection is { RemoteIpAddress: { } address } from
+                ? new System.Net.IPEndPoint(address, from.RemotePort).ToString()
+                : "in-process",
+            User = call.GetHttpContext().Features.Get<Caller>()?.Login.User,
+            MaxTurns = Slots(request.MaxConcurrentOrchestrationWorkItems),
+            MaxActivities = Slots(request.MaxConcurrentActivityWorkItems),
+            MaxEntities = Slots(request.MaxConcurrentEntityWorkItems),
+            Limits = _service.Settings.Limits,
+            Filters =
+            [
+                .. filters.Orchestrations.Select(each => new WorkFilter(WorkKind.Turn, each.Name, each.Versions)),
+                .. filters.Activities.Select(each => new WorkFilter(WorkKind.Activity, each.Name, each.Versions)),
+                .. filters.Entities.Select(each => new WorkFilter(WorkKind.Entity, each.Name, [])),
+            ],
+        };
+
+        int Slots(int asked) => asked > 0 ? Math.Min(asked, WorkflowSettings.MaxWorkerConcurrency) : _service.Settings.WorkerConcurrency;
+    }
+}

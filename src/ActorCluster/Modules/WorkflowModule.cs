@@ -1,0 +1,22 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Machine;
+using ActorCluster.Modules.Declaring;
+using ActorCluster.Workflows;
+
+namespace ActorCluster.Modules;
+
+/// <summary>Workflows. A full node refuses new instances and messages, but lets the running ones finish.</summary>
+internal sealed class WorkflowModule : IFeatureModule
+{
+    public IEnumerable<OperationKind> Kinds =>
+    [
+        new HandCodedKind<WorkflowOperation>(WorkflowCommands.Kind, WorkflowCoding.Decode)
+        {
+            Format = LogFormat.CheckedOutcomes,
+            Cost = operation => new() { NeedsHeap = operation is StartWorkflow or RaiseWorkflowEvent or SignalEntity },
+        },
+    ];
+
+    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
+}

@@ -1,0 +1,120 @@
+using System.Diagnostics;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Core.Workflows.Rows;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>
+/// Takes workers' responses into the log. Some SDKs never repeat a response, so this repeats it through an election, also after the
+/// caller has gone. The completion token makes that safe.
+/// </summary>
+internal sealed class WorkResponses(WorkflowService service)
+{
+    /// <summary>Room in a command for all that is not an event.</summary>
+    private const int FramingBytes = 256;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+
+    private int MaxPartBytes => service.MaxCommandBytes - FramingBytes;
+
+    /// <param name="response">A response, or one chunk of it.</param>
+    /// <param name="chunk">The chunk's place in the response.</param>
+    /// <param name="isLast">Whether the response is complete.</param>
+    /// <exception cref="CommandFailedException">The token is stale, or the cluster has taken no command for the turn timeout.</exception>
+    public async Task RecordAsync(CompleteWork response, int chunk = 0, bool isLast = true)
+    {
+        var refusal = response.Refusal ?? response.Events.Select(CheckPayload).FirstOrDefault(each => each is not null);
+        if (refusal is null && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
+        {
+            await SubmitAsync(whole);
+            return;
+        }
+
+        List<List<WorkflowEvent>> parts = [];
+        if ((refusal ?? Split(response.Events, parts)) is { } failure)
+        {
+            await SubmitAsync(response with { Events = [], Refusal = failure });
+            return;
+        }
+
+        foreach (var (piece, part) in parts.SkipLast(isLast ? 1 : 0).Index())
+        {
+            await SubmitAsync(new StageWork(response.Token, response.Kind, ((long)chunk << 32) + piece, part));
+        }
+
+        if (isLast)
+        {
+            await SubmitAsync(response with { Events = parts[^1] });
+        }
+    }
+
+    public Task SubmitAsync(LeaseOperation operation) => SubmitAsync(WorkflowCoding.Encode(operation));
+
+    private async Task SubmitAsync(ReadOnlyMemory<byte> operation)
+    {
+        var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
+        for (var pause = FirstPause; ; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
+        {
+            var failure = (await service.SubmitAsync([operation])).Failure;
+            if (failure is null || (failure.Code == Code.NotFound && mayBeApplied))
+            {
+                return;
+            }
+
+            mayBeApplied |= failure.Code == Code.OutcomeUnknown;
+            var isTransient = failure.Code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests;
+            var isOverdue = Stopwatch.GetElapsedTime(began).TotalMilliseconds > service.Settings.Limits.TurnTimeoutMs;
+            if (!isTransient || isOverdue || service.Changes.IsClosed)
+            {
+                throw new CommandFailedException(failure);
+            }
+
+            await Task.Delay(pause, service.Time);
+        }
+    }
+
+    private WorkflowFailure? CheckPayload(WorkflowEvent item)
+    {
+        var bytes = InfoReader.SizeOf(item.Data, item.Failure?.Message, item.Failure?.StackTrace) + (item.Failure?.Details.Length ?? 0);
+        return bytes <= service.Settings.MaxPayloadBytes ? null : service.OversizedPayload(NameOf(item), bytes);
+    }
+
+    private static string NameOf(WorkflowEvent item) => item.Failure is not null ? "failure" : item.Kind switch
+    {
+        WorkflowEventKind.ActivityCompleted or WorkflowEventKind.EntityCompleted => "result",
+        WorkflowEventKind.Ended => "output",
+        WorkflowEventKind.CustomStatus => "custom status",
+        WorkflowEventKind.EntityState => "entity's state",
+        _ => item.IsAction ? $"input of action {item.TaskId}" : "input",
+    };
+
+    /// <summary>Fills the list with at least one part that fits a command, or returns why an event fits none.</summary>
+    private WorkflowFailure? Split(IReadOnlyList<WorkflowEvent> events, List<List<WorkflowEvent>> parts)
+    {
+        parts.Add([]);
+        var room = MaxPartBytes;
+        foreach (var item in events)
+        {
+            var bytes = EventCoding.Encode(item).Length;
+            if (bytes > MaxPartBytes)
+            {
+                var message = $"bytes in the {NameOf(item)}: {bytes + FramingBytes}; actorcluster.requests.max-bytes allows {service.MaxCommandBytes}";
+                return WorkflowFailure.Permanent(WorkflowFailure.LimitType, message);
+            }
+
+            if (bytes > room)
+            {
+                parts.Add([]);
+                room = MaxPartBytes;
+            }
+
+            parts[^1].Add(item);
+            room -= bytes;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Text;
+using ActorCluster.Core;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Machine;
+using ActorCluster.Settings;
+using Answer = ActorCluster.Machine.Wire.Answer;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>A node's access to workflows, for every protocol. Thread-safe.</summary>
+/// <param name="replica">The replicated state.</param>
+/// <param name="settings">The node's settings.</param>
+/// <param name="time">The time of day. A test clock's skips do not stop for its timers.</param>
+internal sealed class WorkflowService(IReplica replica, NodeSettings settings, TimeProvider time)
+{
+    /// <summary>The name in <see cref="Changes"/> for a change of any instance. No instance has it as its ID.</summary>
+    public const string AnyChange = "";
+
+    public WorkflowSettings Settings => settings.Workflows;
+
+    public string Node => settings.Name.Name;
+
+    public int MaxCommandBytes => settings.Requests.MaxBytes;
+
+    public TimeProvider Time => time;
+
+    /// <summary>Raised by an instance's ID when the instance moves in the feed.</summary>
+    public Signals Changes { get; } = new();
+
+    /// <summary>The workers whose streams are open at this node.</summary>
+    public ConcurrentDictionary<long, WorkerSession> Sessions { get; } = new();
+
+    /// <summary>At most a few seconds old; null before the node has a state.</summary>
+    public WorkflowCounts? Counts { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <exception cref="CommandFailedException">The operation was refused, or its outcome is unknown.</exception>
+    public async Task<WorkflowOutcome> ExecuteAsync(WorkflowOperation operation, CancellationToken cancellation) =>
+        CheckPayload(operation) is { } rejection
+            ? throw new CommandFailedException(Failures.Of(rejection))
+            : (WorkflowOutcome)(await SubmitAsync([operation], cancellation)).EnsureSuccess().Results[0].Local!;
+
+    /// <summary>Sends operations as one command. A failure is in the answer.</summary>
+    public Task<Answer> SubmitAsync(IEnumerable<WorkflowOperation> operations, CancellationToken cancellation = default) =>
+        SubmitAsync(operations.Select(WorkflowCoding.Encode), cancellation);
+
+    public Task<Answer> SubmitAsync(IEnumerable<ReadOnlyMemory<byte>> encoded, CancellationToken cancellation = default) =>
+        replica.ExecuteAsync(
+            CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded.Select(each => (WorkflowCommands.Kind, each))), cancellation);
+
+    /// <exception cref="CommandFailedException">The query was rejected.</exception>
+    /// <exception cref="ReadUnavailableException">This node cannot answer at that level now.</exception>
+    public async Task<T> AskAsync<T>(Query query, ReadDemand level, CancellationToken cancellation)
+        where T : QueryResult
+    {
+        var answer = await replica.ReadAsync(query, level, cancellation);
+        return answer.Rejection is { } rejection ? throw new CommandFailedException(Failures.Of(rejection)) : (T)answer.Result!;
+    }
+
+    public Rejection? CheckPayload(string what, string? payload) =>
+        Encoding.UTF8.GetByteCount(payload ?? "") is var bytes && bytes > Settings.MaxPayloadBytes
+            ? new(RejectionReason.Invalid, OversizedPayload(what, bytes).Message)
+            : null;
+
+    public WorkflowFailure OversizedPayload(string what, long bytes) =>
+        WorkflowFailure.OfLimit($"bytes in the {what}", bytes, "max-payload-bytes", Settings.MaxPayloadBytes);
+
+    /// <summary>Waits until an instance has one of these statuses. Returns null if it does not exist, or is purged meanwhile.</summary>
+    public async Task<WorkflowInfo?> WaitAsync(WorkflowQuery query, WorkflowStatuses statuses, CancellationToken cancellation)
+    {
+        for (var level = Consistency.Linearizable; ;)
+        {
+            using var change = Changes.Next(query.Id);
+            var found = (await AskAsync<WorkflowFound>(query, level, cancellation)).Workflow;
+            if (found is null || statuses.Has(found.Status))
+            {
+                return found;
+            }
+
+            // A node that is cut off hears of no change. So after a long silence the read needs a leader, and fails without one.
+            var began = time.GetTimestamp();
+            await change.WaitAsync(Settings.PingInterval, time, cancellation);
+            level = time.GetElapsedTime(began) < Settings.PingInterval / 2 ? Consistency.Local : Consistency.Linearizable;
+        }
+    }
+
+    private Rejection? CheckPayload(WorkflowOperation operation) => operation switch
+    {
+        StartWorkflow start => CheckPayload("input", start.Input),
+        RaiseWorkflowEvent raise => CheckPayload("event", raise.Input),
+        SignalEntity signal => CheckPayload("input", signal.Input),
+        TerminateWorkflow terminate => CheckPayload("output", terminate.Output),
+        SuspendWorkflow suspend => CheckPayload("reason", suspend.Reason),
+        ResumeWorkflow resume => CheckPayload("reason", resume.Reason),
+        RewindWorkflow rewind => CheckPayload("reason", rewind.Reason),
+        _ => null,
+    };
+}
