@@ -22,8 +22,11 @@ internal sealed record EntityPage(IReadOnlyList<EntityInfo> Entities, string? Ne
 /// <summary>Gives a page with the entity, or an empty one.</summary>
 internal sealed record EntityQuery(string Id, bool WithState) : RuleQuery
 {
-    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new EntityPage(WorkflowRows.Entity(context.Store, Id) is { } found ? [EntityInfo.Of(context.Store, found, WithState)] : [], null), null);
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
+    {
+        var found = WorkflowRows.Entity(context.Store, Id);
+        return (new EntityPage(found is null ? [] : [EntityInfo.Of(context.Store, found, WithState)], Next: null), null);
+    }
 }
 
 /// <summary>Lists entities by ID.</summary>

@@ -164,7 +164,8 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
     {
         failure = failure with { Message = $"activity '{lease.Name}': {failure.Message}" };
         workflows.Inboxes.Resolve(lease, new(WorkflowEventKind.ActivityFailed) { Failure = failure });
-        if (workflows.Instances.Find(lease.Key.Id) is { } instance && instance.ExecutionId == lease.Key.ExecutionId && !instance.Status.IsEnded())
+        if (workflows.Instances.Find(lease.Key.Id) is { } instance
+            && instance.ExecutionId == lease.Key.ExecutionId && !instance.Status.IsEnded())
         {
             workflows.Lifecycle.Fail(instance, failure);
         }

@@ -13,7 +13,8 @@ internal static class WorkflowCoding
             (to, raise) => WriteAbout(to, raise.Id, raise.Input, raise.IsOptional).Text(raise.Name),
             ReadRaise),
         About<TerminateWorkflow>(
-            terminate => (terminate.Id, terminate.Output, terminate.IsRecursive), (id, output, flag) => new(id, output) { IsRecursive = flag }),
+            terminate => (terminate.Id, terminate.Output, terminate.IsRecursive),
+            (id, output, flag) => new(id, output) { IsRecursive = flag }),
         About<SuspendWorkflow>(suspend => (suspend.Id, suspend.Reason, false), (id, reason, _) => new(id, reason)),
         About<ResumeWorkflow>(resume => (resume.Id, resume.Reason, false), (id, reason, _) => new(id, reason)),
         About<RewindWorkflow>(rewind => (rewind.Id, rewind.Reason, false), (id, reason, _) => new(id, reason)),
@@ -54,7 +55,9 @@ internal static class WorkflowCoding
     {
         var reader = new CompactReader(bytes);
         var place = reader.Octet();
-        var operation = place < All.Length ? All[place].Read(ref reader) : throw new FormatException($"workflows have no operation {place}");
+        var operation = place < All.Length
+            ? All[place].Read(ref reader)
+            : throw new FormatException($"workflows have no operation {place}");
         return reader.IsAtEnd ? operation : throw new FormatException($"a {operation.GetType().Name} has an unknown part");
     }
 

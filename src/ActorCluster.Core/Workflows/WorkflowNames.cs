@@ -1,6 +1,6 @@
 namespace ActorCluster.Core.Workflows;
 
-/// <summary>The SDKs make IDs from class names, GUIDs and users' keys, so these rules are wider than those of <see cref="Names"/>.</summary>
+/// <summary>The SDKs make IDs from class names, GUIDs and users' keys, so these rules allow more than <see cref="Names"/>.</summary>
 internal static class WorkflowNames
 {
     public const int MaxLength = 512;

@@ -46,8 +46,15 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
 
     public override string? Subject => KeepsExisting ? null : $"workflow instance '{Id}'";
 
-    public WorkflowEvent ToEvent() =>
-        new(WorkflowEventKind.Started) { Name = Name, Version = Version, Data = Input, DueUnixMs = StartAtUnixMs, Tags = Tags, Trace = Trace };
+    public WorkflowEvent ToEvent() => new(WorkflowEventKind.Started)
+    {
+        Name = Name,
+        Version = Version,
+        Data = Input,
+        DueUnixMs = StartAtUnixMs,
+        Tags = Tags,
+        Trace = Trace,
+    };
 
     public override Rejection? Check(RuleContext context) =>
         WorkflowNames.CheckId(Id) ?? WorkflowNames.CheckName("workflow's name", Name) ?? WorkflowNames.CheckVersion(Version)

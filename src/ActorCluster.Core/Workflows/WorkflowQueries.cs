@@ -118,7 +118,7 @@ internal sealed record WorkflowFeedQuery(long After, int Limit) : RuleQuery
 {
     public bool WithPayloads { get; init; }
 
-    /// <summary>The <see cref="WorkflowFeed.End"/> of the reader's page from position 0. Earlier purges are no gap for that reader.</summary>
+    /// <summary>The <see cref="WorkflowFeed.End"/> of the reader's page from position 0. Earlier purges are no gap.</summary>
     public long BeganAt { get; init; }
 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>

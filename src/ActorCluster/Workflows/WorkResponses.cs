@@ -101,7 +101,8 @@ internal sealed class WorkResponses(WorkflowService service)
             var bytes = EventCoding.Encode(item).Length;
             if (bytes > MaxPartBytes)
             {
-                var message = $"bytes in the {NameOf(item)}: {bytes + FramingBytes}; actorcluster.requests.max-bytes allows {service.MaxCommandBytes}";
+                var message = $"bytes in the {NameOf(item)}: {bytes + FramingBytes}; "
+                    + $"actorcluster.requests.max-bytes allows {service.MaxCommandBytes}";
                 return WorkflowFailure.Permanent(WorkflowFailure.LimitType, message);
             }
 

@@ -13,9 +13,13 @@ namespace ActorCluster.Workflows;
 /// <param name="streamsHistory">Whether the worker can fetch a long history by itself.</param>
 internal sealed class WorkerSession(WorkflowService service, Worker worker, bool streamsHistory)
 {
-    private readonly Channel<bool> _wakes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> _wakes =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
     private long _lastSentLease;
-    private int _isPingDue;
+
+    /// <summary>The first ping tells the worker that it is registered.</summary>
+    private int _isPingDue = 1;
 
     /// <summary>Sends items to the worker. An empty list asks for a ping.</summary>
     public delegate ValueTask Sender(IReadOnlyList<LeasedItem> items, CancellationToken cancellation);

@@ -46,7 +46,8 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
 
     public Task<Answer> SubmitAsync(IEnumerable<ReadOnlyMemory<byte>> encoded, CancellationToken cancellation = default) =>
         replica.ExecuteAsync(
-            CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded.Select(each => (WorkflowCommands.Kind, each))), cancellation);
+            CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded.Select(each => (WorkflowCommands.Kind, each))),
+            cancellation);
 
     /// <exception cref="CommandFailedException">The query was rejected.</exception>
     /// <exception cref="ReadUnavailableException">This node cannot answer at that level now.</exception>

@@ -10,7 +10,7 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
     public const string AnyUser = "any user";
     public const string Root = "root";
 
-    /// <summary>Lease 7 has the key "leased", the election "e" has a leader, and the saga "id" has the definition "order".</summary>
+    /// <summary>Lease 7 has the key "leased", the election "e" has a leader, and the saga and workflow "id" are an "order".</summary>
     public static IReadOnlyList<AccessCase> All { get; } =
     [
         new("/etcdserverpb.KV/Range", "read k", "{key:<k>}"),
@@ -51,6 +51,37 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("/actorcluster.actors.Actors/Read", "read +actors/s", "{store:'s'}"),
         new("/actorcluster.actors.Actors/ReadSnapshot", "read +actors/s", "{store:'s'}"),
         new("/actorcluster.actors.Actors/Lease", "write +actors/s", "{store:'s'}"),
+        new("/TaskHubSidecarService/Hello", AnyUser),
+        new("/TaskHubSidecarService/StartInstance", "write +workflows/new", "{name:'new'}"),
+        new("/TaskHubSidecarService/StartInstance", "write +workflows/new, write +workflows/order", "{name:'new',instanceId:'id'}"),
+        new("/TaskHubSidecarService/GetInstance", "read +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/WaitForInstanceStart", "read +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/WaitForInstanceCompletion", "read +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/StreamInstanceHistory", "read +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/RaiseEvent", "write +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/TerminateInstance", "write +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/SuspendInstance", "write +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/ResumeInstance", "write +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/RewindInstance", "write +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/RestartInstance", "write +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/PurgeInstances", "write +workflows/order", "{instanceId:'id'}"),
+        new("/TaskHubSidecarService/PurgeInstances", "write +workflows/*", "{purgeInstanceFilter:{}}"),
+        new("/TaskHubSidecarService/SignalEntity", "write +workflows/@e", "{instanceId:'@e@1'}"),
+        new("/TaskHubSidecarService/GetEntity", "read +workflows/@e", "{instanceId:'@e@1'}"),
+        new("/TaskHubSidecarService/QueryInstances", "read +workflows/*"),
+        new("/TaskHubSidecarService/ListInstanceIds", "read +workflows/*"),
+        new("/TaskHubSidecarService/QueryEntities", "read +workflows/*"),
+        new("/TaskHubSidecarService/CleanEntityStorage", "write +workflows/*"),
+        new("/TaskHubSidecarService/GetWorkItems", "readwrite +workflows/*"),
+        new("/TaskHubSidecarService/CompleteOrchestratorTask", "readwrite +workflows/*"),
+        new("/TaskHubSidecarService/CompleteActivityTask", "readwrite +workflows/*"),
+        new("/TaskHubSidecarService/CompleteEntityTask", "readwrite +workflows/*"),
+        new("/TaskHubSidecarService/AbandonTaskOrchestratorWorkItem", "readwrite +workflows/*"),
+        new("/TaskHubSidecarService/AbandonTaskActivityWorkItem", "readwrite +workflows/*"),
+        new("/TaskHubSidecarService/AbandonTaskEntityWorkItem", "readwrite +workflows/*"),
+        new("/TaskHubSidecarService/CreateTaskHub", Root),
+        new("/TaskHubSidecarService/DeleteTaskHub", Root),
+        new("/TaskHubSidecarService/SkipGracefulOrchestrationTerminations", Root),
         new("/etcdserverpb.Cluster/MemberList", Anyone),
         new("/etcdserverpb.Cluster/MemberAdd", Root),
         new("/etcdserverpb.Cluster/MemberRemove", Root),

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
@@ -158,6 +159,8 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
         var leased = new Operation { Put = new PutRequest { Key = ByteString.CopyFromUtf8("leased"), Lease = 7 } };
         var leader = new Operation { Put = new PutRequest { Key = ByteString.CopyFromUtf8("e/1") } };
         (await _node.ExecuteAsync(CommandBytes.Of(leased, leader), default)).EnsureSuccess();
+        await _node.WorkflowService.ExecuteAsync(new StartWorkflow("id", "order", null) { Replaces = WorkflowStatuses.All }, default);
+        await _node.WorkflowService.ExecuteAsync(new TerminateWorkflow("id", null), default);
     }
 
     private static string ToJson(string body) => Regex.Replace(

@@ -43,7 +43,7 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
     public static IEnumerable<StoreRow> RowsAfter(IStoreReader rows, Table table, string prefix, byte[] after)
     {
         var first = Encoding.UTF8.GetBytes(prefix);
-        return rows.Rows(table, after.AsSpan().SequenceCompareTo(first) < 0 ? first : [.. after, 0], StoreKey.PrefixEnd(first));
+        return rows.Rows(table, after.Length > 0 && after.AsSpan().StartsWith(first) ? [.. after, 0] : first, StoreKey.PrefixEnd(first));
     }
 
     private bool Matches(Instance instance) => query.Statuses.Has(instance.Status)
@@ -78,8 +78,11 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
 
         IStoreCursor Open(WorkflowStatus status)
         {
-            byte[] to = after.Length > 0 ? [(byte)status, .. after] : StoreKey.PrefixEnd(InstanceTable.ListingKey(status, query.CreatedToUnixMs));
-            return rows.Scan(WorkflowTables.Listing, InstanceTable.ListingKey(status, query.CreatedFromUnixMs), to, isDescending: true);
+            byte[] to = after.Length > 0
+                ? [(byte)status, .. after]
+                : StoreKey.PrefixEnd(InstanceTable.ListingKey(status, query.CreatedToUnixMs));
+            var from = InstanceTable.ListingKey(status, query.CreatedFromUnixMs).Span;
+            return rows.Scan(WorkflowTables.Listing, from.SequenceCompareTo(to) < 0 ? from : to, to, isDescending: true);
         }
     }
 }

@@ -15,7 +15,8 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
     /// <summary>The ended instances, by the time of their end.</summary>
     public TimerQueue Ended { get; } = new(context.Store, WorkflowTables.Ended);
 
-    public static StoreKey ListingKey(WorkflowStatus status, long createdUnixMs) => new StoreKey().Raw([(byte)status]).Number(createdUnixMs);
+    public static StoreKey ListingKey(WorkflowStatus status, long createdUnixMs) =>
+        new StoreKey().Raw([(byte)status]).Number(createdUnixMs);
 
     /// <summary>Changes to the result are saved by <see cref="Flush"/>.</summary>
     public Instance? Find(string id)

@@ -21,7 +21,8 @@ internal sealed class EntityTurn(WorkflowStore workflows, WorkItem turn)
             return;
         }
 
-        List<WorkflowEvent> results = [.. response.Where(each => each.Kind is WorkflowEventKind.EntityCompleted or WorkflowEventKind.EntityFailed)];
+        List<WorkflowEvent> results =
+            [.. response.Where(each => each.Kind is WorkflowEventKind.EntityCompleted or WorkflowEventKind.EntityFailed)];
         if (results.Count == 0 || results.Count > turn.Messages)
         {
             workflows.Redelivery.Abandon(turn, $"the worker has sent {results.Count} results for {turn.Messages} operations");

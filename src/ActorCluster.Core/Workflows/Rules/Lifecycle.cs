@@ -78,7 +78,8 @@ internal sealed class Lifecycle(WorkflowStore workflows)
 
     public void TellParent(Instance child, WorkflowEvent end)
     {
-        if (child.Parent is not { } parent || workflows.Work.Find(new WorkKey(parent.Id, parent.ExecutionId, parent.TaskId)) is not { } wait)
+        if (child.Parent is not { } parent
+            || workflows.Work.Find(new WorkKey(parent.Id, parent.ExecutionId, parent.TaskId)) is not { } wait)
         {
             return;
         }
@@ -186,7 +187,8 @@ internal sealed class Lifecycle(WorkflowStore workflows)
     {
         if (instance.HasWaits)
         {
-            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child).ForEach(workflows.Work.Remove);
+            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child)
+                .ForEach(workflows.Work.Remove);
             instance.HasWaits = false;
         }
     }

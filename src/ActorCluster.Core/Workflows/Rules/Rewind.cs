@@ -39,17 +39,35 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason)
 
     private static bool IsFailure(WorkflowEvent item) => item.Kind is WorkflowEventKind.ActivityFailed or WorkflowEventKind.ChildFailed;
 
+    /// <summary>
+    /// The events after the last action. A timer without a delay does not count as one, and is removed like a failure: a retry policy of
+    /// the .NET SDK sets such a timer after its last attempt.
+    /// </summary>
+    private static IEnumerable<WorkflowEvent> Tail(List<WorkflowEvent> history)
+    {
+        var (turnUnixMs, last) = (0L, -1);
+        foreach (var (place, item) in history.Index())
+        {
+            turnUnixMs = item.Kind == WorkflowEventKind.TurnStarted ? item.AtUnixMs : turnUnixMs;
+            last = item.IsAction && !(item.Kind == WorkflowEventKind.TimerCreated && item.DueUnixMs <= turnUnixMs) ? place : last;
+        }
+
+        return history.Skip(last + 1);
+    }
+
     private void Revive(Instance instance)
     {
         var store = workflows.Store;
         var history = instance.History.Page(store).Events;
         var unread = instance.Inbox.Take(store, instance.Inbox.Count);
-        HashSet<int> failed =
-            [.. history.Skip(history.FindLastIndex(each => each.IsAction) + 1).Concat(unread).Where(IsFailure).Select(each => each.TaskId)];
+        HashSet<int> failed = [.. Tail(history).Concat(unread).Where(each => IsFailure(each) || each.IsAction).Select(each => each.TaskId)];
+        workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind == WorkKind.Timer && failed.Contains(item.Key.TaskId))
+            .ForEach(workflows.Work.Remove);
         (instance.Status, instance.EndedUnixMs, instance.UpdatedUnixMs) = (WorkflowStatus.Running, 0, workflows.NowUnixMs);
         instance.Rewinds++;
         store.SetPayload(instance.Id, PayloadSlot.End, null);
-        foreach (var message in unread.Where(each => !IsFailure(each)).Append(workflows.NewEvent(WorkflowEventKind.Rewound, reason)))
+        unread.RemoveAll(each => failed.Contains(each.TaskId));
+        foreach (var message in unread.Append(workflows.NewEvent(WorkflowEventKind.Rewound, reason)))
         {
             workflows.Inboxes.Deliver(instance, message);
         }

@@ -92,8 +92,8 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
         HashSet<int> taken = [];
         foreach (var action in actions)
         {
-            var problem = CheckNames(action)?.Message
-                ?? (taken.Add(action.TaskId) && workflows.Work.Find(KeyOf(action)) is null ? null : "its number is in use");
+            var isFree = action.TaskId >= 0 && taken.Add(action.TaskId) && workflows.Work.Find(KeyOf(action)) is null;
+            var problem = CheckNames(action)?.Message ?? (isFree ? null : "its number is negative or in use");
             if (problem is not null)
             {
                 return WorkflowFailure.OfAction($"action {action.TaskId}: {problem}");

@@ -33,7 +33,7 @@ internal static class WorkflowTimes
         return count + ended.Sum(each => workflows.Lifecycle.Purge(Encoding.UTF8.GetString(each.Id), isRecursive: false));
     }
 
-    /// <summary>Timers that were set under the wrong time keep the time that they had left. Leases from that time are issued again.</summary>
+    /// <summary>Timers from the wrong time keep the delay that they had left. Leases from that time are issued again.</summary>
     public static void Shift(RuleContext context, TimeShift shift)
     {
         if (context.Store.Get(WorkflowTables.Totals, []) is null)

@@ -48,8 +48,8 @@ internal static class CarriedMessages
             return new() { EventSent = new() { InstanceId = item.Target, Name = item.CarrierName, Input = request.ToJsonString() } };
         }
 
-        var response = ProtocolValues.ToWire(item.Failure) is { } failure
-            ? new JsonObject { ["result"] = failure.ErrorMessage, ["exceptionType"] = failure.ErrorType, ["failureDetails"] = JsonOf(failure) }
+        var response = ProtocolValues.ToWire(item.Failure) is { ErrorType: var type } failure
+            ? new JsonObject { ["result"] = failure.ErrorMessage, ["exceptionType"] = type, ["failureDetails"] = JsonOf(failure) }
             : new JsonObject { ["result"] = item.Kind == Kind.LockGranted ? LockGrant : item.Data };
         return new() { EventRaised = new() { Name = item.RequestId, Input = response.ToJsonString() } };
     }

@@ -36,7 +36,8 @@ internal sealed class CommitActions(ClusterNode node, CommitReader read)
             }
 
             var txn = KvTranslation.ToCore(keys);
-            return action with { Commit = new(txn.Compares, [.. txn.Success.OfType<Put>()], [.. txn.Success.OfType<DeleteRange>()], batches) };
+            var (puts, deletes) = (txn.Success.OfType<Put>(), txn.Success.OfType<DeleteRange>());
+            return action with { Commit = new(txn.Compares, [.. puts], [.. deletes], batches) };
         }
         catch (FormatException wrong)
         {
@@ -61,7 +62,8 @@ internal sealed class CommitActions(ClusterNode node, CommitReader read)
         var (keys, most) = (operations[0].Txn, node.Settings.Requests.MaxOperations);
         if (keys.Compare.Count > most || keys.Success.Count > most)
         {
-            throw new FormatException($"a commit has at most {most} each of conditions and key writes: see actorcluster.requests.max-operations");
+            throw new FormatException(
+                $"a commit has at most {most} each of conditions and key writes: see actorcluster.requests.max-operations");
         }
 
         return node.Log.Admission.TryParse(CommandBytes.Of(operations), out var command, out var refusal)

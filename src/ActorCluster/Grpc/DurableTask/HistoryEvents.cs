@@ -153,8 +153,14 @@ internal static class HistoryEvents
         {
             Kind.EntitySignaled => new()
             {
-                EntityOperationSignaled =
-                    new() { RequestId = request, Operation = item.Name, Input = item.Data, ScheduledTime = due, TargetInstanceId = item.Target },
+                EntityOperationSignaled = new()
+                {
+                    RequestId = request,
+                    Operation = item.Name,
+                    Input = item.Data,
+                    ScheduledTime = due,
+                    TargetInstanceId = item.Target,
+                },
             },
             Kind.EntityCalled => new()
             {

@@ -97,7 +97,8 @@ internal sealed class InstanceLists(WorkflowService service, CancellationToken c
         var count = 0;
         foreach (var some in purges.Chunk(PurgesPerCommand))
         {
-            count += (await service.SubmitAsync(some, cancellation)).EnsureSuccess().Results.Sum(each => ((WorkflowOutcome)each.Local!).Changed);
+            var answer = await service.SubmitAsync(some, cancellation);
+            count += answer.EnsureSuccess().Results.Sum(each => ((WorkflowOutcome)each.Local!).Changed);
         }
 
         return count;

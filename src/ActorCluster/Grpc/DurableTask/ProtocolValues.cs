@@ -59,9 +59,11 @@ internal static class ProtocolValues
         return wire;
     }
 
-    public static WorkflowTrace? ToCore(P.TraceContext? wire) => wire is { TraceParent.Length: > 0 } ? new(wire.TraceParent, wire.TraceState) : null;
+    public static WorkflowTrace? ToCore(P.TraceContext? wire) =>
+        wire is { TraceParent.Length: > 0 } ? new(wire.TraceParent, wire.TraceState) : null;
 
-    public static P.TraceContext? ToWire(WorkflowTrace? trace) => trace is null ? null : new() { TraceParent = trace.Parent, TraceState = trace.State };
+    public static P.TraceContext? ToWire(WorkflowTrace? trace) =>
+        trace is null ? null : new() { TraceParent = trace.Parent, TraceState = trace.State };
 
     public static IReadOnlyDictionary<string, string>? TagsOf(IReadOnlyDictionary<string, string> wire) => wire.Count == 0 ? null : wire;
 

@@ -37,7 +37,8 @@ internal sealed class ResponseEndpoint
             [$"{Service}CompleteActivityTask"] = Method(() => P.ActivityResponse.Parser, CompleteActivityAsync),
             [$"{Service}CompleteEntityTask"] = Method(() => P.EntityBatchResult.Parser, CompleteEntityAsync),
         };
-        _endpoint = new(new Dictionary<string, GrpcMethod>(), _methods, _maxBytes, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
+        _endpoint = new(
+            new Dictionary<string, GrpcMethod>(), _methods, _maxBytes, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
     }
 
     /// <exception cref="GrpcException">No node has issued this token.</exception>
@@ -63,7 +64,8 @@ internal sealed class ResponseEndpoint
     private static GrpcRead Method<T>(Func<MessageParser<T>> parser, Func<T, HttpContext, Task> record)
         where T : IMessage<T>
     {
-        return (ReadOnlySequence<byte> bytes, HttpContext call) => new(ProtocolValues.ExplainAsync(AnswerAsync(parser().ParseFrom(bytes), call)));
+        return (ReadOnlySequence<byte> bytes, HttpContext call) =>
+            new(ProtocolValues.ExplainAsync(AnswerAsync(parser().ParseFrom(bytes), call)));
 
         async Task<IMessage?> AnswerAsync(T response, HttpContext call)
         {

@@ -74,7 +74,8 @@ internal static class WorkerActions
 
     private static WorkflowEvent ToCore(P.CompleteOrchestrationAction end) => end.OrchestrationStatus switch
     {
-        P.OrchestrationStatus.ContinuedAsNew => new(Kind.Continued) { Data = end.Result, Version = end.NewVersion, Tags = TagsOf(end.Tags) },
+        P.OrchestrationStatus.ContinuedAsNew =>
+            new(Kind.Continued) { Data = end.Result, Version = end.NewVersion, Tags = TagsOf(end.Tags) },
         P.OrchestrationStatus.Completed => new(Kind.Ended) { Status = WorkflowStatus.Completed, Data = end.Result },
         P.OrchestrationStatus.Failed => new(Kind.Ended)
         {
@@ -105,8 +106,10 @@ internal static class WorkerActions
             Data = call.Input,
             DueUnixMs = DueOf(call.ScheduledTime),
         },
-        { EntityLockRequested: { } request } => new(Kind.LockRequested) { RequestId = request.CriticalSectionId, LockSet = request.LockSet },
-        { EntityUnlockSent: { } release } => new(Kind.LockReleased) { RequestId = release.CriticalSectionId, Target = release.TargetInstanceId },
+        { EntityLockRequested: { } request } =>
+            new(Kind.LockRequested) { RequestId = request.CriticalSectionId, LockSet = request.LockSet },
+        { EntityUnlockSent: { } release } =>
+            new(Kind.LockReleased) { RequestId = release.CriticalSectionId, Target = release.TargetInstanceId },
         _ => throw new FormatException("a message for an entity is empty"),
     };
 

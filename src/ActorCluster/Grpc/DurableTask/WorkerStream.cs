@@ -1,9 +1,11 @@
+using System.Net.Sockets;
 using ActorCluster.Auth;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Settings;
 using ActorCluster.Workflows;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Grpc.DurableTask;
@@ -17,6 +19,7 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
 
     public async Task SendWorkAsync(P.GetWorkItemsRequest request, CancellationToken cancellation)
     {
+        DropWhenUnreachable();
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
         await new WorkerSession(_service, WorkerOf(request), streamsHistory).RunAsync(SendAsync, cancellation);
@@ -58,7 +61,8 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
                 return;
             }
 
-            page = await _service.AskAsync<WorkflowHistory>(new WorkflowHistoryQuery(request.InstanceId, next), Consistency.Local, cancellation);
+            var query = new WorkflowHistoryQuery(request.InstanceId, next);
+            page = await _service.AskAsync<WorkflowHistory>(query, Consistency.Local, cancellation);
             if (page.Edition != first.Edition)
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, $"the history of '{request.InstanceId}' was replaced: read it again");
@@ -81,6 +85,20 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
             {
                 await Task.Delay(ReadPause, cancellation);
             }
+        }
+    }
+
+    /// <summary>
+    /// TCP sends no keep-alive probes while a ping is unacknowledged, and Linux retransmits it for 15 minutes. A worker whose machine has
+    /// lost power would keep its items for that long.
+    /// </summary>
+    private void DropWhenUnreachable()
+    {
+        const int tcpUserTimeout = 18;
+        if (OperatingSystem.IsLinux() && call.GetHttpContext().Features.Get<IConnectionSocketFeature>()?.Socket is { } socket)
+        {
+            var timeoutMs = (int)_service.Settings.WorkerTimeout.TotalMilliseconds;
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, tcpUserTimeout, BitConverter.GetBytes(timeoutMs));
         }
     }
 

@@ -1,0 +1,141 @@
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Raft;
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows;
+using Xunit;
+using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
+
+namespace ActorCluster.Core.Tests.Workflows;
+
+/// <summary>A replicated state with a clock. Operations pass through the log's encoding.</summary>
+internal sealed class WorkflowRig
+{
+    public static readonly WorkLimits Limits = new(
+        MaxAttempts: 3, GraceMs: 1000, TurnTimeoutMs: 60_000, ActivityTimeoutMs: 600_000, MaxHistoryBytes: 32 << 20,
+        MaxHistoryEvents: 100_000);
+
+    public ReplicatedState State { get; private set; } = new();
+
+    public long NowUnixMs { get; set; } = 1_000_000;
+
+    public static Worker WorkerOf(long id, int slots = 100) =>
+        new(id, "n1") { MaxTurns = slots, MaxActivities = slots, MaxEntities = slots, Limits = Limits };
+
+    public static WorkflowEvent Activity(int task, string name = "step") => new(Kind.ActivityScheduled) { TaskId = task, Name = name };
+
+    public static WorkflowEvent Timer(int task, long dueUnixMs) => new(Kind.TimerCreated) { TaskId = task, DueUnixMs = dueUnixMs };
+
+    public static WorkflowEvent Child(int task, string id) => new(Kind.ChildStarted) { TaskId = task, Name = "child", Target = id };
+
+    public static WorkflowEvent Result(string? data = null) => new(Kind.ActivityCompleted) { Data = data };
+
+    public static WorkflowEvent Failure() => new(Kind.ActivityFailed) { Failure = new("Broken", "it broke") };
+
+    public static WorkflowEvent End(WorkflowStatus status = WorkflowStatus.Completed, string? output = null) =>
+        new(Kind.Ended) { Status = status, Data = output };
+
+    public static string Text(IEnumerable<WorkflowEvent> events) =>
+        string.Join(", ", events.Where(each => each.Kind != Kind.TurnStarted)
+            .Select(each => each.TaskId < 0 ? $"{each.Kind}" : $"{each.Kind} {each.TaskId}"));
+
+    public ApplyResult Apply(params Operation[] operations)
+    {
+        var decoded = operations.Select(each => each is WorkflowOperation own && own.GetType().Assembly == typeof(Worker).Assembly
+            ? WorkflowCoding.Decode(WorkflowCoding.Encode(own))
+            : each);
+        return State.Apply(new EntryId(new Term(1), State.Applied.Index.Next), new Command(NowUnixMs, [.. decoded]));
+    }
+
+    public int Do(WorkflowOperation operation)
+    {
+        var result = Apply(operation);
+        Assert.Null(result.Rejection);
+        return ((WorkflowOutcome)result.Results[0]).Changed;
+    }
+
+    public T Ask<T>(Query query)
+        where T : QueryResult => (T)State.Ask(query).Result!;
+
+    public void Connect(long id = 1, int slots = 100) => Do(new ConnectWorker(WorkerOf(id, slots)));
+
+    public void Start(string id, string name = "flow") => Do(new StartWorkflow(id, name, "1"));
+
+    public int Pass(long ms, long keepEndedMs = 0)
+    {
+        NowUnixMs += ms;
+        return Do(new AdvanceWorkflows(keepEndedMs));
+    }
+
+    public List<LeasedItem> Held(long worker = 1, long after = 0)
+    {
+        List<LeasedItem> held = [];
+        for (var hasMore = true; hasMore; after = held.Count > 0 ? held[^1].Token.Lease : after)
+        {
+            var page = Ask<LeasedWork>(new LeasedWorkQuery(worker, after, StreamsHistory: false));
+            held.AddRange(page.Items);
+            hasMore = page.HasMore;
+        }
+
+        return held;
+    }
+
+    public LeasedItem TurnOf(string id) => Assert.Single(Held(), item => item.Id == id && item.Kind != WorkKind.Activity);
+
+    public void Complete(LeasedItem item, params WorkflowEvent[] response) => Do(new CompleteWork(item.Token, item.Kind, response));
+
+    /// <summary>Completes the turn that worker 1 holds, and returns its new events.</summary>
+    public string Turn(string id, params WorkflowEvent[] response)
+    {
+        var turn = TurnOf(id);
+        Complete(turn, response);
+        return Text(turn.New);
+    }
+
+    public void Finish(string id, int task, WorkflowEvent result) =>
+        Complete(Assert.Single(Held(), item => item.Id == id && item.Kind == WorkKind.Activity && item.New[0].TaskId == task), result);
+
+    public WorkflowInfo? Info(string id) => Ask<WorkflowFound>(new WorkflowQuery(id, WithPayloads: true)).Workflow;
+
+    public List<WorkflowEvent> History(string id)
+    {
+        List<WorkflowEvent> events = [];
+        for (long? next = 0; next is { } from;)
+        {
+            var page = Ask<WorkflowHistory>(new WorkflowHistoryQuery(id, from));
+            events.AddRange(page.Events);
+            next = page.Next;
+        }
+
+        return events;
+    }
+
+    public IReadOnlyList<ParkedItem> Parked() => Ask<ParkedWork>(new ParkedWorkQuery(null, 1000)).Items;
+
+    public List<string> Rows() =>
+    [
+        .. from table in Enumerable.Range(144, 16)
+           from row in State.Context.Store.Rows(new Table((byte)table), [], [])
+           select $"{table} {Convert.ToHexString(row.Key)} {Convert.ToHexString(row.Value)}",
+    ];
+
+    /// <summary>Replaces the state with one that is loaded from its snapshot.</summary>
+    public void Restart()
+    {
+        using var cursor = State.BeginSnapshot();
+        using var stream = new MemoryStream();
+        while (cursor.Next() is { } block)
+        {
+            stream.Write(block.Span);
+        }
+
+        var loader = new StateLoader();
+        for (var rest = stream.ToArray().AsMemory(); !loader.IsComplete;)
+        {
+            var needed = loader.Needed;
+            loader.Take(rest[..needed]);
+            rest = rest[needed..];
+        }
+
+        State = loader.State!;
+    }
+}

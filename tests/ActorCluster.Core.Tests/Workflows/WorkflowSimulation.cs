@@ -1,0 +1,181 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.Core.Workflows;
+using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
+
+namespace ActorCluster.Core.Tests.Workflows;
+
+/// <summary>
+/// Runs workflows on workers that die, stall, abandon items and repeat responses, while an operator suspends instances. A second replica
+/// restarts from snapshots, and must keep the same rows. When the faults stop, every instance must complete.
+/// </summary>
+internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
+{
+    private const int Steps = 400;
+    private const int MaxStarts = 8;
+    private const int Slots = 3;
+
+    private readonly Rng _rng = new(seed);
+    private readonly WorkflowRig _rig = new();
+    private readonly WorkflowRig _replica = new();
+    private readonly SortedDictionary<long, long> _lastSent = [];
+    private readonly List<LeasedItem> _running = [];
+    private readonly Dictionary<(string Id, WorkKind Kind, int Task), WorkToken> _latest = [];
+    private int _starts;
+    private long _workers;
+
+    public int StaleResponses { get; private set; }
+
+    private IReadOnlyList<WorkflowInfo> Instances => _rig.Ask<WorkflowPage>(new WorkflowsQuery(1000)).Workflows;
+
+    /// <exception cref="InvalidOperationException">An invariant is broken. The message names it and the seed.</exception>
+    public void Run()
+    {
+        for (var step = 0; step < Steps; step++)
+        {
+            Step();
+        }
+
+        Heal();
+        Check();
+    }
+
+    private static (string, WorkKind, int) NameOf(LeasedItem item) =>
+        (item.Id, item.Kind, item.Kind == WorkKind.Activity ? item.New[0].TaskId : 0);
+
+    private void Step()
+    {
+        var (worker, instance) = (_lastSent.Keys.ElementAtOrDefault(_rng.Between(0, 2)), $"w{_rng.Between(0, MaxStarts - 1)}");
+        var item = _running.Count == 0 ? null : _running[_rng.Between(0, _running.Count - 1)];
+        switch (_rng.Between(0, 99))
+        {
+            case < 8 when _starts < MaxStarts:
+                Apply(new StartWorkflow($"w{_starts++}", "flow", null));
+                break;
+            case < 16 when _lastSent.Count < 3:
+                Connect();
+                break;
+            case >= 16 and < 20 when _lastSent.Remove(worker, out var lastSent):
+                Apply(_rng.Between(0, 1) == 0 ? new DisconnectWorker(worker, lastSent) : new ExpireWorker(worker, 0));
+                break;
+            case >= 20 and < 23:
+                Apply(new SuspendWorkflow(instance, null));
+                break;
+            case >= 23 and < 30:
+                Apply(new ResumeWorkflow(instance, null));
+                break;
+            case >= 30 and < 32:
+                _replica.Restart();
+                break;
+            case >= 32 and < 35 when item is not null:
+                Apply(new AbandonWork(item.Token, item.Kind, "not now"));
+                break;
+            case >= 35 and < 85 when item is not null:
+                Respond(item, isRepeatedLater: _rng.Between(0, 4) == 0);
+                break;
+            default:
+                Pass(_rng.Between(0, 30) == 0 ? WorkflowRig.Limits.ActivityTimeoutMs : _rng.Between(1, 700));
+                break;
+        }
+    }
+
+    private void Connect()
+    {
+        _lastSent[++_workers] = 0;
+        Apply(new ConnectWorker(WorkflowRig.WorkerOf(_workers, Slots)));
+    }
+
+    private void Pass(long ms)
+    {
+        _replica.NowUnixMs = _rig.NowUnixMs += ms;
+        Apply(new AdvanceWorkflows(0));
+    }
+
+    private void Respond(LeasedItem item, bool isRepeatedLater)
+    {
+        var (response, isLatest) = (ScriptedWorkflow.Run(item), _latest[NameOf(item)] == item.Token);
+        if (!isRepeatedLater)
+        {
+            _running.Remove(item);
+        }
+
+        if (item.Kind == WorkKind.Turn && response.Length > 1 && _rng.Between(0, 1) == 0)
+        {
+            Apply(new StageWork(item.Token, item.Kind, 0, response[..1]));
+            response = response[1..];
+        }
+        else if (item.Kind == WorkKind.Turn && response.Length > 1)
+        {
+            // Replaces a part that an earlier copy of this response has left.
+            Apply(new StageWork(item.Token, item.Kind, 0, []));
+        }
+
+        var isAccepted = Apply(new CompleteWork(item.Token, item.Kind, response), item);
+        Require(isLatest || !isAccepted, $"a stale worker was accepted for {NameOf(item)}");
+        StaleResponses += isLatest ? 0 : 1;
+    }
+
+    /// <summary>Returns whether the operation has changed something. Workers receive their new leases at once.</summary>
+    private bool Apply(WorkflowOperation operation, LeasedItem? item = null)
+    {
+        operation = PlantedWorkflowBugs.Plant(bug, operation, item);
+        var (result, copy) = (_rig.Apply(operation), _replica.Apply(operation));
+        Require(result.Rejection == copy.Rejection && result.Results.SequenceEqual(copy.Results), "the replicas give different results");
+        foreach (var leased in _lastSent.ToList().SelectMany(worker => _rig.Held(worker.Key, after: worker.Value)))
+        {
+            (_lastSent[leased.Token.Worker], _latest[NameOf(leased)]) = (leased.Token.Lease, leased.Token);
+            _running.Add(leased);
+        }
+
+        var workers = _rig.Ask<WorkerList>(new WorkersQuery()).Workers;
+        Require(workers.All(each => each is { Turns: <= Slots, Activities: <= Slots }), "a worker holds more than its limit");
+        return result.Results is [WorkflowOutcome { Changed: > 0 }];
+    }
+
+    private void Heal()
+    {
+        Connect();
+        for (var round = 0; round < 100 && Instances.Any(each => !each.Status.IsEnded()); round++)
+        {
+            Instances.Where(each => each.Status == WorkflowStatus.Suspended).ToList()
+                .ForEach(each => Apply(new ResumeWorkflow(each.Id, null)));
+            _rig.Parked().ToList().ForEach(each => Apply(new RetryParkedWork(each.Id)));
+            while (_running is [var first, ..])
+            {
+                Respond(first, isRepeatedLater: false);
+            }
+
+            Pass(10_000);
+        }
+    }
+
+    private void Check()
+    {
+        var histories = Instances.ToDictionary(each => each.Id, each => _rig.History(each.Id));
+        foreach (var (id, history) in histories)
+        {
+            var results = history.Where(ScriptedWorkflow.IsResult).ToLookup(each => each.TaskId);
+            Require(results.All(each => each.Count() == 1), $"a result is recorded twice in {id}");
+            foreach (var timer in history.Where(each => each.Kind == Kind.TimerCreated))
+            {
+                Require(results[timer.TaskId].Any(), $"a timer is lost in {id}");
+                Require(results[timer.TaskId].First().AtUnixMs >= timer.DueUnixMs, $"a timer has fired early in {id}");
+            }
+        }
+
+        var commits = histories.Values.Sum(history => history.Count(each => each.Name == WorkflowNames.Commit));
+        var counter = _rig.Ask<EntityPage>(new EntityQuery(ScriptedWorkflow.Counter, WithState: true)).Entities;
+        Require(Instances.All(each => each.Status == WorkflowStatus.Completed), "an instance has not completed");
+        Require(_rig.State.Counts.LastOffsetOf("t").Value == commits, "a commit has not published exactly once");
+        Require(counter is [{ LockedBy: null } only] && only.State == $"{histories.Count}", "a call has not counted exactly once");
+        Require(_rig.Ask<WorkflowCounts>(new WorkflowCountsQuery()) is { Leased: 0, Queued: 0, Parked: 0 }, "work is left over");
+        Require(_rig.Rows().SequenceEqual(_replica.Rows()), "the replicas have different rows");
+    }
+
+    private void Require(bool holds, string problem)
+    {
+        if (!holds)
+        {
+            throw new InvalidOperationException($"seed {seed}: {problem}");
+        }
+    }
+}
