@@ -100,7 +100,7 @@ internal sealed class WorkflowsActor : ReceiveActor
     private void Act(WorkflowDuties duties)
     {
         _service.Counts = duties.Counts;
-        var operations = _upkeep.Decide(duties.Workers, _service.Sessions.ContainsKey, Context.System.Scheduler.MonotonicClock);
+        var operations = _upkeep.Decide(duties.Workers, _service.Sessions.ContainsKey, Context.System.Scheduler.HighResMonotonicClock);
         if (_upkeep.IsLeader && duties.DueUnixMs <= NowUnixMs)
         {
             operations.Add(new AdvanceWorkflows(_service.Settings.KeepEndedMs));
