@@ -37,6 +37,8 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Elections = new ElectionsClient(Keys, Locks);
         Topics = new TopicsClient(_calls);
         Sagas = new SagasClient(_calls);
+        Schedules = new SchedulesClient(_calls);
+        WorkflowSubscriptions = new WorkflowSubscriptionsClient(_calls);
         Registers = new RegistersClient(_calls);
         ReadModels = new ReadModelsClient(_calls);
         Shared = new SharedClient(_calls);
@@ -63,6 +65,12 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
 
     /// <inheritdoc cref="IActorCluster.Sagas" />
     public SagasClient Sagas { get; }
+
+    /// <inheritdoc />
+    public ISchedulesClient Schedules { get; }
+
+    /// <inheritdoc />
+    public IWorkflowSubscriptionsClient WorkflowSubscriptions { get; }
 
     /// <inheritdoc cref="IActorCluster.Registers" />
     public RegistersClient Registers { get; }

@@ -4,7 +4,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <summary>
-/// Conditions, key writes, events and saga starts that <see cref="IActorCluster.CommitAsync"/> applies together or not at all. Each method
+/// Conditions, key writes, events and starts that <see cref="IActorCluster.CommitAsync"/> applies together or not at all. Each method
 /// adds to this object and returns it. Objects are stored as they are when they are added. Not thread-safe.
 /// </summary>
 /// <example>
@@ -96,6 +96,28 @@ public sealed class AtomicCommit
         });
     }
 
+    /// <summary>Starts an instance of a workflow. An ID that is taken is a conflict, unless the whole commit is a repeat.</summary>
+    /// <param name="name">The workflow's name.</param>
+    /// <param name="input">The input; null for none. A string becomes a JSON string.</param>
+    /// <param name="id">The instance's ID; null: a random one, which stays the same if this object is committed again.</param>
+    /// <param name="version">The workflow's version; null for none.</param>
+    public AtomicCommit StartWorkflow(string name, object? input = null, string? id = null, string? version = null)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        id ??= $"{Guid.NewGuid():N}";
+        var captured = input is null ? null : new CapturedValue(input);
+        return Add("startWorkflows", (json, values) =>
+        {
+            json.WriteText("name", name);
+            json.WriteText("id", id);
+            json.WriteOptional("version", version);
+            if (captured is not null)
+            {
+                json.WriteJson("input", captured.WriteWith(values));
+            }
+        });
+    }
+
     internal ReadOnlyMemory<byte> ToBody(ValueSerializer values) => Json.Write(json =>
     {
         foreach (var list in _items.GroupBy(item => item.List, item => item.Write))
@@ -150,4 +172,8 @@ public sealed class AtomicCommit
 /// <param name="IsRepeat">Whether message IDs showed that the same commit was applied before, so that this call changed nothing.</param>
 /// <param name="Batches">The offsets of each publish, in the order in which they were added.</param>
 /// <param name="SagaIds">The ID of each saga, in the order in which they were added.</param>
-public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<PublishedBatch> Batches, IReadOnlyList<string> SagaIds);
+public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<PublishedBatch> Batches, IReadOnlyList<string> SagaIds)
+{
+    /// <summary>The ID of each workflow instance, in the order in which they were added.</summary>
+    public IReadOnlyList<string> WorkflowIds { get; init; } = [];
+}

@@ -30,6 +30,12 @@ public interface IActorCluster
     /// <summary>Sagas.</summary>
     ISagasClient Sagas { get; }
 
+    /// <summary>Workflows, sagas and events at given times.</summary>
+    ISchedulesClient Schedules { get; }
+
+    /// <summary>Topics that start or signal workflows.</summary>
+    IWorkflowSubscriptionsClient WorkflowSubscriptions { get; }
+
     /// <summary>Single keys without a leader.</summary>
     IRegistersClient Registers { get; }
 
@@ -52,7 +58,7 @@ public interface IActorCluster
     IBreakersClient Breakers { get; }
 
     /// <summary>
-    /// Checks conditions, writes keys, publishes events and starts sagas in one log entry: all of it, or nothing. If the commit has events
+    /// Checks conditions, writes keys, publishes events and starts sagas and workflows in one log entry, or does nothing. If it has events
     /// and each has a message ID, it is retried after a lost response, and takes effect once within the topics' duplicate window.
     /// </summary>
     /// <exception cref="ActorClusterException">

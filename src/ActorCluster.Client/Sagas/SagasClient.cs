@@ -160,19 +160,8 @@ public sealed class SagasClient : ISagasClient
     }
 
     /// <inheritdoc />
-    public async Task<bool> DeleteAsync(string id, CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            var request = new ApiRequest(HttpMethod.Delete, PathOf(id));
-            await _calls.SendAsync(request, Repetition.Idempotent, cancellationToken).ConfigureAwait(false);
-            return true;
-        }
-        catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
-        {
-            return false;
-        }
-    }
+    public async Task<bool> DeleteAsync(string id, CancellationToken cancellationToken = default) =>
+        await _calls.DeleteAsync(PathOf(id), cancellationToken).ConfigureAwait(false);
 
     private async Task<SagaStatus> RetryNowAsync(string id, CancellationToken cancellation)
     {

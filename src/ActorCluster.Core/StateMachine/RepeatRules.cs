@@ -1,11 +1,12 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Workflows;
 
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
-/// Decides what a known message ID means in a command that has a condition, writes keys or starts sagas. Dropping only the event would
+/// Decides what a known message ID means in a command that has a condition, writes keys or has starts. Dropping only the event would
 /// report a lost append as stored, or write a key without its event.
 /// <code>
 /// put k=1, publish A as "x"   → applied
@@ -22,6 +23,7 @@ internal static class RepeatRules
         Delete = 2,
         Publish = 3,
         StartSaga = 4,
+        StartWorkflow = 5,
     }
 
     /// <summary>A saga's transition is exempt: the saga's own state lets it happen once.</summary>
@@ -30,9 +32,12 @@ internal static class RepeatRules
         && Array.Exists(prepared, static each => each is Publish publish && publish.Events.Any(added => added.MessageId.Length > 0))
         && prepared[0] is not AdvanceSaga;
 
-    /// <summary>A transaction that only writes, decided without a check; null for any other operation.</summary>
-    public static DecidedTxn? AsPlainWrites(Operation operation) =>
-        operation is Txn([], var writes, []) && writes.All(each => each is Put or DeleteRange) ? new(Succeeded: true, writes) : null;
+    /// <summary>Prepares without a check what a repeat skips: plain writes, or a workflow's start. Null for any other operation.</summary>
+    public static Operation? Unchecked(Operation operation) => operation switch
+    {
+        Txn([], var writes, []) when writes.All(each => each is Put or DeleteRange) => new DecidedTxn(Succeeded: true, writes),
+        _ => operation as StartWorkflow,
+    };
 
     /// <summary>Checks a command, and replaces its prepared operations with those to apply.</summary>
     public static Rejection? Decide(Operation[] prepared, EventStore events, long nowUnixMs, out bool isRepeat)
@@ -53,6 +58,7 @@ internal static class RepeatRules
             {
                 Publish publish => isRepeat ? new RepeatedPublish(publish) : publish with { CommandDigest = digest },
                 KvOperation keys when isRepeat => WithoutWrites(keys),
+                StartWorkflow when isRepeat => new SkippedWrite(PutResult.Plain),
                 var other => other,
             };
         }
@@ -101,7 +107,7 @@ internal static class RepeatRules
     }
 
     private static bool Writes(Operation operation) =>
-        operation is Put or DeleteRange or StartSaga || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
+        operation is Put or DeleteRange or StartSaga or StartWorkflow || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
 
     private static KvOperation WithoutWrites(KvOperation operation) => operation switch
     {
@@ -134,6 +140,10 @@ internal static class RepeatRules
                 case StartSaga start:
                     effects.Octet((byte)Effect.StartSaga);
                     effects.Text(start.Id);
+                    break;
+                case StartWorkflow start:
+                    effects.Octet((byte)Effect.StartWorkflow);
+                    effects.Number((long)StableId.Of([start.Id, start.Name, start.Version ?? "", start.Input ?? ""]));
                     break;
                 case Publish { Events: [{ Type: "saga.started", MessageId: "" }] }:
                     break; // A node adds this event to the start of a new saga, and leaves it out of a repeat.

@@ -241,6 +241,7 @@ public sealed class ReplicatedState
         context.Add(_sagas);
         context.Add(_actors);
         context.Add<INestedCommands>(new NestedCommands(this));
+        Counts.Schedules = context.Open<Schedules.ScheduleTable>().Totals;
         return context;
     }
 
@@ -263,8 +264,8 @@ public sealed class ReplicatedState
 
             if (Prepare(operations[i], eventRules, out prepared[i]) is { } refused)
             {
-                // The lease of a commit's put may have ended since its first copy was applied.
-                if (operations[0] is not RequireKeys || RepeatRules.AsPlainWrites(operations[i]) is not { } writes)
+                // Since a commit's first copy was applied, the lease of its put may have ended, and its workflow exists.
+                if (operations[0] is not RequireKeys || RepeatRules.Unchecked(operations[i]) is not { } writes)
                 {
                     return (prepared, unlessRepeat ?? refused);
                 }

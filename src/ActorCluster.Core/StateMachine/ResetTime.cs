@@ -25,6 +25,7 @@ internal sealed record ResetTime(long ToUnixMs) : RuleOperation
         EventTimes.Shift(context.Get<EventStore>(), context.Store, shift);
         SagaTimes.Shift(context.Get<SagaStore>(), shift);
         WorkflowTimes.Shift(context, shift);
+        context.Open<Schedules.ScheduleTable>().Shift(shift);
         return new TimeWasReset(shift.FromUnixMs - ToUnixMs);
     }
 }

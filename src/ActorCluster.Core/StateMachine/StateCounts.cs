@@ -17,6 +17,8 @@ public sealed class StateCounts
     /// <summary>The highest format of any <see cref="AgreeOnFormat"/> applied; 0 before the first.</summary>
     public int AgreedFormat => _events.Format;
 
+    internal Schedules.ScheduleTotals Schedules { get; set; } = null!;
+
     /// <summary>How many topics there are.</summary>
     public int Topics => _events.TopicCount;
 

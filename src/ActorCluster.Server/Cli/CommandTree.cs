@@ -31,6 +31,8 @@ internal static class CommandTree
         ["topic"] = TopicCommand.Create,
         ["group"] = GroupCommand.Create,
         ["saga"] = SagaCommand.Create,
+        ["workflow"] = WorkflowCommand.Create,
+        ["schedule"] = ScheduleCommand.Create,
         ["breaker"] = BreakerCommand.Create,
         ["readmodel"] = ReadModelCommand.Create,
         ["query"] = QueryCommand.Create,

@@ -12,7 +12,7 @@ internal static class QueryCommand
 
     public static Command Create()
     {
-        var sql = new Argument<string>("sql") { Description = "A select on the read models, or on _sagas, _topics, _groups and _keys" };
+        var sql = new Argument<string>("sql") { Description = "A select on the read models, or on built-in tables such as _sagas" };
         var output = new Option<string>("--output", "-o") { Description = "The output format", DefaultValueFactory = _ => "table" };
         output.AcceptOnlyFromAmong("table", "json", "csv");
         var values = new Option<string[]>("--param", "-p") { Description = "For $NAME: NAME=TEXT, or NAME:=JSON for a number or null" };

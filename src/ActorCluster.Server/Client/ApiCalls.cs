@@ -38,6 +38,21 @@ internal static class ApiCalls
         return calls.SendAsync(json is null ? request : request with { Body = Encoding.UTF8.GetBytes(json) }, repetition, cancellation);
     }
 
+    /// <summary>The first items of a list that comes in pages.</summary>
+    /// <exception cref="ActorClusterException">It has failed.</exception>
+    public static async Task<List<JsonElement>> TakeAsync(
+        this ClusterCalls calls, string path, string field, int limit, CancellationToken cancellation)
+    {
+        List<JsonElement> items = [];
+        await using var all = calls.ListAsync(path, field, cancellation).GetAsyncEnumerator(cancellation);
+        while (items.Count < limit && await all.MoveNextAsync())
+        {
+            items.Add(all.Current);
+        }
+
+        return items;
+    }
+
     /// <summary>Sends bytes of any kind to the HTTP interface, and returns the response's JSON.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
     public static Task<JsonElement> UploadAsync(

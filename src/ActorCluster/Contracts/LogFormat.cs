@@ -57,13 +57,16 @@ internal static class LogFormat
     public const int OvertakenKind = 1521;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
-    public static Wire.Operation OperationOf(int kind, IMessage content)
+    public static Wire.Operation OperationOf(int kind, IMessage content) => OperationOf(kind, content.ToByteArray());
+
+    /// <inheritdoc cref="OperationOf(int, IMessage)"/>
+    public static Wire.Operation OperationOf(int kind, ReadOnlySpan<byte> content)
     {
         using var bytes = new MemoryStream();
         using (var writer = new CodedOutputStream(bytes, leaveOpen: true))
         {
             writer.WriteTag(kind, WireFormat.WireType.LengthDelimited);
-            writer.WriteMessage(content);
+            writer.WriteBytes(ByteString.CopyFrom(content));
         }
 
         return Wire.Operation.Parser.ParseFrom(bytes.ToArray());

@@ -76,6 +76,9 @@ internal static class HttpApi
             new("getMetrics", "Metrics for Prometheus", typeof(string)));
         EventRoutes.Map(web, node);
         SagaRoutes.Map(web, new SagasApi(node));
+        Workflows.WorkflowRoutes.Map(web, new Workflows.WorkflowsApi(node));
+        new Workflows.SubscriptionsApi(node).Map(web);
+        new Schedules.SchedulesApi(node).Map(web);
         new RegistersApi(node).Map(web);
         new ReadModelsApi(node).Map(web);
         new SharedApi(node).Map(web);

@@ -130,6 +130,8 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     internal Workflows.WorkflowService WorkflowService => _features.Workflows;
 
+    internal Schedules.ScheduleService Schedules => _features.Schedules;
+
     internal RegisterService RegisterService => _features.Registers;
 
     internal QueryService QueryService => _features.ReadModels;

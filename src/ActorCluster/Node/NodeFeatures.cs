@@ -8,8 +8,10 @@ using ActorCluster.ReadModels;
 using ActorCluster.Registers;
 using ActorCluster.Replication;
 using ActorCluster.Sagas;
+using ActorCluster.Schedules;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
+using ActorCluster.Subscriptions;
 using ActorCluster.Workflows;
 using Akka.Actor;
 using Akka.Event;
@@ -77,6 +79,8 @@ internal sealed class NodeFeatures
 
     public WorkflowService Workflows { get => field ?? throw NotStarted(); private set; }
 
+    public ScheduleService Schedules { get => field ?? throw NotStarted(); private set; }
+
     public CircuitBreakers Breakers { get; } = new();
 
     public RegisterService Registers { get; }
@@ -140,6 +144,8 @@ internal sealed class NodeFeatures
         Subscribe<LeadershipChanged>(sagasActor);
         Subscribe<SagaTouched>(sagasActor);
         StartWorkflows(system, replica, topicTime);
+        StartSchedules(system, replica, time);
+        StartSubscriptions(system, replica);
         if (_settings.Keys.KeepRevisions > 0)
         {
             Subscribe<LeadershipChanged>(
@@ -249,6 +255,25 @@ internal sealed class NodeFeatures
         {
             system.EventStream.Subscribe(actor, type);
         }
+    }
+
+    private void StartSchedules(ActorSystem system, ClusterNode node, TimeProvider time)
+    {
+        var actions = new ScheduleActions(node, Sagas, Workflows, time);
+        var log = Logging.GetLogger(system, typeof(ScheduleRunner));
+        var runner = new ScheduleRunner(node, actions, () => node.View.Auth.Current.State, time, log);
+        Schedules = new ScheduleService(node, actions, runner, time);
+        var actor = system.ActorOf(SchedulesActor.Props(runner), SchedulesActor.Name);
+        system.EventStream.Subscribe(actor, typeof(LeadershipChanged));
+        system.EventStream.Subscribe(actor, typeof(Core.Schedules.SchedulesTouched));
+    }
+
+    private void StartSubscriptions(ActorSystem system, ClusterNode node)
+    {
+        var member = new SubscriptionMember(Topics.Calls, Workflows.CheckPayload, () => node.View.Auth.Current.State);
+        var actor = system.ActorOf(SubscriptionsActor.Props(member), SubscriptionsActor.Name);
+        system.EventStream.Subscribe(actor, typeof(LeadershipChanged));
+        system.EventStream.Subscribe(actor, typeof(Core.Subscriptions.SubscriptionsTouched));
     }
 
     private static InvalidOperationException NotStarted() => new("the node is not started yet");

@@ -2,6 +2,8 @@ using ActorCluster.Breakers;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Schedules;
+using ActorCluster.Core.Workflows;
 using ActorCluster.ReadModels;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
@@ -118,6 +120,14 @@ internal sealed class NodeMetrics : IDisposable
         Some("sagas", "{saga}", "Sagas by status.", Sagas, "status"),
         Some("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.",
             StepFailures, "definition", "step"),
+        Some("workflows", "{instance}", "Workflow instances by status.", Workflows, "status"),
+        Some("workflow.items", "{item}", "Work items of workflows by state: queued, leased or parked.", WorkItems, "state"),
+        Some("workflow.workers", "{worker}", "Workers that are connected to any node.",
+            () => _node.WorkflowService.Counts is { } counts ? [new Sample(counts.Workers)] : []),
+        Some("schedules", "{schedule}", "Schedules by status.",
+            () => ByWord<ScheduleState>("status", (counts, state) => counts.Schedules[state]), "status"),
+        Counts("schedule.occurrences", "{occurrence}", "Occurrences of all schedules in the cluster, by outcome.",
+            () => ByWord<RunOutcome>("outcome", (counts, outcome) => counts.Schedules[outcome]), "outcome"),
         Some("breaker.state", null, "1 for the state that a circuit breaker of this node is in, 0 for the others.",
             BreakerStates, "breaker", "state"),
         Some("breaker.active_calls", "{call}", "Calls of a circuit breaker that are in flight.",
@@ -149,10 +159,7 @@ internal sealed class NodeMetrics : IDisposable
 
     private static IEnumerable<Durations> Requests(string protocol, RequestDurations requests) =>
         Enum.GetValues<RequestOutcome>()
-            .Select(outcome => new Durations(requests[outcome], new("interface", protocol), new("outcome", NameOf(outcome))));
-
-    private static string NameOf<T>(T value)
-        where T : struct, Enum => value.ToString().ToLowerInvariant();
+            .Select(outcome => new Durations(requests[outcome], new("interface", protocol), new("outcome", Words.Of(outcome))));
 
     private static double ToNumber(bool value) => value ? 1 : 0;
 
@@ -220,14 +227,27 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> ReadModelSkips() => Models.Select(state => state.Live.Record).OfType<ModelRecord>()
         .Select(tables => new Sample(tables.Skipped.Count, new Tag("read_model", tables.Name)));
 
-    private IEnumerable<Sample> Sagas() => _view.Counts is { } counts
-        ? Enum.GetValues<SagaStatus>().Select(status => new Sample(counts.SagasOf(status), new Tag("status", NameOf(status))))
+    private IEnumerable<Sample> Sagas() => ByWord<SagaStatus>("status", (counts, status) => counts.SagasOf(status));
+
+    private IEnumerable<Sample> Workflows() => _node.WorkflowService.Counts is { } counts
+        ? Enum.GetValues<WorkflowStatus>()
+            .Select(status => new Sample(counts.ByStatus.GetValueOrDefault(status), new Tag("status", Words.Of(status))))
         : [];
+
+    private IEnumerable<Sample> WorkItems() => _node.WorkflowService.Counts is { } counts
+        ? new (string State, long Count)[] { ("queued", counts.Queued), ("leased", counts.Leased), ("parked", counts.Parked) }
+            .Select(each => new Sample(each.Count, new Tag("state", each.State)))
+        : [];
+
+    private IEnumerable<Sample> ByWord<T>(string label, Func<StateCounts, T, double> countOf)
+        where T : struct, Enum => _view.Counts is { } counts
+            ? Enum.GetValues<T>().Select(value => new Sample(countOf(counts, value), new Tag(label, Words.Of(value))))
+            : [];
 
     private IEnumerable<Sample> BreakerStates() =>
         from breaker in _node.Breakers.Status()
         from state in Enum.GetValues<BreakerState>()
-        select new Sample(ToNumber(breaker.State == state), new("breaker", breaker.Dependency), new("state", NameOf(state)));
+        select new Sample(ToNumber(breaker.State == state), new("breaker", breaker.Dependency), new("state", Words.Of(state)));
 
     private IEnumerable<Sample> BreakerCalls() =>
         from breaker in _node.Breakers.Status()

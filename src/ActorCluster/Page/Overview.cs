@@ -50,6 +50,20 @@ internal sealed record Overview(
         bool Answers(NodeId member) => reports.Any(report => report.Name == member.Name);
     }
 
+    /// <summary>Adds the concerns about workflows and schedules.</summary>
+    public Overview With(long failingSchedules, long parkedItems) => this with
+    {
+        Concerns =
+        [
+            .. Concerns,
+            .. IfAny(parkedItems, "item of a workflow is parked", "items of workflows are parked", "workers"),
+            .. IfAny(failingSchedules, "schedule is failing", "schedules are failing", "schedules"),
+        ],
+    };
+
+    private static IEnumerable<Concern> IfAny(long count, string one, string many, string view) =>
+        count > 0 ? [new(PlainText.Count(count, one, many), view)] : [];
+
     private static IEnumerable<Concern> OfMembers(IEnumerable<OverviewMember> members) =>
         from member in members
         where member.Report is null || member.IsLagging

@@ -6,6 +6,8 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Schedules;
+using ActorCluster.Core.Workflows;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
@@ -14,6 +16,7 @@ namespace ActorCluster.ReadModels;
 internal sealed partial class BuiltInTables(ReadModelParts parts, QueryRights rights, CancellationToken cancellation)
 {
     private const int MaxDepth = 8;
+    private const int WorkflowsAtOnce = 1000;
 
     public static List<string> NamedIn(string sql) => [.. Name().Matches(sql).Select(name => name.Value.ToLowerInvariant()).Distinct()];
 
@@ -23,6 +26,11 @@ internal sealed partial class BuiltInTables(ReadModelParts parts, QueryRights ri
         var (columns, rows) = name switch
         {
             "_sagas" => ("id definition #version status parent started_at changed_at #duration_ms", await SagasAsync()),
+            "_workflows" => (
+                "id name version status parent created_at updated_at #duration_ms #parked #history_events error", await WorkflowsAsync()),
+            "_schedules" => (
+                "name status cron time_zone #every_ms kind target owner #runs last_run_id last_outcome last_scheduled_at problem",
+                await SchedulesAsync()),
             "_groups" => ("topic name #position #lag #members #dead_letters #missed", await GroupsAsync()),
             "_keys" => ("prefix #depth #keys #bytes", await KeysAsync()),
             _ => ("name #first_offset #last_offset #events #bytes", (await TopicsAsync()).ConvertAll(
@@ -32,7 +40,7 @@ internal sealed partial class BuiltInTables(ReadModelParts parts, QueryRights ri
         return (new TableShape(name, [.. typed], []), rows);
     }
 
-    [GeneratedRegex(@"\b_(sagas|topics|groups|keys)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"\b_(sagas|workflows|schedules|topics|groups|keys)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Name();
 
     private async Task<List<object?[]>> SagasAsync() =>
@@ -45,6 +53,41 @@ internal sealed partial class BuiltInTables(ReadModelParts parts, QueryRights ri
                 EventPath.TimeText(saga.StartedUnixMs), EventPath.TimeText(saga.ChangedUnixMs), saga.ChangedUnixMs - saga.StartedUnixMs,
             }),
     ];
+
+    private async Task<List<object?[]>> WorkflowsAsync()
+    {
+        List<object?[]> rows = [];
+        for (WorkflowPage? page = null; page is not { Next: null };)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            page = (await parts.ReadAsync<WorkflowPage>(new WorkflowsQuery(WorkflowsAtOnce) { After = page?.Next })).Result;
+            rows.AddRange(page.Workflows.Where(each => rights.MayRead($"+workflows/{each.Name}")).Select(each => new object?[]
+            {
+                each.Id, each.Name, each.Version, Words.Of(each.Status), each.ParentId, EventPath.TimeText(each.CreatedUnixMs),
+                EventPath.TimeText(each.UpdatedUnixMs), each.UpdatedUnixMs - each.CreatedUnixMs, (long)each.Parked, each.HistoryEvents,
+                each.Failure?.Message,
+            }));
+        }
+
+        return rows;
+    }
+
+    private async Task<List<object?[]>> SchedulesAsync() =>
+    [
+        .. from each in (await parts.ReadAsync<FoundSchedules>(new SchedulesQuery("", "", int.MaxValue))).Result.Schedules
+           where rights.MayRead($"+schedules/{each.Name}")
+           let timing = each.Spec.Timing
+           let last = each.Recent.FirstOrDefault()
+           select new object?[]
+           {
+               each.Name, Words.Of(each.State), OrNull(timing.Cron), OrNull(timing.TimeZone), timing.EveryMs == 0 ? null : timing.EveryMs,
+               Words.Of(each.Spec.Action.Kind), each.Spec.Action.Name, OrNull(each.Owner), each.Runs, OrNull(each.LastRunId),
+               last is null ? null : Words.Of(last.Outcome), last is null ? null : EventPath.TimeText(last.ScheduledUnixMs),
+               OrNull(each.Problem),
+           },
+    ];
+
+    private static string? OrNull(string text) => text.Length == 0 ? null : text;
 
     private async Task<List<TopicStatus>> TopicsAsync() =>
     [
@@ -95,6 +138,8 @@ internal readonly record struct QueryRights(Grants? Grants)
     public bool IsRoot => Grants?.IsRoot ?? true;
 
     public bool MayRead(KeyRange keys) => IsRoot || Grants!.Allow(KeyAccess.Read, keys);
+
+    public bool MayRead(string name) => MayRead(KeyRange.Single(Encoding.UTF8.GetBytes(name)));
 
     public bool MayRead(ModelSource source) => IsRoot || MayRead(source switch
     {

@@ -38,7 +38,7 @@ public sealed record SagaMend
             return null;
         }
 
-        var (definition, problem) = registry.For(saga with { DefinitionJson = json });
+        var (definition, problem) = registry.For(saga with { DefinitionJson = json, Input = input });
         problem ??= definition!.ProblemWith(null) ?? definition.ProblemWith(Encoding.UTF8.GetString(input.Span))
             ?? LateKeyProblem(saga with { Input = input }, definition);
         var url = $"URL {SagaText.WithoutLogin(Url ?? "")}{(FlowRules.IsBeingUndone(saga) ? " for the compensation" : "")}";
@@ -65,6 +65,7 @@ public sealed record SagaMend
         var root = JsonNode.Parse(SagaText.Mend(saga.DefinitionJson).Span)!;
         var steps = root["steps"]!.AsArray().SelectMany(step => step!["parallel"]?.AsArray().ToArray() ?? [step]);
         var step = steps.FirstOrDefault(each => (string?)each!["name"] == Step)
+            ?? steps.FirstOrDefault(each => SagaLoops.IsLoopOf(each!, Step!))
             ?? throw new FormatException($"it has no step '{Step}'; there are {string.Join(", ", saga.Steps)}");
         var direction = FlowRules.IsBeingUndone(saga) ? "compensation" : "action";
         var url = step[direction]?["url"] ?? throw new FormatException($"the {direction} of step '{Step}' is no HTTP call");

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
@@ -34,6 +35,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
         // A read comes first: the state machine answers it after notifying the sagas of all that it has applied.
         await SurveyTopicsAsync();
         await SurveyReadModelsAsync();
+        DueAt(await node.Schedules.Runner.StepAsync(cancellation) ?? long.MaxValue, $"schedules (entry {before.Applied.Index})");
         await SurveySagasAsync();
         await DeleteEndedSagasAsync();
         await SurveyWorkflowsAsync();
@@ -58,6 +60,11 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
         foreach (var hook in duties.Webhooks)
         {
             await SurveyMemberAsync(hook.Topic, hook.Group, Webhook.Member, running: 0, hasRoom: true);
+        }
+
+        foreach (var each in (await AskAsync<FoundSubscriptions>(new SubscriptionsQuery())).Subscriptions)
+        {
+            await SurveyMemberAsync(each.Topic, each.Group, Subscription.Member, running: 0, hasRoom: true);
         }
 
         foreach (var each in consumers.Where(each => each is { IsRunning: true, Problem: null }))

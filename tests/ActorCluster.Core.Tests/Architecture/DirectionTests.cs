@@ -16,7 +16,7 @@ public sealed class DirectionTests
         ["Events", "Paxos"],
         ["Kv", "Sagas", "ActorStores"],
         ["Workflows"],
-        ["Auth", "Linearizability"],
+        ["Auth", "Linearizability", "Schedules", "Subscriptions"],
         ["StateMachine"],
     ];
 
@@ -25,7 +25,7 @@ public sealed class DirectionTests
         ["Polyfills"],
         ["Values", "Tls"],
         ["Wire"],
-        ["Keys", "Topics", "Sagas", "ReadModels", "Registers", "Shared", "Administration"],
+        ["Keys", "Topics", "Sagas", "Schedules", "Subscriptions", "ReadModels", "Registers", "Shared", "Administration"],
         [SourceFolders.Top, "Consumers"],
         ["Hosting", "Testing"],
     ];
@@ -40,7 +40,7 @@ public sealed class DirectionTests
         ["Replication", "Kv", "Events", "Sagas", "ReadModels", "Auth", "Shared"],
         ["Workflows"],
         ["Modules"],
-        ["StateMachine", "Registers"],
+        ["StateMachine", "Registers", "Schedules", "Subscriptions"],
         ["Compatibility"],
         ["Node", "Offline"],
         ["ActorStores"],

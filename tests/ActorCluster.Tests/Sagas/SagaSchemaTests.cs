@@ -67,6 +67,10 @@ public class SagaSchemaTests
     [InlineData("'action':{'keys':{'if':[{'key':'a'}]}}", false)]
     [InlineData("'action':{'url':'http://h','publish':{'topic':'t'}}", false)]
     [InlineData("'action':{'url':'http://h'},'backoff':{'min':'1s','max':'1h','jitter':2}", false)]
+    [InlineData("'forEach':'{input.items}','sleep':'{item.wait}'", true)]
+    [InlineData("'forEach':'{input}','signal':'go','pivot':true", false)]
+    [InlineData("'forEach':'{outputs.a}','sleep':'1s'", false)]
+    [InlineData("'forEach':[1,2],'sleep':'1s'", false)]
     public void It_agrees_on_each_kind_of_step(string fields, bool isStep) =>
         It_agrees_with_the_product($"{{'name':'x','steps':[{{'name':'a',{fields}}}]}}".Replace('\'', '"'), isStep);
 

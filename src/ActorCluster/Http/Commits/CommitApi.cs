@@ -2,21 +2,29 @@ using ActorCluster.Events;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http.Commits;
 
-/// <summary><c>POST /v1/commit</c>: conditions, key writes, events and saga starts as one entry of the log.</summary>
+/// <summary><c>POST /v1/commit</c>: conditions, key writes, events and starts as one entry of the log.</summary>
 internal sealed class CommitApi(ClusterNode node)
 {
     public async Task CommitAsync(HttpContext context)
     {
-        var (conditions, writes, batches, starts) = await CommitRequest.ReadAsync(context);
+        var request = await CommitRequest.ReadAsync(context);
+        var ((conditions, writes, batches, starts), workflows) = (request, request.WorkflowStarts);
         var most = node.Settings.Requests.MaxOperations;
-        if (conditions.Count > most || writes.Count > most || starts.Count > most)
+        if (conditions.Count > most || writes.Count > most || starts.Count + workflows.Count > most)
         {
             throw new BadRequestException(
-                $"a commit has at most {most} each of conditions, key writes and saga starts: see actorcluster.requests.max-operations");
+                $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
+        }
+
+        var oversized = workflows.Select(start => node.WorkflowService.CheckPayload("input", start.Input));
+        if (oversized.FirstOrDefault(each => each is not null) is { } large)
+        {
+            throw new BadRequestException(large.Message);
         }
 
         // Sagas start first, so that they can hear the events of their own commit.
@@ -25,12 +33,14 @@ internal sealed class CommitApi(ClusterNode node)
             LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
             new() { Txn = new() { Success = { writes } } },
             .. starts.Select(start => new Operation { StartSaga = start }),
+            .. workflows.Select(WorkflowCommands.ToWire),
             .. new EventsApi(node).WithIds(context.Request, batches)
                 .Select(batch => new Operation { Publish = EventsTranslation.ToWire(batch) }),
         ];
         var answer = (await node.SagaService.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
         var published = answer.Results.TakeLast(batches.Count).Select(each => PublishedReply.Of(EventsTranslation.ToCore(each.Published)));
         var isRepeat = !answer.Results[0].Txn.Succeeded;
-        await HttpReplies.WriteAsync(context, new CommitReply(answer.Revision, isRepeat, published, starts.Select(start => start.Id)));
+        var (sagaIds, workflowIds) = (starts.Select(start => start.Id), workflows.Select(start => start.Id));
+        await HttpReplies.WriteAsync(context, new CommitReply(answer.Revision, isRepeat, published, sagaIds, workflowIds));
     }
 }

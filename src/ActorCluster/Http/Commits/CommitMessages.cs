@@ -5,7 +5,7 @@ namespace ActorCluster.Http.Commits;
 // The bodies of POST /v1/commit. The OpenAPI document is made from them, and CommitRequest accepts exactly their fields.
 internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
-    CommitSagaBody[]? Start = null);
+    CommitSagaBody[]? Start = null, Workflows.StartWorkflowBody[]? StartWorkflows = null);
 
 internal sealed record ConditionBody(
     string? Key = null, string? KeyBase64 = null, bool? Exists = null, long? Version = null, long? ModRevision = null,
@@ -18,4 +18,5 @@ internal sealed record KeyDeleteBody(string? Key = null, string? KeyBase64 = nul
 
 internal sealed record CommitSagaBody(string Definition, string? Id = null, JsonElement? Input = null);
 
-internal sealed record CommitReply(long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds);
+internal sealed record CommitReply(
+    long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds, IEnumerable<string> WorkflowIds);

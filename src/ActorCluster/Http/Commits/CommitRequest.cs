@@ -3,11 +3,13 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Http.Workflows;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Publish = ActorCluster.Core.Events.Publish;
 using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
+using StartWorkflow = ActorCluster.Core.Workflows.StartWorkflow;
 using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
 
 namespace ActorCluster.Http.Commits;
@@ -16,6 +18,8 @@ namespace ActorCluster.Http.Commits;
 internal sealed record CommitRequest(
     IReadOnlyList<Compare> Conditions, IReadOnlyList<RequestOp> Writes, IReadOnlyList<Publish> Batches, IReadOnlyList<StartSaga> Starts)
 {
+    public IReadOnlyList<StartWorkflow> WorkflowStarts { get; private init; } = [];
+
     /// <exception cref="BadRequestException">The body is not a commit. The message names the place.</exception>
     public static async Task<CommitRequest> ReadAsync(HttpContext context) =>
         Read(await JsonBodies.ReadAsync(context), context.Request.Headers["Idempotency-Key"].ToString());
@@ -31,7 +35,11 @@ internal sealed record CommitRequest(
                 .. Items<KeyDeleteBody, RequestOp>(body, "delete", (item, _) => new() { RequestDeleteRange = new() { Key = KeyOf(item) } }),
             ],
             Items<BatchBody, Publish>(body, "publish", EventBodies.ReadBatch),
-            Items<CommitSagaBody, StartSaga>(body, "start", (item, index) => StartOf(item, index, idempotencyKey)));
+            Items<CommitSagaBody, StartSaga>(body, "start", (item, index) => StartOf(item, index, idempotencyKey)))
+        {
+            WorkflowStarts = Items<StartWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
+                WorkflowsApi.StartOf(TypedBodies.Read<StartWorkflowBody>(item), NewId(idempotencyKey, index))),
+        };
         if (idempotencyKey.Length > 0 && request.Batches.Count == 0)
         {
             throw new BadRequestException("an Idempotency-Key is remembered with the commit's events: publish one, or use a condition");
@@ -43,8 +51,8 @@ internal sealed record CommitRequest(
             throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
         }
 
-        return request is ([], [], [], [])
-            ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish or start")
+        return request is ([], [], [], []) { WorkflowStarts: [] }
+            ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
             : request;
     }
 
@@ -101,11 +109,13 @@ internal sealed record CommitRequest(
     private static StartSaga StartOf(JsonElement item, int index, string idempotencyKey) => new()
     {
         Definition = JsonBodies.Text(item, "definition"),
-        Id = JsonBodies.Optional(item, "id") is not null ? JsonBodies.Text(item, "id")
-            : idempotencyKey.Length == 0 ? $"{Guid.CreateVersion7():N}"
-            : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{idempotencyKey}#{index}")).AsSpan(0, 16)),
+        Id = JsonBodies.Optional(item, "id") is not null ? JsonBodies.Text(item, "id") : NewId(idempotencyKey, index),
         Input = JsonBodies.Optional(item, "input") is { } input ? Raw(input) : ByteString.Empty,
     };
+
+    private static string NewId(string idempotencyKey, int index) => idempotencyKey.Length == 0
+        ? $"{Guid.CreateVersion7():N}"
+        : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{idempotencyKey}#{index}")).AsSpan(0, 16));
 
     private static ByteString KeyOf(JsonElement item) =>
         BytesOf(item, "key") is { IsEmpty: false } key ? key : throw new BadRequestException("the key is empty");

@@ -106,10 +106,15 @@ internal static class RouteChecks
         {
             caller.Require(Write, SagasOf(start.Definition));
         }
+
+        foreach (var start in commit.WorkflowStarts)
+        {
+            caller.Require(Write, ActorCluster.Workflows.WorkflowPermissions.Of(start.Name));
+        }
     }
 
     /// <summary>Reads a body as its route will, and leaves it for the route.</summary>
-    private static async Task<T> PeekAsync<T>(HttpContext context, Func<HttpContext, Task<T>> read)
+    public static async Task<T> PeekAsync<T>(HttpContext context, Func<HttpContext, Task<T>> read)
     {
         context.Request.EnableBuffering(bufferThreshold: int.MaxValue);
         var body = await read(context);

@@ -53,6 +53,8 @@ export const get = (route, query, options = {}) => send('GET', route, query, opt
 
 export const post = (route, query, body) => send('POST', route, query, { body: typeof body === 'object' ? JSON.stringify(body) : body });
 
+export const remove = route => send('DELETE', route, {}, {});
+
 export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
 
 export async function logIn(user, password) {

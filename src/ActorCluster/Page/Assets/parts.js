@@ -5,10 +5,13 @@ import { h } from './dom.js';
 import { shorten, visible } from './format.js';
 
 const tones = {
-  good: ['completed', 'succeeded', 'closed'],
-  busy: ['leader', 'running', 'waiting', 'due'],
-  warn: ['candidate', 'recovering', 'lagging', 'compensating', 'retry', 'refused', 'halfopen', 'isolated', 'canceled'],
-  bad: ['unreachable', 'stuck', 'failed', 'open'],
+  good: ['completed', 'succeeded', 'closed', 'active', 'started', 'triggered', 'fired'],
+  busy: ['leader', 'running', 'waiting', 'due', 'pending'],
+  warn: [
+    'candidate', 'recovering', 'lagging', 'compensating', 'retry', 'refused', 'halfopen', 'isolated', 'canceled', 'paused', 'missed',
+    'suspended',
+  ],
+  bad: ['unreachable', 'stuck', 'failed', 'open', 'failing', 'parked'],
 };
 
 export const toneOf = word => Object.keys(tones).find(tone => tones[tone].includes(word)) ?? 'plain';

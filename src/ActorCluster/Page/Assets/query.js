@@ -5,7 +5,10 @@ import { duration, number } from './format.js';
 import { folded, heading, link, search, table } from './parts.js';
 
 const maxRows = 1000;
-const builtIn = { _sagas: 'All sagas', _topics: 'All topics', _groups: 'Consumer groups with their lag', _keys: 'Keys by prefix' };
+const builtIn = {
+  _sagas: 'All sagas', _workflows: 'All workflows', _schedules: 'All schedules', _topics: 'All topics',
+  _groups: 'Consumer groups with their lag', _keys: 'Keys by prefix',
+};
 
 function onkeydown(event) {
   if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {

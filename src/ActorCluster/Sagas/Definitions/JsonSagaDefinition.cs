@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -20,6 +21,8 @@ internal static class JsonSagaDefinition
 {
     /// <summary>Where the schema is by which editors complete a definition: nothing that a saga needs.</summary>
     private const string Schema = "$schema";
+
+    private const int MaxUnrolled = 32;
 
     private static readonly string[] TopFields =
         ["name", "topic", "maxAttempts", "backoff", "stepTimeout", "steps", "version", "limits", "runAs"];
@@ -46,7 +49,12 @@ internal static class JsonSagaDefinition
     /// <param name="json">The text; kept.</param>
     /// <param name="http">Makes its calls.</param>
     /// <exception cref="FormatException">It is no definition; the message says where and why.</exception>
-    public static SagaDefinition ParseRunning(ReadOnlyMemory<byte> json, HttpSteps http)
+    public static SagaDefinition ParseRunning(ReadOnlyMemory<byte> json, HttpSteps http) => Read(json, http, counts: null);
+
+    /// <param name="json">The text; kept.</param>
+    /// <param name="http">Makes its calls.</param>
+    /// <param name="counts">The lengths of the lists of its loops; null before an input is known.</param>
+    private static SagaDefinition Read(ReadOnlyMemory<byte> json, HttpSteps http, int[]? counts)
     {
         try
         {
@@ -63,9 +71,18 @@ internal static class JsonSagaDefinition
                 .WithVersion(Count(root, "version", "the definition") ?? 1);
             if (root["limits"] is { } limits)
                 definition = WithLimits(definition, Object(limits, "limits", ["running", "perKey", "key"]));
-            foreach (var (step, place) in Items(root["steps"], "steps", "step"))
-                definition = AddStage(definition, Object(step, place, null), place, http);
-            return definition;
+            var stages = Items(root["steps"], "steps", "step").Select(each => StageOf(each.Item, each.Place)).ToList();
+            var loops = SagaLoops.In(stages.SelectMany(stage => stage.Steps));
+            foreach (var (steps, isParallel) in stages)
+            {
+                PlacedStep[] all = loops is null ? steps : [.. steps.SelectMany(step => loops.Unroll(step, counts ?? loops.SampleCounts))];
+                definition = isParallel
+                    ? AddStage(definition, all, http)
+                    : all.Aggregate(definition, (before, step) => AddStage(before, [step], http));
+            }
+
+            var unroll = loops is not null && counts is null ? Unroller(json, http, loops) : null;
+            return definition with { HasLoops = loops is not null, Unroll = unroll };
         }
         catch (JsonException cause)
         {
@@ -123,16 +140,41 @@ internal static class JsonSagaDefinition
         };
     }
 
-    private static SagaDefinition AddStage(SagaDefinition definition, JsonObject stage, string place, HttpSteps http)
+    private static (PlacedStep[] Steps, bool IsParallel) StageOf(JsonNode? node, string place)
     {
-        string[] done = [.. definition.Steps.Select(step => step.Name)];
+        var stage = Object(node, place, null);
         if (!stage.ContainsKey("parallel"))
         {
-            return new JsonSagaStep(stage, place, done, http).AddTo(definition);
+            return ([new(stage, place)], false);
         }
 
-        var steps = Items(Object(stage, place, ["parallel"])["parallel"], $"{place}.parallel", "step")
-            .Select(step => new JsonSagaStep(Object(step.Item, step.Place, null), step.Place, done, http));
-        return definition.Parallel(before => steps.Aggregate(before, (all, step) => step.AddTo(all)));
+        var steps = Items(Object(stage, place, ["parallel"])["parallel"], $"{place}.parallel", "step");
+        return ([.. steps.Select(step => new PlacedStep(Object(step.Item, step.Place, null), step.Place))], true);
+    }
+
+    private static SagaDefinition AddStage(SagaDefinition definition, PlacedStep[] steps, HttpSteps http)
+    {
+        string[] done = [.. definition.Steps.Select(step => step.Name)];
+        return definition.Parallel(
+            before => steps.Aggregate(before, (all, step) => new JsonSagaStep(step.Fields, step.Place, done, http).AddTo(all)));
+    }
+
+    /// <summary>Inputs whose lists have the same lengths share one definition.</summary>
+    private static Func<string, SagaDefinition> Unroller(ReadOnlyMemory<byte> json, HttpSteps http, SagaLoops loops)
+    {
+        var unrolled = new ConcurrentDictionary<string, SagaDefinition>();
+        return input =>
+        {
+            var counts = loops.CountsIn(input);
+            return unrolled.GetOrAdd(string.Join(' ', counts), _ =>
+            {
+                if (unrolled.Count >= MaxUnrolled)
+                {
+                    unrolled.Clear();
+                }
+
+                return Read(json, http, counts);
+            });
+        };
     }
 }

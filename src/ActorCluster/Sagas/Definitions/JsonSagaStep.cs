@@ -38,7 +38,7 @@ internal sealed class JsonSagaStep(JsonObject fields, string place, IReadOnlyLis
         }
 
         string[] own = kind is null ? [.. s_kinds.Keys, .. s_kinds["action"]] : [kind, .. s_kinds[kind]];
-        Object(fields, place, ["name", "when", .. own]);
+        Object(fields, place, ["name", "when", "forEach", .. own]);
         definition = kind switch
         {
             "sleep" => definition.Add(SagaStep.Waiting(Name, SagaWait.Timer) with { Duration = Duration(kind) }),

@@ -125,6 +125,12 @@ public sealed partial record SagaDefinition
     /// <summary>How long one attempt may take.</summary>
     public TimeSpan? StepTimeout { get; private init; }
 
+    /// <summary>Whether it or a child that it carries has <c>forEach</c>, which earlier releases cannot read.</summary>
+    internal bool HasLoops { get => field || Steps.Any(step => step.Child?.Inline?.HasLoops == true); init; }
+
+    /// <summary>Gives the definition for an input. If this is not null, <see cref="Steps"/> are only a sample.</summary>
+    internal Func<string, SagaDefinition>? Unroll { get; init; }
+
     /// <summary>The parts of <see cref="ProblemWith"/>.</summary>
     internal IReadOnlyList<Func<string?, string?>> Checks { get; init; } = [];
 
@@ -164,8 +170,24 @@ public sealed partial record SagaDefinition
 
     /// <summary>Why a saga with this input could not be done to its end, with the place; null where nothing is known to be wrong.</summary>
     /// <param name="input">JSON; null where it is not known yet.</param>
-    internal string? ProblemWith(string? input) =>
-        Checks.Select(check => check(input)).FirstOrDefault(problem => problem is not null);
+    internal string? ProblemWith(string? input)
+    {
+        var (definition, problem) = input is null ? (this, null) : For(input);
+        return problem ?? definition.Checks.Select(check => check(input)).FirstOrDefault(each => each is not null);
+    }
+
+    /// <summary>The definition with the steps that it has for an input, which is JSON; or this one, and why that input has none.</summary>
+    internal (SagaDefinition Definition, string? Problem) For(string input)
+    {
+        try
+        {
+            return (Unroll?.Invoke(input) ?? this, null);
+        }
+        catch (Exception cause) when (cause is FormatException or JsonException)
+        {
+            return (this, cause.Message);
+        }
+    }
 
     public SagaDefinition WithMaxAttempts(int maxAttempts)
     {

@@ -117,6 +117,15 @@ public sealed class SagaRegistry
 
         if (definition is null)
             return (null, $"no definition '{saga.Definition}' of version {saga.Version} is registered at this node");
+        if (definition.Unroll is not null)
+        {
+            (definition, var problem) = definition.For(System.Text.Encoding.UTF8.GetString(SagaJson.Readable(saga.Input).Span));
+            if (problem is not null || !definition.Fits(saga))
+            {
+                return (null, problem ?? "the lists of forEach must keep the lengths that they had at the start");
+            }
+        }
+
         return definition.Fits(saga)
             ? (definition, null)
             : (null, $"the definition '{saga.Definition}' at this node has other steps than the saga: {string.Join(", ", saga.Steps)}");

@@ -14,7 +14,7 @@ internal static class SagaBaseline
 
     /// <summary>A parent gets one in any case: it proves to the leader that all members can store those of the children.</summary>
     public static bool IsNeededBy(SagaDefinition definition) =>
-        definition is { Baseline: not null } or { Json.IsEmpty: true, Topic: not null } or { RunAs: not null }
+        definition is { Baseline: not null } or { Json.IsEmpty: true, Topic: not null } or { RunAs: not null } or { HasLoops: true }
         || definition.Steps.Any(step => step.Child is { });
 
     /// <exception cref="SagaStepFailedException">The typed state cannot be made of the input.</exception>

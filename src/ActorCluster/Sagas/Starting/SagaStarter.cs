@@ -156,16 +156,18 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
     public static (StartSaga Start, string? Problem) Prepare(
         string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin, bool withBaseline, SagaState? parent = null)
     {
-        var steps = definition.Steps.Select(step => step.Name);
         if (!SagaJson.IsJson(input))
         {
-            return (new StartSaga(id, definition.Name, definition.Json, input, [.. steps]),
+            return (new StartSaga(id, definition.Name, definition.Json, input, [.. definition.Steps.Select(step => step.Name)]),
                 $"the input of saga '{id}' is not JSON, or is nested too deeply");
         }
 
         input = SagaJson.Readable(input);
         var text = Encoding.UTF8.GetString(input.Span);
-        var problem = id is "." or ".." ? "in a URL its id would be a folder" : definition.ProblemWith(text);
+        (definition, var problem) = definition.For(text);
+        problem ??= id is "." or ".." ? "in a URL its id would be a folder" : definition.ProblemWith(text);
+        problem ??= definition.HasLoops && !withBaseline ? "forEach needs this release on every member" : null;
+        var steps = definition.Steps.Select(step => step.Name);
         var rights = SagaRights.OfNew(definition, parent);
         problem ??= rights.IsLimited && !withBaseline ? "runAs needs this release on every member" : null;
         var start = new StartSaga(id, definition.Name, definition.Json, input, [.. steps]) { Trace = Traces.Current };

@@ -29,6 +29,32 @@ public sealed class CommitContractTests(ContractCluster fixture) : ContractSuite
     }
 
     [Theory, BothTransports]
+    public async Task A_commit_starts_its_workflow_once_or_changes_nothing(Transport transport)
+    {
+        var (cluster, placed) = (Over(transport), NewEvent.Of("placed", "k", 1) with { MessageId = "placed" });
+        var commit = new AtomicCommit().Publish(Name, placed).StartWorkflow(Name, new Order("tea", 42), version: "2");
+        await AssertRefusedAsync(ErrorCodes.Conflict, () => cluster.CommitAsync(new AtomicCommit().IfExists(Name).StartWorkflow(Name)));
+
+        var (first, again) = (await cluster.CommitAsync(commit), await cluster.CommitAsync(commit));
+
+        var id = first.WorkflowIds.Single();
+        Assert.Equal((false, true, id), (first.IsRepeat, again.IsRepeat, again.WorkflowIds.Single()));
+        AtomicCommit[] conflicts =
+            [new AtomicCommit().Put(Name, "1").StartWorkflow(Name, id: id), new AtomicCommit().Publish(Name, placed).StartWorkflow(Name)];
+        foreach (var other in conflicts)
+        {
+            await AssertRefusedAsync(ErrorCodes.Conflict, () => cluster.CommitAsync(other));
+        }
+
+        Assert.Null(await cluster.Keys.GetAsync(Name));
+        Assert.Equal([id, "2"], (await cluster.QueryAsync($"select id, version from _workflows where name = '{Name}'")).Rows.Single());
+        await Fixture.Node.WorkflowService.ExecuteAsync(new Core.Workflows.TerminateWorkflow(id, null), default);
+        await Fixture.Node.WorkflowService.ExecuteAsync(new Core.Workflows.PurgeWorkflow(id), default);
+        Assert.True((await cluster.CommitAsync(commit)).IsRepeat);
+        Assert.Empty((await cluster.QueryAsync($"select id from _workflows where name = '{Name}'")).Rows);
+    }
+
+    [Theory, BothTransports]
     public async Task Any_failed_part_throws_and_changes_nothing(Transport transport)
     {
         var (cluster, guard) = (Over(transport), $"{Name}/guard");

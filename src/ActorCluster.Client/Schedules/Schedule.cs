@@ -1,0 +1,111 @@
+using System.Text.Json;
+
+namespace ActorCluster.Client;
+
+/// <summary>A schedule, as it was when it was read.</summary>
+public sealed class Schedule
+{
+    internal Schedule(JsonElement json)
+    {
+        var definition = json.GetProperty("definition");
+        Name = json.Text("name")!;
+        Status = json.Word<ScheduleStatus>("status");
+        Definition = new(ScheduleTarget.Read(definition))
+        {
+            Cron = definition.Text("cron"),
+            TimeZone = definition.Text("timeZone"),
+            Every = definition.Optional("everyMs") is { } every ? TimeSpan.FromMilliseconds(every.GetDouble()) : null,
+            StartAt = definition.Optional("startAt")?.GetDateTimeOffset(),
+            EndAt = definition.Optional("endAt")?.GetDateTimeOffset(),
+            Overlap = definition.Word<ScheduleOverlap>("overlap"),
+            Missed = definition.Word<MissedRuns>("missed"),
+        };
+        (Owner, Problem, Runs) = (json.Text("owner"), json.Text("problem"), json.GetProperty("runs").GetInt64());
+        Next = [.. json.GetProperty("next").EnumerateArray().Select(time => time.GetDateTimeOffset())];
+        Recent = [.. json.GetProperty("recent").EnumerateArray().Select(run => new ScheduleRun(run))];
+    }
+
+    /// <summary>Its name.</summary>
+    public string Name { get; }
+
+    /// <summary>Whether it fires.</summary>
+    public ScheduleStatus Status { get; }
+
+    /// <summary>What it does, and when.</summary>
+    public ScheduleDefinition Definition { get; }
+
+    /// <summary>The user whose permissions each occurrence needs; null if it was created without a login.</summary>
+    public string? Owner { get; }
+
+    /// <summary>Why its latest occurrence failed or cannot fire yet; null if there is no problem.</summary>
+    public string? Problem { get; }
+
+    /// <summary>How often it has fired.</summary>
+    public long Runs { get; }
+
+    /// <summary>Its next occurrences, with the offset of its time zone. One that is held up is in the past. Empty while paused.</summary>
+    public IReadOnlyList<DateTimeOffset> Next { get; }
+
+    /// <summary>What became of its latest occurrences, the newest first; at most 20.</summary>
+    public IReadOnlyList<ScheduleRun> Recent { get; }
+}
+
+/// <summary>What became of one occurrence, or of several missed ones.</summary>
+public sealed class ScheduleRun
+{
+    internal ScheduleRun(JsonElement json)
+    {
+        (ScheduledAt, Outcome) = (json.GetProperty("scheduledAt").GetDateTimeOffset(), json.Word<ScheduleOutcome>("outcome"));
+        (Count, RunId, Reason) = (json.GetProperty("count").GetInt64(), json.Text("runId"), json.Text("reason"));
+    }
+
+    /// <summary>The time of the occurrence; of the last one if there are several.</summary>
+    public DateTimeOffset ScheduledAt { get; }
+
+    /// <summary>Whether it fired.</summary>
+    public ScheduleOutcome Outcome { get; }
+
+    /// <summary>How many occurrences this stands for.</summary>
+    public long Count { get; }
+
+    /// <summary>The ID of the saga or the workflow instance; null if it did not fire.</summary>
+    public string? RunId { get; }
+
+    /// <summary>Why it did not fire; null if it did.</summary>
+    public string? Reason { get; }
+}
+
+/// <summary>Whether a schedule fires.</summary>
+public enum ScheduleStatus
+{
+    /// <summary>It waits for its next occurrence.</summary>
+    Active,
+
+    /// <summary>It does not fire until it is resumed.</summary>
+    Paused,
+
+    /// <summary>It has a <see cref="Schedule.Problem"/>, and keeps trying.</summary>
+    Failing,
+
+    /// <summary>It has no further occurrence.</summary>
+    Ended,
+}
+
+/// <summary>What became of an occurrence.</summary>
+public enum ScheduleOutcome
+{
+    /// <summary>It fired.</summary>
+    Started,
+
+    /// <summary>A caller fired it by hand.</summary>
+    Triggered,
+
+    /// <summary>The run before it had not ended.</summary>
+    Skipped,
+
+    /// <summary>It was more than a minute late.</summary>
+    Missed,
+
+    /// <summary>The cluster refused its start or its event.</summary>
+    Failed,
+}

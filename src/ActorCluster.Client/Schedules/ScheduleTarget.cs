@@ -1,0 +1,94 @@
+using System.Text.Json;
+
+namespace ActorCluster.Client;
+
+/// <summary>What each occurrence of a schedule starts or publishes. Objects are stored as they are when the target is made.</summary>
+public sealed class ScheduleTarget
+{
+    private readonly Func<ValueSerializer, Bytes>? _input;
+
+    private ScheduleTarget(ScheduleTargetKind kind, string name, object? input)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        (Kind, Name) = (kind, name);
+        _input = input switch
+        {
+            null => null,
+            string when kind == ScheduleTargetKind.Saga => values => values.WriteInput(input),
+            _ => new CapturedValue(input).WriteWith,
+        };
+    }
+
+    /// <summary>Whether it is a workflow, a saga or an event.</summary>
+    public ScheduleTargetKind Kind { get; }
+
+    /// <summary>The workflow's name, the saga's definition or the topic.</summary>
+    public string Name { get; }
+
+    /// <summary>The input or the event's data, as JSON; empty for none.</summary>
+    public Bytes Input => _input is null ? default : _input(ValueSerializer.Default);
+
+    /// <summary>The workflow's version; null for none.</summary>
+    public string? Version { get; private init; }
+
+    /// <summary>The event's type; null for none.</summary>
+    public string? EventType { get; private init; }
+
+    /// <summary>The event's key; null for none.</summary>
+    public string? EventKey { get; private init; }
+
+    /// <summary>Starts a workflow. The instance's ID is the schedule's name, a colon and the occurrence's time.</summary>
+    public static ScheduleTarget Workflow(string name, object? input = null, string? version = null) =>
+        new(ScheduleTargetKind.Workflow, name, input) { Version = version };
+
+    /// <summary>Starts a saga by its definition's name. Its ID is the schedule's name, a colon and the occurrence's time.</summary>
+    public static ScheduleTarget Saga(string definition, object? input = null) => new(ScheduleTargetKind.Saga, definition, input);
+
+    /// <summary>Publishes an event with the headers <c>schedule</c> and <c>scheduled-at</c>.</summary>
+    public static ScheduleTarget Event(string topic, string? type = null, object? data = null, string? key = null) =>
+        new(ScheduleTargetKind.Event, topic, data) { EventType = type, EventKey = key };
+
+    internal static ScheduleTarget Read(JsonElement definition) =>
+        definition.Optional("workflow") is { } flow ? Workflow(flow.Text("name")!, RawOf(flow, "input"), flow.Text("version"))
+        : definition.Optional("saga") is { } saga ? Saga(saga.Text("definition")!, RawOf(saga, "input"))
+        : ReadEvent(definition.GetProperty("publish"));
+
+    internal void Write(Utf8JsonWriter json, ValueSerializer values)
+    {
+        var (field, name, input) = Kind switch
+        {
+            ScheduleTargetKind.Workflow => ("workflow", "name", "input"),
+            ScheduleTargetKind.Saga => ("saga", "definition", "input"),
+            _ => ("publish", "topic", "data"),
+        };
+        json.WriteStartObject(field);
+        json.WriteText(name, Name);
+        json.WriteOptional("version", Version);
+        json.WriteOptional("type", EventType);
+        json.WriteOptional("key", EventKey);
+        if (_input is not null)
+        {
+            json.WriteJson(input, _input(values));
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static ScheduleTarget ReadEvent(JsonElement json) =>
+        Event(json.Text("topic")!, json.Text("type"), RawOf(json, "data"), json.Text("key"));
+
+    private static object? RawOf(JsonElement json, string name) => json.Optional(name) is { } value ? (object)Json.Raw(value) : null;
+}
+
+/// <summary>What a schedule starts or publishes.</summary>
+public enum ScheduleTargetKind
+{
+    /// <summary>An instance of a workflow.</summary>
+    Workflow,
+
+    /// <summary>A saga.</summary>
+    Saga,
+
+    /// <summary>An event.</summary>
+    Event,
+}

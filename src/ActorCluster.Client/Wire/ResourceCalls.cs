@@ -1,0 +1,43 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+
+namespace ActorCluster.Client.Wire;
+
+/// <summary>Calls that are the same for several kinds of resource.</summary>
+internal static class ResourceCalls
+{
+    /// <summary>The items of all pages of a list. Each page names the <c>after</c> of the following one in <c>next</c>.</summary>
+    /// <param name="calls">The cluster.</param>
+    /// <param name="path">The route, with a query string.</param>
+    /// <param name="field">The field that has the items.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public static async IAsyncEnumerable<JsonElement> ListAsync(
+        this ClusterCalls calls, string path, string field, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        for (var after = ""; after is not null;)
+        {
+            var request = new ApiRequest(HttpMethod.Get, $"{path}&after={Uri.EscapeDataString(after)}");
+            var page = await calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false);
+            foreach (var item in page.GetProperty(field).EnumerateArray())
+            {
+                yield return item;
+            }
+
+            after = page.Text("next");
+        }
+    }
+
+    /// <summary>Returns false if the resource does not exist.</summary>
+    public static async Task<bool> DeleteAsync(this ClusterCalls calls, string path, CancellationToken cancellation)
+    {
+        try
+        {
+            await calls.SendAsync(new ApiRequest(HttpMethod.Delete, path), Repetition.Idempotent, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,109 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Workflows;
+
+namespace ActorCluster.Core.Subscriptions;
+
+/// <summary>The bytes of subscriptions in the store and the log. Each reader throws a <see cref="FormatException"/> for others.</summary>
+internal static class SubscriptionCoding
+{
+    private enum Verb : byte
+    {
+        Put = 1,
+        Delete = 2,
+        HandOver = 3,
+    }
+
+    public static ReadOnlyMemory<byte> Encode(SubscriptionOperation operation)
+    {
+        var writer = new RecordWriter();
+        switch (operation)
+        {
+            case PutSubscription put:
+                writer.Octet((byte)Verb.Put);
+                writer.Raw(Row(put.Subscription).Span);
+                writer.Number(put.IsFromFirst ? 1 : 0);
+                break;
+            case DeleteSubscription delete:
+                writer.Octet((byte)Verb.Delete);
+                Array.ForEach([delete.Topic, delete.Group], writer.Text);
+                writer.Number(delete.IsOrphan ? 1 : 0);
+                break;
+            case HandOverEvents handOver:
+                writer.Octet((byte)Verb.HandOver);
+                Array.ForEach([handOver.Topic, handOver.Group], writer.Text);
+                writer.Number(handOver.Generation);
+                writer.Text(handOver.Workflow);
+                Write(writer, handOver.Events);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(operation), operation, "an operation that has no wire form");
+        }
+
+        return writer.Written;
+    }
+
+    public static SubscriptionOperation Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        SubscriptionOperation operation = (Verb)reader.Octet() switch
+        {
+            Verb.Put => new PutSubscription(Read(ref reader), reader.Flag()),
+            Verb.Delete => new DeleteSubscription(reader.Text(), reader.Text(), reader.Flag()),
+            Verb.HandOver => new HandOverEvents(reader.Text(), reader.Text(), reader.Number(), reader.Text(), ReadEvents(ref reader)),
+            var other => throw new FormatException($"a change of a subscription has no verb {other}"),
+        };
+        return reader.IsAtEnd ? operation : throw new FormatException("a change of a subscription has an unknown part");
+    }
+
+    public static ReadOnlyMemory<byte> Row(Subscription row)
+    {
+        var writer = new RecordWriter();
+        writer.Numbers((long)row.Action, row.IsKeyId ? 1 : 0);
+        Array.ForEach([row.Topic, row.Group, row.Workflow, row.EventType, row.Version, row.SignalName, row.Owner], writer.Text);
+        return writer.Written;
+    }
+
+    public static Subscription ReadRow(byte[] row)
+    {
+        var reader = new CompactReader(row);
+        return Read(ref reader);
+    }
+
+    private static Subscription Read(ref CompactReader reader)
+    {
+        var (action, isKeyId) = ((SubscriptionAction)reader.Octet(), reader.Flag());
+        return !Enum.IsDefined(action)
+            ? throw new FormatException($"a subscription has no action {action}")
+            : new(reader.Text(), reader.Text(), action, reader.Text())
+            {
+                IsKeyId = isKeyId,
+                EventType = reader.Text(),
+                Version = reader.Text(),
+                SignalName = reader.Text(),
+                Owner = reader.Text(),
+            };
+    }
+
+    private static void Write(RecordWriter writer, IReadOnlyList<Handover> events)
+    {
+        writer.Number(events.Count);
+        foreach (var (offset, effect, problem) in events)
+        {
+            writer.Number(offset);
+            writer.Bytes(effect is null ? [] : WorkflowCoding.Encode(effect).Span);
+            writer.Text(problem);
+        }
+    }
+
+    private static Handover[] ReadEvents(ref CompactReader reader)
+    {
+        var events = new Handover[reader.Count()];
+        for (var i = 0; i < events.Length; i++)
+        {
+            var (offset, effect) = (reader.Number(), reader.Bytes());
+            events[i] = new(offset, effect.IsEmpty ? null : WorkflowCoding.Decode(effect), reader.Text());
+        }
+
+        return events;
+    }
+}

@@ -1,0 +1,56 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Subscriptions;
+
+/// <summary>The subscriptions in the store.</summary>
+internal static class SubscriptionTable
+{
+    /// <summary>Topic, group → <see cref="Subscription"/>.</summary>
+    private static readonly Table Rows = new(164);
+
+    public static Subscription? Find(IStoreReader store, string topic, string group) =>
+        store.Get(Rows, KeyOf(topic, group)) is { } row ? SubscriptionCoding.ReadRow(row) : null;
+
+    public static IEnumerable<Subscription> All(IStoreReader store) =>
+        store.Rows(Rows, [], []).Select(row => SubscriptionCoding.ReadRow(row.Value));
+
+    public static bool HasGroup(RuleContext context, string topic, string group) =>
+        context.Get<EventStore>().TopicOf(topic).Groups.ContainsKey(group);
+
+    public static void Put(RuleContext context, Subscription subscription)
+    {
+        context.Store.Put(Rows, KeyOf(subscription.Topic, subscription.Group), SubscriptionCoding.Row(subscription).Span);
+        context.Notify(SubscriptionsTouched.Instance);
+    }
+
+    public static void Delete(RuleContext context, string topic, string group)
+    {
+        context.Store.Delete(Rows, KeyOf(topic, group));
+        context.Notify(SubscriptionsTouched.Instance);
+    }
+
+    private static StoreKey KeyOf(string topic, string group) => new StoreKey().Text(topic).Text(group);
+}
+
+/// <summary>Asks for all subscriptions. Each has a group, so the limit on groups bounds their number.</summary>
+internal sealed record SubscriptionsQuery : RuleQuery
+{
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
+        (new FoundSubscriptions([.. SubscriptionTable.All(context.Store)]), null);
+}
+
+/// <summary>Asks for one subscription; the result is empty if it does not exist.</summary>
+internal sealed record SubscriptionQuery(string Topic, string Group) : RuleQuery
+{
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
+        (new FoundSubscriptions(SubscriptionTable.Find(context.Store, Topic, Group) is { } found ? [found] : []), null);
+}
+
+internal sealed record FoundSubscriptions(IReadOnlyList<Subscription> Subscriptions) : QueryResult;
+
+/// <summary>Published after a batch that has put or deleted a subscription.</summary>
+internal sealed record SubscriptionsTouched
+{
+    public static SubscriptionsTouched Instance { get; } = new();
+}

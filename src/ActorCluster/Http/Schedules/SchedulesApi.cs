@@ -1,0 +1,118 @@
+using ActorCluster.Auth;
+using ActorCluster.Core.Schedules;
+using ActorCluster.Http.Routing;
+using ActorCluster.Modules;
+using ActorCluster.Schedules;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Core.Auth.KeyAccess;
+using static ActorCluster.Http.Routing.RouteChecks;
+using static ActorCluster.Http.Schedules.ScheduleTranslation;
+
+namespace ActorCluster.Http.Schedules;
+
+/// <summary>The routes under <c>/v1/schedules</c>.</summary>
+internal sealed class SchedulesApi(ClusterNode node)
+{
+    private const string One = "/v1/schedules/{name}";
+    private const string Permission = "+schedules/{name}";
+    private const int NextShown = 5;
+    private const int LargestPage = 200;
+
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.Strict("GET", "/v1/schedules", ListAsync, AccessRule.Request(CheckList),
+            new("listSchedules", "Lists schedules by name", typeof(SchedulePage))
+            {
+                Query = ["prefix", "after", new("limit", typeof(int))],
+                IsRead = true,
+            });
+        web.Strict("PUT", One, PutAsync, AccessRule.Request(CheckPutAsync),
+            new("putSchedule", "Creates or replaces a schedule", typeof(ScheduleReply), typeof(ScheduleBody)));
+        web.Strict("GET", One, ShowAsync, Needs(Read, Permission),
+            new("getSchedule", "Shows a schedule with its next and its latest runs", typeof(ScheduleReply))
+            {
+                Query = [new("next", typeof(int)) { Description = "How many occurrences to list" }],
+                IsRead = true,
+            });
+        web.Strict("DELETE", One, DeleteAsync, Needs(Write, Permission),
+            new("deleteSchedule", "Deletes a schedule; its runs go on", typeof(ScheduleDeleted)));
+        web.Strict("POST", $"{One}/pause", context => PauseAsync(context, isPaused: true), Needs(ReadWrite, Permission),
+            new("pauseSchedule", "Stops a schedule from firing", typeof(ScheduleReply)));
+        web.Strict("POST", $"{One}/resume", context => PauseAsync(context, isPaused: false), Needs(ReadWrite, Permission),
+            new("resumeSchedule", "Lets a schedule fire again from now on", typeof(ScheduleReply)));
+        web.Strict("POST", $"{One}/trigger", TriggerAsync, Needs(ReadWrite, Permission),
+            new("triggerSchedule", "Fires a schedule now", typeof(ScheduleTriggered)));
+    }
+
+    private static void CheckList(Caller caller, HttpContext context) =>
+        caller.Require(Read, NamedPermissions.AllUnder($"+schedules/{context.Request.Query["prefix"]}"));
+
+    private static async ValueTask CheckPutAsync(Caller caller, HttpContext context)
+    {
+        caller.Require(ReadWrite, NamedPermissions.Named($"+schedules/{context.NameInPath("name")}"));
+        var spec = ToCore(await PeekAsync(context, TypedBodies.BodyAsync<ScheduleBody>));
+        caller.Require(Write, NamedPermissions.Named(ScheduleActions.PermissionOf(spec.Action)));
+    }
+
+    private static string UserOf(HttpContext context) => context.Features.Get<Caller>()?.Login.User ?? "";
+
+    private async Task ListAsync(HttpContext context)
+    {
+        var (query, limit) = (context.Request.Query, Choices.Count(context, "limit", 100, 1, LargestPage));
+        var answer = await node.ReadAsync(context, new SchedulesQuery(query["prefix"].ToString(), query["after"].ToString(), limit + 1));
+        var found = ((FoundSchedules)answer.Result!).Schedules;
+        var shown = found.Take(limit).Select(schedule => ToReply(schedule, next: 1, recent: 1));
+        await HttpReads.WriteAsync(context, answer, new SchedulePage([.. shown], found.Count > limit ? found[limit - 1].Name : null));
+    }
+
+    private async Task PutAsync(HttpContext context)
+    {
+        var put = new PutSchedule(context.NameInPath("name"), ToCore(await context.BodyAsync<ScheduleBody>()), UserOf(context));
+        await HttpReplies.WriteAsync(context, ToReply(await node.Schedules.PutAsync(put, context.RequestAborted), NextShown));
+    }
+
+    private async Task ShowAsync(HttpContext context)
+    {
+        var next = Choices.Count(context, "next", NextShown, 0, 1000);
+        var answer = await node.ReadAsync(context, new ScheduleQuery(context.NameInPath("name")));
+        await (answer.Result is FoundSchedules { Schedules: [var found] }
+            ? HttpReads.WriteAsync(context, answer, ToReply(found, next))
+            : HttpReplies.FailAsync(context, answer.Rejection!));
+    }
+
+    private async Task DeleteAsync(HttpContext context)
+    {
+        var name = context.NameInPath("name");
+        await node.Schedules.ChangeAsync(new DeleteSchedule(name), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new ScheduleDeleted(name));
+    }
+
+    private async Task PauseAsync(HttpContext context, bool isPaused)
+    {
+        var changed = await node.Schedules.ChangeAsync(new PauseSchedule(context.NameInPath("name"), isPaused), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, ToReply(changed!, NextShown));
+    }
+
+    /// <summary>The run has the caller's permissions. They are checked here, against the very action that is performed.</summary>
+    private async Task TriggerAsync(HttpContext context)
+    {
+        var answer = await node.ReadAsync(new ScheduleQuery(context.NameInPath("name")), Consistency.Linearizable, context.RequestAborted);
+        if (answer.Result is not FoundSchedules { Schedules: [var found] })
+        {
+            await HttpReplies.FailAsync(context, answer.Rejection!);
+            return;
+        }
+
+        var (user, needed) = (UserOf(context), ScheduleActions.PermissionOf(found.Spec.Action));
+        if (OwnerRights.Problem(node.View.Auth.Current.State, user, Write, needed) is { } denied)
+        {
+            var code = Client.ErrorCodes.PermissionDenied;
+            await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, code, $"permission denied: {denied}");
+            return;
+        }
+
+        var id = await node.Schedules.TriggerAsync(found, user, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new ScheduleTriggered(id));
+    }
+}

@@ -1,0 +1,74 @@
+using System.Text.Json;
+using ActorCluster.Core.Workflows;
+
+namespace ActorCluster.Http.Workflows;
+
+// The bodies of the routes of workflows. The OpenAPI document is made from them. Workers choose the format of payloads, so responses
+// have them as strings.
+internal sealed record StartWorkflowBody(string Name, string? Id = null, JsonElement? Input = null, string? Version = null);
+
+/// <summary>The result of a change. <c>Changed</c> is 0 if there was nothing to do.</summary>
+internal sealed record WorkflowChangeReply(string Id, int Changed);
+
+internal sealed record WorkflowFailureReply(string Type, string Message, string? StackTrace)
+{
+    public static WorkflowFailureReply? Of(WorkflowFailure? failure) =>
+        failure is null ? null : new(failure.Type, failure.Message, failure.StackTrace);
+}
+
+/// <summary>An instance. In a list it has no payloads.</summary>
+internal sealed record WorkflowReply(
+    string Id, string Name, string? Version, string Status, DateTimeOffset CreatedAt, DateTimeOffset UpdatedAt, string? Parent,
+    int Parked, long HistoryEvents, long HistoryBytes, IReadOnlyDictionary<string, string>? Tags, WorkflowFailureReply? Failure,
+    string? Input, string? Output, string? CustomStatus)
+{
+    public static WorkflowReply Of(WorkflowInfo info) => new(
+        info.Id, info.Name, info.Version, Words.Of(info.Status), DateTimeOffset.FromUnixTimeMilliseconds(info.CreatedUnixMs),
+        DateTimeOffset.FromUnixTimeMilliseconds(info.UpdatedUnixMs), info.ParentId, info.Parked, info.HistoryEvents, info.HistoryBytes,
+        info.Tags, WorkflowFailureReply.Of(info.Failure), info.Input, info.Output, info.CustomStatus);
+}
+
+internal sealed record WorkflowList(IReadOnlyList<WorkflowReply> Workflows, string? Next);
+
+/// <summary>An event of a history. A result has the <c>TaskId</c> of its action.</summary>
+internal sealed record HistoryEventReply(
+    string Kind, DateTimeOffset At, int? TaskId, string? Name, string? Target, DateTimeOffset? DueAt, string? Data,
+    WorkflowFailureReply? Failure)
+{
+    public static HistoryEventReply Of(WorkflowEvent each) => new(
+        JsonNamingPolicy.CamelCase.ConvertName(each.Kind.ToString()), DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs),
+        each.TaskId < 0 ? null : each.TaskId, each.Name, each.Target,
+        each.DueUnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(each.DueUnixMs) : null, each.Data,
+        WorkflowFailureReply.Of(each.Failure));
+}
+
+internal sealed record HistoryPage(IReadOnlyList<HistoryEventReply> Events, string? Next);
+
+internal sealed record ParkedItemReply(string Id, string Kind, string Name, string Reason);
+
+internal sealed record ParkedList(IReadOnlyList<ParkedItemReply> Items);
+
+/// <summary>A connected worker, with the items that it holds. <c>Accepts</c> is empty if it takes all work.</summary>
+internal sealed record WorkerReply(
+    string Node, string Address, string? User, DateTimeOffset ConnectedAt, int Turns, int MaxTurns, int Activities, int MaxActivities,
+    int Entities, int MaxEntities, IReadOnlyList<string> Accepts)
+{
+    public static WorkerReply Of(WorkerInfo info) => new(
+        info.Worker.Node, info.Worker.Address, info.Worker.User, DateTimeOffset.FromUnixTimeMilliseconds(info.Worker.ConnectedUnixMs),
+        info.Turns, info.Worker.MaxTurns, info.Activities, info.Worker.MaxActivities, info.Entities, info.Worker.MaxEntities,
+        [.. info.Worker.Filters.Select(filter => filter.Name)]);
+}
+
+internal sealed record WorkersReply(IReadOnlyList<WorkerReply> Workers, long Queued);
+
+internal sealed record SubscriptionBody(
+    string Workflow, string? Action = null, string? EventType = null, string? Version = null, bool IdFromKey = false,
+    string? EventName = null, bool FromFirst = false);
+
+internal sealed record SubscriptionReply(
+    string Topic, string Group, string Workflow, string Action, string? EventType, string? Version, bool IdFromKey, string? EventName,
+    string? Owner);
+
+internal sealed record SubscriptionList(IReadOnlyList<SubscriptionReply> Subscriptions);
+
+internal sealed record SubscriptionDeleted(string Topic, string Group);

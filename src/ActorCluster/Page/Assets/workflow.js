@@ -1,0 +1,134 @@
+// One workflow instance as a timeline, with what a person can do to it.
+
+import { action, confirmed } from './actions.js';
+import { get, path, post, remove } from './api.js';
+import { h } from './dom.js';
+import { bytes, duration, number, time, visible } from './format.js';
+import { address, badge, bar, block, facts, field, folded, heading, link, pager, section, table, toneOf } from './parts.js';
+
+const stepsShown = 200;
+const ended = ['completed', 'failed', 'terminated'];
+
+/** The events that begin a step, with its state until a result follows. */
+const beginnings = { activityScheduled: 'running', childStarted: 'running', timerCreated: 'waiting' };
+const results = {
+  activityCompleted: 'completed', activityFailed: 'failed', childCompleted: 'completed', childFailed: 'failed', timerFired: 'fired',
+};
+
+const change = (id, verb, query, body) => post(path`v1/workflows/${id}/${verb}`, query, body);
+
+const retryButton = id => action('Retry', `The parked work of ${id} is handed out again.`, async () => change(id, 'retry'));
+
+const skipButton = id => confirmed('Skip', {
+  question: `Give up the parked work of ${id}?`,
+  effect: 'A stuck compensation counts as done, so do that by hand first. An activity or an entity operation fails.',
+  done: `${id} goes on.`,
+}, () => change(id, 'skip'));
+
+export const parkedTable = items => table([
+  ['Instance', each => each.kind === 'entity' ? visible(each.id) : link(visible(each.id), 'workflow', { id: each.id }), 'text'],
+  ['Work', each => `${each.kind} ${visible(each.name)}`, 'text'],
+  ['Reason', each => folded(each.reason), 'text main'],
+  ['Actions', each => [retryButton(each.id), each.kind !== 'turn' && skipButton(each.id)], 'actions'],
+], items, null, 'Nothing is parked.');
+
+const withReason = (id, label, effect, done) => confirmed(
+  label, { question: `${label} ${id}?`, effect, input: field('Reason', 'reason'), done },
+  ({ reason }) => change(id, label.toLowerCase(), { reason }));
+
+const signalButton = id => confirmed('Signal', {
+  question: `Raise an event in ${id}?`,
+  effect: 'The instance gets it now, or when it next waits for an event of this name.',
+  input: [field('Name', 'name', '', { required: true }), field('Data, if any (JSON)', 'data')],
+  done: 'The event is raised.',
+}, ({ name, data }) => change(id, 'signal', { name }, data));
+
+const purgeButton = id => confirmed('Purge', {
+  question: `Purge ${id}?`,
+  effect: 'Its history is deleted, and its ID is free again.',
+  done: `${id} is purged.`,
+}, () => remove(path`v1/workflows/${id}`).then(() => { location.hash = address('workflows'); }));
+
+const buttons = ({ id, status }) => ended.includes(status)
+  ? [status === 'failed' && withReason(id, 'Rewind', 'What made it fail runs again.', `${id} goes on.`), purgeButton(id)]
+  : [
+    signalButton(id),
+    action(status === 'suspended' ? 'Resume' : 'Suspend', 'Done.', async () => change(id, status === 'suspended' ? 'resume' : 'suspend')),
+    withReason(id, 'Terminate', 'It ends at once. No compensation runs, and its children go on.', `${id} is terminated.`),
+  ];
+
+/** One step for each action with its result, and for each other event. */
+function stepsOf(events) {
+  const open = new Map();
+  const steps = [];
+  for (const event of events.filter(each => each.kind !== 'turnStarted')) {
+    if (event.kind in results && open.has(event.taskId)) {
+      open.get(event.taskId).result = event;
+    } else {
+      steps.push({ event, key: steps.length });
+      if (event.kind in beginnings) {
+        open.set(event.taskId, steps.at(-1));
+      }
+    }
+  }
+  return steps;
+}
+
+const words = kind => kind.replace(/[A-Z]/g, letter => ` ${letter.toLowerCase()}`);
+
+function detail(label, event) {
+  const text = event?.failure ? `${event.failure.type}: ${event.failure.message}` : event?.data;
+  return text && h('div', { class: 'attempt' }, h('small', {}, `${time(event.at)} · ${label}`), h('div', {}, folded(text)));
+}
+
+function timelineItem({ event, result, key }, began, end, isOver) {
+  const isAction = event.kind in beginnings;
+  const state = result ? results[result.kind] : !isAction ? words(event.kind) : isOver ? 'begun' : beginnings[event.kind];
+  const [from, to] = [Date.parse(event.at), result ? Date.parse(result.at) : isAction && !isOver ? end : undefined];
+  const share = at => 0.99 * (at - began) / Math.max(1, end - began);
+  const title = event.kind === 'timerCreated' ? `timer until ${time(event.dueAt)}` : visible(event.name ?? event.target ?? 'workflow');
+  return h('li', { 'class': toneOf(state), 'data-key': `step ${key}` },
+    h('div', { class: 'heading' },
+      h('h3', {}, event.kind === 'childStarted' ? link(title, 'workflow', { id: event.target }) : title), badge(state),
+      h('small', {}, to === undefined ? time(from) : duration(Math.max(0, to - from))),
+      to !== undefined && bar(share(from), share(to) + 0.01, toneOf(state))),
+    detail(isAction ? 'input' : 'data', event), detail('result', result));
+}
+
+export const workflow = {
+  tab: 'Workflows',
+  head: () => null,
+  async load({ id, after }) {
+    const [found, history] = await Promise.all([get(path`v1/workflows/${id}`), get(path`v1/workflows/${id}/history`, { after })]);
+    return { found, history, parked: found.parked > 0 ? (await get(path`v1/workflows/${id}/parked`)).items : [] };
+  },
+  body({ found, history, parked }, values) {
+    const isEnded = ended.includes(found.status);
+    const [began, end] = [Date.parse(found.createdAt), Math.max(Date.parse(found.updatedAt), isEnded ? 0 : Date.now())];
+    const [steps, from] = [stepsOf(history.events), Number(values.from) || 0];
+    return [
+      heading(visible(found.id), badge(found.status), h('div', { class: 'buttons' }, buttons(found))),
+      found.failure && h('p', { class: 'note bad' }, visible(`${found.failure.type}: ${found.failure.message}`)),
+      h('div', { class: 'card' }, facts({
+        'Workflow': link(visible(found.name), 'workflows', { name: found.name }),
+        'Version': found.version ? visible(found.version) : undefined,
+        'Created': time(began),
+        'Duration': duration(end - began),
+        'History': `${number(found.historyEvents)} events, ${bytes(found.historyBytes)}`,
+        'Parent': found.parent ? link(visible(found.parent), 'workflow', { id: found.parent }) : undefined,
+      })),
+      parked.length > 0 && section('Parked work', parkedTable(parked)),
+      found.customStatus && section('Custom status', block(found.customStatus)),
+      steps.length > 0 && section('Timeline', h('ol', { class: 'card timeline' },
+        steps.slice(from, from + stepsShown).map(step => timelineItem(step, began, end, isEnded || Boolean(history.next))))),
+      pager(
+        (from > 0 || values.after) && link('First', 'workflow', { id: found.id }),
+        from + stepsShown < steps.length
+          ? link('Later', 'workflow', { ...values, from: from + stepsShown })
+          : history.next && link('Later', 'workflow', { id: found.id, after: history.next })),
+      found.input && section('Input', block(found.input)),
+      found.output && section('Output', block(found.output)),
+      found.failure?.stackTrace && section('Stack trace', block(found.failure.stackTrace)),
+    ];
+  },
+};
