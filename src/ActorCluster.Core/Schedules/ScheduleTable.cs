@@ -84,9 +84,10 @@ internal sealed class ScheduleTable : IStatePart<ScheduleTable>
     /// <summary>Goes on from the corrected time. Otherwise nothing would fire until the false time is reached.</summary>
     public void Shift(TimeShift shift)
     {
-        foreach (var schedule in List(_context.Store, "", "").Where(each => each.SettledUnixMs > shift.ToUnixMs))
+        foreach (var schedule in List(_context.Store, "", ""))
         {
-            Replace(schedule, schedule with { SettledUnixMs = shift.ToUnixMs, DueUnixMs = schedule.IsPaused ? 0 : shift.ToUnixMs });
+            var settled = shift.OfStamp(schedule.SettledUnixMs);
+            Replace(schedule, schedule with { SettledUnixMs = settled, DueUnixMs = schedule.IsPaused ? 0 : shift.ToUnixMs });
         }
     }
 

@@ -114,6 +114,16 @@ public sealed class ScheduleRulesTests
     }
 
     [Fact]
+    public void A_reset_of_the_time_also_ends_a_hold_of_the_false_time()
+    {
+        Put(Hourly with { Overlap = OverlapPolicy.Wait, Missed = MissedPolicy.All });
+        RunAt(9000 * Hour, isRunning: true);
+        Apply(10 * Hour, new ResetTime(10 * Hour));
+        RunAt(10 * Hour);
+        Assert.Equal("Started 10", History);
+    }
+
+    [Fact]
     public void A_backup_has_the_schedule_its_timer_and_its_counts()
     {
         Put(Hourly with { Missed = MissedPolicy.All });

@@ -63,6 +63,16 @@ public sealed class ScheduleClockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_clock_waits_until_scheduled_events_have_started_their_workflows()
+    {
+        await _host.Cluster.WorkflowSubscriptions.PutAsync(new("ticks", "g", "w"));
+        await Schedules.PutAsync("h", new(ScheduleTarget.Event("ticks")) { Every = Hour });
+        await _host.Clock.AdvanceAsync(3 * Hour);
+        var found = await _host.Cluster.QueryAsync("select id, substr(created_at, 12, 5) from _workflows order by id");
+        Assert.Equal(["ticks:g:1 13:00", "ticks:g:2 14:00", "ticks:g:3 15:00"], found.Rows.Select(row => string.Join(' ', row)));
+    }
+
+    [Fact]
     public async Task An_occurrence_whose_ID_is_taken_fails_and_the_next_one_fires()
     {
         await _host.Cluster.Sagas.StartAsync("slow", id: "h:20251024T130000Z");

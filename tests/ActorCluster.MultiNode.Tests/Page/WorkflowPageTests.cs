@@ -1,0 +1,90 @@
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+using static ActorCluster.MultiNode.Tests.Page.PageHost;
+using static Microsoft.Playwright.Assertions;
+
+namespace ActorCluster.MultiNode.Tests.Page;
+
+/// <summary>The views of workflows and schedules, in a browser, with a worker of Microsoft's SDK.</summary>
+[Long]
+public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassFixture<PageHost>, IClassFixture<Chromium>, IAsyncLifetime
+{
+    private const string Status = "h1 + .badge";
+
+    private IHost _worker = null!;
+
+    public Task InitializeAsync()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddDurableTaskWorker().UseGrpc($"http://{host.Node.Settings.Self.Client}").AddTasks(tasks => tasks
+            .AddOrchestratorFunc<string, int>("Bill", BillAsync)
+            .AddOrchestratorFunc("Ship", _ => Task.FromResult("shipped"))
+            .AddActivityFunc<string, string>("Echo", (_, text) => text));
+        _worker = builder.Build();
+        return _worker.StartAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await browser.ClosePagesAsync();
+        await _worker.StopAsync();
+        _worker.Dispose();
+    }
+
+    [FactNeeding("chromium")]
+    public async Task Parked_work_is_found_from_the_overview_and_its_instance_is_brought_to_its_end()
+    {
+        await host.PostAsync("/v1/workflows", $$"""{"name": "Bill", "id": "a/b?", "input": "{{Markup}}"}""");
+        var page = await browser.OpenAsync(host.Own);
+        await page.Locator(".concerns").GetByText("parked").ClickAsync();
+        await page.ShowsAsync("127.0.0.1");
+        await page.FollowAsync("a/b?");
+        await page.ShowsAsync("onerror=alert(1)", ".timeline");
+        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "completed", "fired", "completed", "running"]);
+
+        await page.PushAsync("Skip…");
+        await page.PushAsync("Skip");
+        await page.PushAsync("Suspend");
+        await page.ShowsAsync("suspended", Status);
+        await page.PushAsync("Resume");
+        await page.PushAsync("Signal…");
+        await page.GetByLabel("Name").FillAsync("paid");
+        await page.GetByLabel("Data").FillAsync("42");
+        await page.PushAsync("Signal");
+        await page.ShowsAsync("completed", Status);
+        await page.ShowsAsync("42", "[aria-label=Output]");
+        await page.PushAsync("Purge…");
+        await page.PushAsync("Purge");
+        await page.ShowsAsync("Workflows", "main h1");
+        await page.ShowsAsync("Ship");
+        Assert.Contains("actorcluster_workflows{", await host.Http.GetStringAsync($"{host.Own}/metrics"));
+    }
+
+    [FactNeeding("chromium")]
+    public async Task A_schedule_is_paused_triggered_and_followed_to_its_run()
+    {
+        var body = """{"cron": "0 3 1 1 *", "timeZone": "Europe/Berlin", "workflow": {"name": "Ship"}}""";
+        (await host.Http.PutAsync($"{host.Own}/v1/schedules/yearly", new StringContent(body))).EnsureSuccessStatusCode();
+        var page = await browser.OpenAsync($"{host.Application}/ops/cluster#/schedules");
+        await page.PushAsync("Trigger…");
+        await page.PushAsync("Trigger");
+        await page.ShowsAsync("triggered");
+        await page.FollowAsync("yearly");
+        await page.ShowsAsync("-01-01T03:00:00+01:00");
+        await page.Locator("main").GetByText("Pause").ClickAsync();
+        await page.ShowsAsync("paused", Status);
+        await page.FollowAsync("yearly:");
+        await page.ShowsAsync("shipped", "[aria-label=Output]");
+    }
+
+    private static async Task<int> BillAsync(TaskOrchestrationContext context, string text)
+    {
+        await context.CallActivityAsync<string>("Echo", text);
+        await context.CreateTimer(TimeSpan.FromMilliseconds(200), CancellationToken.None);
+        await context.CallSubOrchestratorAsync<string>("Ship");
+        await context.CallActivityAsync<string>("actorcluster.stuck", "the refund keeps failing");
+        return await context.WaitForExternalEvent<int>("paid");
+    }
+}
