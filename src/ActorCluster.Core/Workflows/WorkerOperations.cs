@@ -96,6 +96,12 @@ internal sealed record AbandonWork(WorkToken Token, WorkKind Kind, string Reason
     protected override void Change(WorkflowStore workflows, WorkItem lease) => workflows.Redelivery.Abandon(lease, Reason);
 }
 
+/// <summary>Takes back an activity that a circuit breaker has refused. No worker has seen it, so it uses no attempt.</summary>
+internal sealed record PostponeWork(WorkToken Token, long DueUnixMs) : LeaseOperation(Token, WorkKind.Activity)
+{
+    protected override void Change(WorkflowStore workflows, WorkItem lease) => workflows.Work.Delay(lease, DueUnixMs);
+}
+
 /// <summary>Stores a part of a response that is too large for one entry. It has no effect until <see cref="CompleteWork"/>.</summary>
 /// <param name="Token">The lease.</param>
 /// <param name="Kind">The item's kind.</param>

@@ -37,6 +37,9 @@ internal static class WorkflowCoding
         {
             Refusal = from.Flag() ? EventCoding.ReadFailure(ref from) : null,
         }),
+        Codec.Of<PostponeWork>(
+            (to, postpone) => to.Numbers(postpone.Token.Worker, postpone.Token.Lease, postpone.DueUnixMs),
+            (ref from) => new(ReadToken(ref from), from.Number())),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);

@@ -248,7 +248,7 @@ internal sealed class NodeFeatures
 
     private void StartWorkflows(ActorSystem system, ClusterNode node, TimeProvider time)
     {
-        Workflows = new WorkflowService(node.Log, _settings, time);
+        Workflows = new WorkflowService(node.Log, _settings, time, Breakers);
         system.RegisterOnTermination(Workflows.Changes.Close);
         var actor = system.ActorOf(WorkflowsActor.Props(Workflows), WorkflowsActor.Name);
         foreach (var type in WorkflowsActor.Subscriptions)

@@ -26,6 +26,7 @@ internal sealed class WorkResponses(WorkflowService service)
     /// <exception cref="CommandFailedException">The token is stale, or the cluster has taken no command for the turn timeout.</exception>
     public async Task RecordAsync(CompleteWork response, int chunk = 0, bool isLast = true)
     {
+        await service.Breakers.CountAsync(response);
         var refusal = response.Refusal ?? response.Events.Select(CheckPayload).FirstOrDefault(each => each is not null);
         if (refusal is null && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
         {

@@ -47,6 +47,7 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
                 // If this command fails, WorkerUpkeep finds the worker without a session.
                 _ = service.SubmitAsync([new DisconnectWorker(id, _lastSentLease)], CancellationToken.None);
                 service.Sessions.TryRemove(id, out _);
+                service.Breakers.KeepOnly(id, leases: []);
             }
         }
     }
@@ -65,18 +66,66 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
             if (Interlocked.Exchange(ref _isPingDue, 0) == 1)
             {
                 await send([], cancellation);
+                await EndLostCallsAsync(id, cancellation);
             }
 
             if (leased.Items is [.., var last])
             {
                 _lastSentLease = last.Token.Lease;
-                await send(leased.Items, cancellation);
+                await SendAdmittedAsync(leased.Items, send, cancellation);
             }
 
             if (!leased.HasMore)
             {
                 await _wakes.Reader.ReadAsync(cancellation);
             }
+        }
+    }
+
+    private async Task SendAdmittedAsync(IReadOnlyList<LeasedItem> items, Sender send, CancellationToken cancellation)
+    {
+        List<LeasedItem> admitted = [];
+        List<Task> postponed = [];
+        foreach (var item in items)
+        {
+            if (service.Breakers.Admit(item) is { } refused)
+            {
+                postponed.Add(PostponeAsync(refused));
+            }
+            else
+            {
+                admitted.Add(item);
+            }
+        }
+
+        if (admitted.Count > 0)
+        {
+            await send(admitted, cancellation);
+        }
+
+        await Task.WhenAll(postponed).WaitAsync(cancellation);
+    }
+
+    private async Task PostponeAsync(PostponeWork operation)
+    {
+        try
+        {
+            await new WorkResponses(service).SubmitAsync(operation);
+        }
+        catch (CommandFailedException stale) when (stale.Code == Machine.Wire.Failure.Types.Code.NotFound)
+        {
+            // The lease has ended meanwhile, for example because its instance was terminated.
+        }
+    }
+
+    /// <summary>A breaker must not wait for the result of a lease that has timed out, was canceled, or ended at another node.</summary>
+    private async Task EndLostCallsAsync(long id, CancellationToken cancellation)
+    {
+        if (service.Breakers.HasCallsOf(id))
+        {
+            var query = new WorkflowDutiesQuery(KeepEndedMs: 0) { WithLeases = true };
+            var duties = await service.AskAsync<WorkflowDuties>(query, Consistency.Local, cancellation);
+            service.Breakers.KeepOnly(id, [.. duties.Leases.Select(lease => lease.Number)]);
         }
     }
 }

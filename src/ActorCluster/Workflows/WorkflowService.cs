@@ -12,7 +12,8 @@ namespace ActorCluster.Workflows;
 /// <param name="replica">The replicated state.</param>
 /// <param name="settings">The node's settings.</param>
 /// <param name="time">The time of day. A test clock's skips do not stop for its timers.</param>
-internal sealed class WorkflowService(IReplica replica, NodeSettings settings, TimeProvider time)
+/// <param name="breakers">The node's circuit breakers.</param>
+internal sealed class WorkflowService(IReplica replica, NodeSettings settings, TimeProvider time, ICallGuard breakers)
 {
     /// <summary>The name in <see cref="Changes"/> for a change of any instance. No instance has it as its ID.</summary>
     public const string AnyChange = "";
@@ -24,6 +25,8 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
     public int MaxCommandBytes => settings.Requests.MaxBytes;
 
     public TimeProvider Time => time;
+
+    public ActivityBreakers Breakers { get; } = new(breakers, time);
 
     /// <summary>Raised by an instance's ID when the instance moves in the feed.</summary>
     public Signals Changes { get; } = new();
