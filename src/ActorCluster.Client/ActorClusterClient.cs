@@ -48,6 +48,9 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Breakers = new BreakersClient(_calls);
     }
 
+    /// <summary>The transport, for packages that speak another protocol to the same nodes.</summary>
+    internal ClusterCalls Calls => _calls;
+
     /// <inheritdoc cref="IActorCluster.Keys" />
     public KeysClient Keys { get; }
 

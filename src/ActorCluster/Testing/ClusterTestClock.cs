@@ -30,7 +30,7 @@ public sealed class ClusterTestClock
     /// </summary>
     public TimeSpan BlockedAfter { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Waits until sagas, consumers, webhooks and read models of topics have done all work that is due now.</summary>
+    /// <summary>Waits until sagas, workflows, consumers, webhooks and read models of topics have done all work that is due now.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task SettleAsync(CancellationToken cancellationToken = default) => AdvanceAsync(TimeSpan.Zero, cancellationToken);
 
@@ -72,9 +72,10 @@ public sealed class ClusterTestClock
     private async Task<DateTimeOffset> SettleAsync(ClusterNode node, CancellationToken cancellation)
     {
         var consumers = _services.GetService<HostedConsumers>()?.All ?? [];
+        var hasWorker = _services.GetService<HostedWorker>() is not null;
         for (var quiet = 0; ;)
         {
-            var survey = new WorkSurvey(node, _time, consumers, cancellation);
+            var survey = new WorkSurvey(node, _time, consumers, cancellation) { ExpectsWorker = hasWorker };
             await survey.RunAsync();
             if (MustWaitFor(survey.Unfinished, node.System.Log))
             {

@@ -23,6 +23,9 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
     /// <summary>Describes each piece of unfinished work. A description changes when its work makes progress.</summary>
     public HashSet<string> Unfinished { get; } = [];
 
+    /// <summary>Whether the host has a workflow worker, whose work would otherwise look as if it waited for another program.</summary>
+    public bool ExpectsWorker { get; init; }
+
     public DateTimeOffset NextDue => DateTimeOffset.FromUnixTimeMilliseconds(_dueUnixMs);
 
     private long NowUnixMs => time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -132,6 +135,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
     {
         var keepEndedMs = node.Settings.Workflows.KeepEndedMs;
         var duties = await AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(keepEndedMs) { WithLeases = true });
+        Note(ExpectsWorker && duties.Workers.Count == 0, "the connection of the workflow worker");
         Unfinished.UnionWith(duties.Leases.Select(lease => $"{lease.Name} of workflow instance {lease.Key.Id} (lease {lease.Number})"));
         DueAt(duties.DueUnixMs, $"the timers of workflows (due at {duties.DueUnixMs})");
         if (duties.DueUnixMs <= NowUnixMs)

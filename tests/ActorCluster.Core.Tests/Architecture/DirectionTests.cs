@@ -60,6 +60,7 @@ public sealed class DirectionTests
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Client")));
         Assert.Equal(["ActorCluster.Client", "ActorCluster.Core"], Repository.ReferencesOf(Project("ActorCluster")).Order());
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Server")));
+        Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.Workflows")));
     }
 
     [Fact]

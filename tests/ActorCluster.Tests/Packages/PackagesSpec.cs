@@ -19,19 +19,26 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
             using ActorCluster.AkkaPlugins;
             using ActorCluster.Client;
             using ActorCluster.Hosting;
+            using ActorCluster.Workflows;
             using Akka.Actor;
             using Akka.Coordination;
             using Akka.Hosting;
+            using Microsoft.DurableTask.Client;
 
             var builder = Host.CreateApplicationBuilder();
             builder.Services.AddActorCluster(options => options.Hocon = args[1]);
             builder.Services.AddAkka("app", akka => akka.WithActorClusterLease());
+            builder.Services.AddWorkflows(tasks => tasks.AddOrchestratorFunc<string>("greet", (context, text) =>
+                context.CommitAsync(new AtomicCommit().PutValue("greeting", text))));
             using var host = builder.Build();
             await host.StartAsync();
             await using var client = new ActorClusterClient(args[0]);
             await host.Services.GetRequiredService<ActorCluster.ClusterNode>().WhenServing;
             var lease = LeaseProvider.Get(host.Services.GetRequiredService<ActorSystem>()).GetLease("l", ActorClusterPlugins.Lease, "app");
-            await client.Keys.PutAsync("greeting", await lease.Acquire() ? "hello" : "no lease");
+            await client.Keys.PutAsync("greeting", "no workflow");
+            var workflows = host.Services.GetRequiredService<DurableTaskClient>();
+            var id = await workflows.ScheduleNewOrchestrationInstanceAsync("greet", await lease.Acquire() ? "hello" : "no lease");
+            await workflows.WaitForInstanceCompletionAsync(id);
             Console.WriteLine("written");
             await host.WaitForShutdownAsync();
             """);
@@ -67,7 +74,10 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
         // The remote is a folder, which nobody else can read.
         var symbols = PackageSymbols.In(packed.Packages);
         string[] libraries =
-            ["ActorCluster.", "ActorCluster.AkkaPlugins.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any."];
+        [
+            "ActorCluster.", "ActorCluster.AkkaPlugins.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any.",
+            "ActorCluster.Workflows.",
+        ];
         Assert.All(libraries, library => Assert.Contains(symbols, each => each.File.StartsWith($"{library}{packed.Version}", StringComparison.Ordinal)));
         Assert.All(symbols, each =>
         {
@@ -102,6 +112,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="ActorCluster.AkkaPlugins" Version="{packed.Version}" />
+                <PackageReference Include="ActorCluster.Workflows" Version="{packed.Version}" />
               </ItemGroup>
             </Project>
             """);

@@ -1,0 +1,32 @@
+using ActorCluster.Client;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.DurableTask;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>A gRPC channel over the connections of the host's <see cref="IActorCluster"/>, shared by its worker and its client.</summary>
+internal sealed class ClusterChannel : IDisposable
+{
+    private readonly GrpcChannel _channel;
+
+    /// <exception cref="InvalidOperationException">The host has no cluster, or only a mock.</exception>
+    public ClusterChannel(IServiceProvider services)
+    {
+        var cluster = services.GetService<IActorCluster>() as ActorClusterClient
+            ?? throw new InvalidOperationException("workflows need a cluster: call AddActorCluster() or AddActorClusterClient()");
+
+        // The handler chooses the node, so this address is never resolved. The nodes limit the size of messages.
+        _channel = GrpcChannel.ForAddress(
+            "http://actorcluster.invalid", new() { HttpHandler = new FailoverHandler(cluster.Calls), MaxReceiveMessageSize = null });
+        Invoker = _channel.CreateCallInvoker();
+        Values = services.GetService<DataConverter>() ?? new ClusterDataConverter(cluster.Calls.Values);
+    }
+
+    public CallInvoker Invoker { get; }
+
+    public DataConverter Values { get; }
+
+    public void Dispose() => _channel.Dispose();
+}

@@ -1,0 +1,26 @@
+using System.Text.Json;
+using ActorCluster.Client;
+using Microsoft.DurableTask;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>Converts inputs, results and state like keys and events, so that a workflow reads what a commit or a topic gives it.</summary>
+internal sealed class ClusterDataConverter(ValueSerializer values) : DataConverter
+{
+    public override string? Serialize(object? value) => value switch
+    {
+        null => null,
+        CommitInput input => input.ToJson(values),
+
+        // The SDK wraps an activity's input in such an array.
+        object?[] items when items.GetType() == typeof(object[]) =>
+            $"[{string.Join(',', items.Select(each => Serialize(each) ?? "null"))}]",
+        _ => values.Write(value).ToString(),
+    };
+
+    /// <summary>The SDK for JavaScript sends an empty string for no value.</summary>
+    public override object? Deserialize(string? data, Type targetType) =>
+        string.IsNullOrEmpty(data) ? null
+        : targetType == typeof(Bytes) ? (Bytes)data
+        : JsonSerializer.Deserialize(data, values.ContractOf(targetType));
+}

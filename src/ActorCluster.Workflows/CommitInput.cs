@@ -1,0 +1,25 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Client;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>
+/// The input of the reserved activity that commits: the body of <c>POST /v1/commit</c>. <see cref="ClusterDataConverter"/> writes it with
+/// the application's options; the SDK's own converter finds the attribute, and writes it with the defaults.
+/// </summary>
+[JsonConverter(typeof(Converter))]
+internal sealed class CommitInput(AtomicCommit commit)
+{
+    public string ToJson(ValueSerializer values) => Encoding.UTF8.GetString(commit.ToBody(values).Span);
+
+    private sealed class Converter : JsonConverter<CommitInput>
+    {
+        public override CommitInput Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException("only the cluster reads a workflow's commit");
+
+        public override void Write(Utf8JsonWriter writer, CommitInput value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(value.ToJson(ValueSerializer.Default), skipInputValidation: true);
+    }
+}

@@ -1,0 +1,95 @@
+using System.Text.Json;
+using ActorCluster.Client;
+using Microsoft.DurableTask;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>What an orchestrator can do only on ActorCluster: compensate, commit, and call through a circuit breaker.</summary>
+/// <remarks>This is orchestrator code, which must stay in the SDK's synchronization context.</remarks>
+public static class WorkflowExtensions
+{
+    private const string CommitActivity = "actorcluster.commit";
+    private const string BreakerTag = "actorcluster.breaker";
+
+    /// <summary>
+    /// Checks conditions, writes keys and publishes events in the log entry that records the workflow's progress. The commit happens
+    /// exactly once, without message IDs.
+    /// </summary>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="commit">The changes, which need the permissions of the worker's user. They may not start sagas or workflows.</param>
+    /// <exception cref="ActorClusterException">
+    /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed.
+    /// </exception>
+    public static async Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, AtomicCommit commit)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(commit);
+        try
+        {
+            var result = await context.CallActivityAsync<JsonElement>(CommitActivity, new CommitInput(commit));
+            return result.Deserialize<CommitResult>(TopicsClient.BodyOptions)! with { SagaIds = [] };
+        }
+        catch (TaskFailedException failure)
+        {
+            throw new ActorClusterException(failure.FailureDetails.ErrorType, failure.FailureDetails.ErrorMessage);
+        }
+    }
+
+    /// <summary>Runs steps. If they throw, runs their compensations in reverse order and then rethrows the exception.</summary>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="steps">The steps, each of which adds its compensation to the scope.</param>
+    /// <param name="maxAttempts">
+    /// How often a compensation may fail before the workflow is stuck, and waits for an operator to retry or skip it. The pauses between
+    /// attempts double from a second to an hour.
+    /// </param>
+    public static async Task<T> WithCompensationAsync<T>(
+        this TaskOrchestrationContext context, Func<CompensationScope, Task<T>> steps, int maxAttempts = 10)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(steps);
+        ArgumentOutOfRangeException.ThrowIfLessThan(maxAttempts, 1);
+        var scope = new CompensationScope(context, maxAttempts);
+        try
+        {
+            return await steps(scope);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            await scope.CompensateAsync();
+            throw;
+        }
+        finally
+        {
+            scope.End();
+        }
+    }
+
+    /// <inheritdoc cref="WithCompensationAsync{T}"/>
+    public static Task WithCompensationAsync(
+        this TaskOrchestrationContext context, Func<CompensationScope, Task> steps, int maxAttempts = 10)
+    {
+        ArgumentNullException.ThrowIfNull(steps);
+        return context.WithCompensationAsync(RunAsync, maxAttempts);
+
+        async Task<bool> RunAsync(CompensationScope scope)
+        {
+            await steps(scope);
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Options that run an activity through one of the cluster's circuit breakers. A failed attempt counts against the breaker. While the
+    /// breaker is open, the activity waits in the cluster without using an attempt.
+    /// </summary>
+    /// <param name="options">The activity's other options, such as its retry policy.</param>
+    /// <param name="breaker">The breaker's name, as in <c>actorcluster.breakers.NAME</c>.</param>
+    public static TaskOptions WithBreaker(this TaskOptions options, string breaker)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentException.ThrowIfNullOrEmpty(breaker);
+        var tags = options.Tags?.ToDictionary() ?? [];
+        tags[BreakerTag] = breaker;
+        return options with { Tags = tags };
+    }
+}
