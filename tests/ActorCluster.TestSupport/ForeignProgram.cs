@@ -12,6 +12,7 @@ public static class ForeignProgram
     /// <summary>Debian keeps PostgreSQL's programs off the path, in a folder for each version.</summary>
     private const string DebianPostgres = "/usr/lib/postgresql";
 
+    private static readonly string[] NodeModules = ["etcd3", "durabletask-js"];
     private static readonly ConcurrentDictionary<string, string?> Reasons = new();
     private static readonly AsyncLocal<string[]?> Declared = new();
 
@@ -26,8 +27,8 @@ public static class ForeignProgram
     {
         "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
-        "etcd3" => WhyMissing("node", "nodejs")
-            ?? (WhyFailed("node", "-e", "require.resolve('etcd3')") is null ? null : "npm's etcd3 is in no folder of NODE_PATH"),
+        "etcd3" => WhyModuleIsMissing("etcd3"),
+        "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
         "git" => WhyMissing(name, "git"),
         "prlimit" => WhyMissing(name, "util-linux"),
@@ -46,7 +47,7 @@ public static class ForeignProgram
         {
             "ss" => "ip",
             "umount" or "cp" => "mount",
-            "node" => "etcd3",
+            "node" => Declared.Value?.FirstOrDefault(NodeModules.Contains) ?? NodeModules[0],
             "initdb" or "runuser" => "postgres",
             _ => program,
         };
@@ -88,6 +89,9 @@ public static class ForeignProgram
 
     private static string? WhyMissing(string program, string package) =>
         Find(program) is null ? $"{program} is not installed (Debian: apt-get install {package})" : null;
+
+    private static string? WhyModuleIsMissing(string module) => WhyMissing("node", "nodejs")
+        ?? (WhyFailed("node", "-e", $"require.resolve('{module}')") is null ? null : $"npm's {module} is in no folder of NODE_PATH");
 
     /// <summary>Root alone may make a network namespace, and in a container not always.</summary>
     private static string? WhyNetworksAreRefused()

@@ -1,0 +1,103 @@
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.Workflows;
+using Grpc.Core;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Workflows;
+
+/// <summary><c>AddWorkflows</c> over the network.</summary>
+[Long]
+public sealed class RegistrationTests
+{
+    [Fact]
+    public async Task A_worker_and_a_waiting_client_move_on_when_their_node_dies()
+    {
+        await using var cluster = await LocalCluster.StartAsync(restart: false);
+        var leader = await cluster.LeaderAsync();
+        var endpoints = string.Join(',', cluster.Nodes.OrderBy(node => node != leader).Select(node => node.Client));
+        using var host = await StartAsync(new() { Endpoints = endpoints, RetryFor = ServedNode.Patience });
+        var client = host.Services.GetRequiredService<DurableTaskClient>();
+        var id = await client.ScheduleNewOrchestrationInstanceAsync("store", "a/1");
+        var output = client.OutputOfAsync<string>(id);
+        await client.WaitForInstanceStartAsync(id);
+
+        await LocalCluster.KillAsync(leader);
+
+        await client.ReachesAsync(id, OrchestrationRuntimeStatus.Running);
+        await client.RaiseEventAsync(id, "value", "v");
+        Assert.Equal("stored", await output);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task The_worker_uses_the_clients_TLS_and_user_and_commits_only_what_that_user_may_write()
+    {
+        using var authority = new TestAuthority();
+        authority.Issue("n1");
+        await using var node = await ServedNode.AloneAsync($"actorcluster.tls.clients {{ {authority.Hocon} }}");
+        await node.Node.AddUserAsync("worker", TestUsers.Permission("readwrite +workflows/*"), TestUsers.Permission("write a/*"));
+        await node.Node.AddUserAsync("guest");
+        await node.Node.EnableAuthAsync();
+        using var host = await StartAsync(OptionsOf("worker"));
+        using var guest = await StartAsync(OptionsOf("guest"));
+        var client = host.Services.GetRequiredService<DurableTaskClient>();
+
+        foreach (var (key, expected) in new[] { ("a/1", "stored"), ("b/1", ErrorCodes.PermissionDenied) })
+        {
+            var id = await client.ScheduleNewOrchestrationInstanceAsync("store", key);
+            await client.RaiseEventAsync(id, "value", "v");
+            Assert.Equal(expected, await client.OutputOfAsync<string>(id));
+        }
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(
+            () => guest.Services.GetRequiredService<DurableTaskClient>().ScheduleNewOrchestrationInstanceAsync("store", "a/2"));
+        Assert.Equal(StatusCode.PermissionDenied, refusal.StatusCode);
+        await Task.WhenAll(host.StopAsync(), guest.StopAsync());
+
+        ActorClusterClientOptions OptionsOf(string user) =>
+            new() { Endpoints = node.Client, CaFile = authority.CaFile, User = user, Password = TestUsers.Password };
+    }
+
+    [Fact]
+    public async Task A_call_that_reaches_no_node_names_the_endpoint()
+    {
+        var endpoint = $"127.0.0.1:{Server.Nodes.FreePorts.Take(1).Single()}";
+        using var host = await StartAsync(new() { Endpoints = endpoint, RetryFor = TimeSpan.Zero });
+
+        var failure = await Assert.ThrowsAsync<RpcException>(
+            () => host.Services.GetRequiredService<DurableTaskClient>().GetInstanceAsync("a"));
+
+        Assert.Equal(StatusCode.Unavailable, failure.StatusCode);
+        Assert.Contains(endpoint, failure.Status.Detail);
+        await host.StopAsync();
+    }
+
+    private static async Task<IHost> StartAsync(ActorClusterClientOptions options)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterClient(options)
+            .AddWorkflows(tasks => tasks.AddOrchestratorFunc<string, string>("store", StoreAsync));
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    private static async Task<string> StoreAsync(TaskOrchestrationContext context, string key)
+    {
+        try
+        {
+            await context.CommitAsync(new AtomicCommit().PutValue(key, await context.WaitForExternalEvent<string>("value")));
+            return "stored";
+        }
+        catch (ActorClusterException refusal)
+        {
+            return refusal.Code;
+        }
+    }
+}
