@@ -24,6 +24,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     ManyLogsCommand.Create(),
     BreakersCommand.Create(),
     SagasCommand.Create(),
+    WorkflowsCommand.Create(),
     ActorCluster.Benchmarks.AkkaPlugins.PluginsCommand.Create(),
 };
 AddSeeded(commands);

@@ -34,15 +34,15 @@ internal sealed class SagaLoad(WebApplication service) : IAsyncDisposable
 
     /// <summary>A closed loop: each client starts a saga, and the next one when that has ended.</summary>
     public static async Task MeasureAsync(
-        string name, (int WarmUp, int Measured) seconds, Func<string, Task> run, Func<double>? processorMs = null)
+        string name, (int WarmUp, int Measured) seconds, Func<string, Task> run, Func<double>? processorMs = null, string unit = "saga")
     {
         await LoopAsync(32, seconds.WarmUp, run);
         foreach (var clients in new[] { 32, 1 })
         {
             var (clock, before) = (Stopwatch.StartNew(), processorMs?.Invoke());
             var times = await LoopAsync(clients, seconds.Measured, run);
-            var cost = processorMs is null ? "" : $", servers {(processorMs() - before) / times.Length:F2} ms a saga";
-            Console.WriteLine($"{name}, {clients} clients: {times.Length / clock.Elapsed.TotalSeconds:F0} sagas a second, "
+            var cost = processorMs is null ? "" : $", servers {(processorMs() - before) / times.Length:F2} ms a {unit}";
+            Console.WriteLine($"{name}, {clients} clients: {times.Length / clock.Elapsed.TotalSeconds:F0} {unit}s a second, "
                 + $"p50 {times[times.Length / 2]:F1} ms, p99 {times[times.Length * 99 / 100]:F1} ms{cost}");
         }
     }
@@ -58,6 +58,9 @@ internal sealed class SagaLoad(WebApplication service) : IAsyncDisposable
             throw new InvalidOperationException($"{url} answered {answer.StatusCode}: {text}");
         }
     }
+
+    /// <summary>Calls the service as a saga's step does.</summary>
+    public Task CallStepAsync(string step, string body) => PostAsync($"{service.Urls.First()}/{step}", body, "{}");
 
     public ValueTask DisposeAsync()
     {

@@ -1,4 +1,5 @@
-// Three Restate nodes with replication 2, and a workflow of three HTTP steps, for `sagas --peer`. Copy this file to an empty folder:
+// Three Restate nodes with replication 2, and a workflow of three HTTP steps, for `sagas --peer` and `workflows --peer`.
+// Copy this file to an empty folder:
 //   npm install @restatedev/restate-server @restatedev/restate-sdk
 //   node restate-sagas.mjs node_modules/@restatedev/restate-server-linux-x64/bin/restate-server PARTITIONS COMMAND...
 // It runs COMMAND with `--peer URL` added, and then stops the nodes. Restate tries to reach GitHub when it starts, even without telemetry.
