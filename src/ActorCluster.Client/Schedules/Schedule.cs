@@ -5,6 +5,15 @@ namespace ActorCluster.Client;
 /// <summary>A schedule, as it was when it was read.</summary>
 public sealed class Schedule
 {
+    /// <summary>Creates a schedule for a unit test or a fake. Each parameter gives the property of the same name.</summary>
+    public Schedule(
+        string name, ScheduleDefinition definition, ScheduleStatus status = ScheduleStatus.Active, string? owner = null,
+        string? problem = null, long runs = 0, IReadOnlyList<DateTimeOffset>? next = null, IReadOnlyList<ScheduleRun>? recent = null)
+    {
+        (Name, Definition, Status, Owner, Problem) = (name, definition, status, owner, problem);
+        (Runs, Next, Recent) = (runs, next ?? [], recent ?? []);
+    }
+
     internal Schedule(JsonElement json)
     {
         var definition = json.GetProperty("definition");
@@ -53,6 +62,10 @@ public sealed class Schedule
 /// <summary>What became of one occurrence, or of several missed ones.</summary>
 public sealed class ScheduleRun
 {
+    /// <summary>Creates a run for a unit test or a fake. Each parameter gives the property of the same name.</summary>
+    public ScheduleRun(DateTimeOffset scheduledAt, ScheduleOutcome outcome, long count = 1, string? runId = null, string? reason = null) =>
+        (ScheduledAt, Outcome, Count, RunId, Reason) = (scheduledAt, outcome, count, runId, reason);
+
     internal ScheduleRun(JsonElement json)
     {
         (ScheduledAt, Outcome) = (json.GetProperty("scheduledAt").GetDateTimeOffset(), json.Word<ScheduleOutcome>("outcome"));

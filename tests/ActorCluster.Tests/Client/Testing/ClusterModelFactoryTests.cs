@@ -60,7 +60,9 @@ public sealed class ClusterModelFactoryTests
     {
         HashSet<Type> results = [];
         Visit(typeof(IActorCluster));
-        var made = typeof(ClusterModelFactory).GetMethods().Select(method => method.ReturnType);
+        var made = typeof(ClusterModelFactory).GetMethods()
+            .Concat(results.SelectMany(type => type.GetMethods(BindingFlags.Public | BindingFlags.Static)))
+            .Select(method => method.ReturnType);
         Assert.Contains(typeof(SagaAttempt), results);
         Assert.Empty(results.Where(type => type.IsClass && type.GetConstructors().Length == 0).Except(made));
 
