@@ -52,6 +52,31 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 POST /v1/sagas/a/cancel?reason=no
         200 GET /v1/sagas/a?wait=1m
         200 DELETE /v1/sagas/a
+        201 POST /v1/workflows {"id": "w", "name": "order", "input": {"a": 1}}
+        200 GET /v1/workflows?status=pending&limit=1
+        200 GET /v1/workflows/w
+        200 POST /v1/workflows/w/signal?name=n {}
+        200 POST /v1/workflows/w/suspend?reason=no
+        200 POST /v1/workflows/w/resume
+        ANY POST /v1/workflows/w/retry
+        ANY POST /v1/workflows/w/skip
+        409 POST /v1/workflows/w/rewind
+        200 GET /v1/workflows/w/parked
+        200 POST /v1/workflows/w/terminate?reason=no
+        200 GET /v1/workflows/w/history
+        200 DELETE /v1/workflows/w
+        200 GET /v1/parked-work
+        200 GET /v1/workers
+        200 PUT /v1/topics/carts/groups/g/workflow {"workflow": "order"}
+        200 GET /v1/workflow-subscriptions
+        200 DELETE /v1/topics/carts/groups/g/workflow
+        200 PUT /v1/schedules/s {"cron": "0 6 29 2 *", "publish": {"topic": "ticks"}}
+        200 POST /v1/schedules/s/trigger
+        200 POST /v1/schedules/s/pause
+        200 POST /v1/schedules/s/resume
+        200 GET /v1/schedules/s?next=2
+        200 GET /v1/schedules?prefix=s
+        200 DELETE /v1/schedules/s
         200 GET /v1/query?sql=select+id,null,1.5+from+kept&maxRows=1
         200 GET /v1/query?sql=select+1&format=csv
         200 POST /v1/query {"sql": "select $a", "parameters": {"a": 1}}

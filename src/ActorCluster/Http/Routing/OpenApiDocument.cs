@@ -42,9 +42,12 @@ internal sealed class OpenApiDocument
         return HttpReplies.WriteAsync(context, JsonSerializer.SerializeToElement(document, WithoutNulls));
     }).WithMetadata(AccessRule.Anyone, new RouteDescription("getOpenApi", "This document", typeof(JsonElement)));
 
-    /// <summary>The page's routes are its own. The path of a gRPC method begins with PACKAGE.SERVICE, or with a placeholder.</summary>
+    /// <summary>
+    /// The page's routes are its own. The path of a gRPC method begins with PACKAGE.SERVICE or a placeholder; Durable Task has no package.
+    /// </summary>
     private static bool IsForClients(string path) =>
-        path.TrimStart('/').Split('/')[0] is not ("" or "ui") and var first && !first.AsSpan().ContainsAny('.', '{');
+        path.TrimStart('/').Split('/')[0] is not ("" or "ui" or "TaskHubSidecarService") and var first
+        && !first.AsSpan().ContainsAny('.', '{');
 
     private static string MediaTypeOf(Type type) =>
         type == typeof(string) ? "text/plain" : type == typeof(byte[]) ? "application/octet-stream" : Json;
