@@ -36,7 +36,8 @@ internal static class DataErrorMessages
     public static string Damaged(NodeSettings settings, string what) =>
         $"{what.TrimEnd('.')}. This member's data is damaged and must not be used; "
         + "the other members go on without it as long as they are a majority. "
-        + $"It gets everything from them again with: {Repair(settings)}. "
+        + (settings is { Repair.IsAutomatic: true, Journal.IsFile: true } ? "Unless it now rejoins by itself, it gets" : "It gets")
+        + $" everything from them again with: {Repair(settings)}. "
         + "If it is the only member, or the majority is lost, restore a backup; 'actorcluster snapshot salvage' may still make one";
 
     private static string Repair(NodeSettings settings) =>

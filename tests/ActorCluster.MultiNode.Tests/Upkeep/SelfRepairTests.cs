@@ -25,6 +25,19 @@ public sealed class SelfRepairTests
     }
 
     [Fact, Long]
+    public async Task No_damaged_snapshot_is_kept_as_the_older_one_after_a_repair()
+    {
+        await using var cluster = await StartAsync(3);
+        var damaged = Files(cluster.Nodes[0], "snapshot").MaxBy(File.GetLastWriteTimeUtc)!;
+
+        FileDamage.FlippedBit.Inflict(damaged);
+        cluster.Nodes[0].Node.View.Damage.IsSuspected = true;
+
+        await Eventually.HoldsAsync("the damaged file is deleted", () => !File.Exists(damaged));
+        await cluster.AssertHealsAsync();
+    }
+
+    [Fact, Long]
     public async Task Two_nodes_that_meet_damage_while_applying_refetch_their_state()
     {
         await using var cluster = await StartAsync(3, "actorcluster.repair.scrub-bytes-per-second = 64KiB");

@@ -1,4 +1,5 @@
 using ActorCluster.Replication;
+using Akka.Event;
 
 namespace ActorCluster.Upkeep;
 
@@ -73,9 +74,16 @@ internal sealed class SelfRepair(ClusterNode node, NodeFault fault, Cancellation
 
         await EventFileRepair.RepairAsync(node, bad);
         Show(bad);
+        var found = Damage.Problem;
         if (Damage.OfStore is not null || (bad.Count > 0 && !(await node.Log.SnapshotAsync() && await ScrubAsync() is [])))
         {
             await _refetch.TryAsync();
+        }
+
+        // The older of the two kept snapshots still refers to the damaged file.
+        if (found is not null && Damage.Problem is null && await node.Log.SnapshotAsync())
+        {
+            node.System.Log.Warning("Repaired: {0}.", found);
         }
     }
 
