@@ -5,12 +5,10 @@ namespace ActorCluster.Storage;
 
 /// <summary>
 /// The store on disk. It has no write-ahead log and is never reopened: after a crash, a node opens its last checkpoint and replays the
-/// journal. Writes collect in a native batch until it is full or a read needs one of them: RocksDB inserts many rows at once much faster
-/// than a few at each commit.
+/// journal. Writes wait in a <see cref="RowBuffer"/> until it is full, or until a scan, a snapshot or a checkpoint needs them.
 /// </summary>
 internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDisposable
 {
-    private const int MaxBatchBytes = 1 << 20;
     private const int FullDiskRetries = 120;
 
     private static readonly TimeSpan FullDiskPause = TimeSpan.FromMilliseconds(250);
@@ -18,11 +16,9 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     private static readonly nint ReadOptions = Rocks.CreateReadOptions();
     private static readonly nint WriteOptions = WithoutLog();
 
-    private readonly HashSet<int> _pendingKeyHashes = [];
+    private readonly RowBuffer _buffer = new();
     private nint _batch = Rocks.CreateBatch();
-    private int _pendingBytes;
     private long _appliedIndex;
-    private long _writtenDeletions;
 
     public RocksDatabase Database => database;
 
@@ -32,77 +28,55 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     /// <summary>The size of the checkpoint that this store was opened from; 0 if it began empty.</summary>
     public long OpenedBytes { get; init; }
 
-    /// <summary>How many deletions there were since the store was opened.</summary>
+    /// <summary>How many deletions have reached RocksDB since the store was opened.</summary>
     public long Deletions { get; private set; }
 
     public long? StoredIndex => Get(Own, []) is { } row ? MemoryMarshal.Read<long>(row) : null;
 
     private nint Batch => _batch != 0 ? _batch : throw new ObjectDisposedException(nameof(RocksStore));
 
-    public byte[]? Get(Table table, ReadOnlySpan<byte> key)
-    {
-        if (_pendingKeyHashes.Contains(HashOf(table, key)))
-        {
-            WritePending();
-        }
+    private RowBuffer Buffer => _batch != 0 ? _buffer : throw new ObjectDisposedException(nameof(RocksStore));
 
-        return database.Get(ReadOptions, table, key);
-    }
+    public byte[]? Get(Table table, ReadOnlySpan<byte> key) =>
+        Buffer.TryGet(table, key, out var value) ? value : database.Get(ReadOptions, table, key);
 
     public IStoreCursor Scan(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool isDescending = false)
     {
-        WritePending();
+        WritePending(table);
         return new RocksCursor(database, null, table, from, to, isDescending);
     }
 
-    public void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-    {
-        fixed (byte* whole = RocksDatabase.KeyOf(table, key, stackalloc byte[RocksDatabase.StackKeyBytes]), content = value)
-        {
-            Rocks.Put(Batch, database.FamilyOf(table), whole, key.Length + 1, content, value.Length);
-        }
+    public void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Set(table, key, value.ToArray());
 
-        Added(table, key, value.Length);
-    }
-
-    public void Delete(Table table, ReadOnlySpan<byte> key)
-    {
-        fixed (byte* whole = RocksDatabase.KeyOf(table, key, stackalloc byte[RocksDatabase.StackKeyBytes]))
-        {
-            Rocks.Delete(Batch, database.FamilyOf(table), whole, key.Length + 1);
-        }
-
-        Deletions++;
-        Added(table, key, 0);
-    }
+    public void Delete(Table table, ReadOnlySpan<byte> key) => Set(table, key, null);
 
     public void DeleteRange(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
         if (to.IsEmpty || from.SequenceCompareTo(to) < 0)
         {
+            WritePending(table);
             var end = RocksDatabase.EndOf(table, to);
             Rocks.DeleteRange(Batch, database.FamilyOf(table), [table.Number, .. from], from.Length + 1, end, end.Length);
+            WriteBatch();
             Deletions++;
-            Added(table, from, 0);
-            WritePending();
         }
     }
 
-    public void Commit(long appliedIndex)
-    {
-        _appliedIndex = appliedIndex;
-
-        // On an idle node, a pending deletion would keep its row's space.
-        if (Deletions > _writtenDeletions)
-        {
-            WritePending();
-        }
-    }
+    public void Commit(long appliedIndex) => _appliedIndex = appliedIndex;
 
     public IStoreSnapshot Snapshot()
     {
         WritePending();
         return new RocksSnapshot(database);
+    }
+
+    /// <summary>Empties the buffer. Until then, RocksDB cannot free the space of the rows that it replaces.</summary>
+    public void WritePending()
+    {
+        foreach (var table in _buffer.Tables)
+        {
+            WritePending(table);
+        }
     }
 
     /// <summary>Flushes all rows and the applied index to files. Call it right after a commit.</summary>
@@ -132,41 +106,66 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
         return options;
     }
 
-    private static int HashOf(Table table, ReadOnlySpan<byte> key)
+    private void Set(Table table, ReadOnlySpan<byte> key, byte[]? value)
     {
-        var hash = default(HashCode);
-        hash.AddBytes(key);
-        return hash.ToHashCode() + table.Number;
-    }
-
-    private void Added(Table table, ReadOnlySpan<byte> key, int valueBytes)
-    {
-        _pendingKeyHashes.Add(HashOf(table, key));
-        _pendingBytes += key.Length + valueBytes + 1;
-        if (_pendingBytes >= MaxBatchBytes || _pendingKeyHashes.Count >= 1024)
+        Buffer.Set(table, key, value);
+        if (_buffer.IsFull)
         {
             WritePending();
         }
     }
 
-    /// <summary>After a flush has met a full disk, RocksDB refuses writes until it sees free space.</summary>
-    private void WritePending()
+    private void WritePending(Table table)
     {
-        for (var attempt = 0; _pendingBytes > 0; attempt++)
+        if (!_buffer.Has(table))
         {
-            nint error = 0;
-            Rocks.Write(database, WriteOptions, Batch, &error);
-            if (Rocks.Take(error) is not { } failure)
+            return;
+        }
+
+        var (batch, family, deletions) = (Batch, database.FamilyOf(table), 0);
+        Span<byte> room = stackalloc byte[RocksDatabase.StackKeyBytes];
+        foreach (var (key, value) in _buffer.InOrder(table))
+        {
+            fixed (byte* whole = RocksDatabase.KeyOf(table, key, room), content = value)
             {
-                Rocks.ClearBatch(_batch);
-                _pendingKeyHashes.Clear();
-                (_pendingBytes, _writtenDeletions) = (0, Deletions);
+                if (value is null)
+                {
+                    Rocks.Delete(batch, family, whole, key.Length + 1);
+                    deletions++;
+                }
+                else
+                {
+                    Rocks.Put(batch, family, whole, key.Length + 1, content, value.Length);
+                }
             }
-            else
+        }
+
+        WriteBatch();
+        _buffer.Clear(table);
+        Deletions += deletions;
+    }
+
+    /// <summary>After a flush has met a full disk, RocksDB refuses writes until it sees free space.</summary>
+    private void WriteBatch()
+    {
+        try
+        {
+            for (var attempt = 0; ; attempt++)
             {
+                nint error = 0;
+                Rocks.Write(database, WriteOptions, Batch, &error);
+                if (Rocks.Take(error) is not { } failure)
+                {
+                    return;
+                }
+
                 var mayPass = failure.Contains("No space left") && attempt < FullDiskRetries;
                 Thread.Sleep(mayPass ? FullDiskPause : throw database.FailureOf(failure));
             }
+        }
+        finally
+        {
+            Rocks.ClearBatch(Batch);
         }
     }
 }

@@ -101,6 +101,10 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
         return (used, Math.Max(0, files.Sum(file => file.Length) - used));
     }
 
-    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> MeasureAsync() =>
-        node.InspectAsync(state => (state.Store as RocksStore, state.Get<EventStore>().Archive.UsedBytes, state.Get<KvStore>().Bytes));
+    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> MeasureAsync() => node.InspectAsync(state =>
+    {
+        var store = state.Store as RocksStore;
+        store?.WritePending();
+        return (store, state.Get<EventStore>().Archive.UsedBytes, state.Get<KvStore>().Bytes);
+    });
 }
