@@ -91,6 +91,13 @@ internal sealed class SeededCluster
                 continue;
             }
 
+            if (failed.Kind == NodeFailureKind.Damaged && node.HasWrongData && Profile.Scenario == SeededScenario.Damage)
+            {
+                node.Leave();
+                Loop.Begin(() => Faults.Damage.Rejoin.RunAsync(node));
+                continue;
+            }
+
             var mayEnd = failed.Kind switch
             {
                 NodeFailureKind.Removed => Members.MayBeGone(node.Name, node.MemberId),

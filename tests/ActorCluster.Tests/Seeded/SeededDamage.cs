@@ -1,21 +1,73 @@
-using ActorCluster.Core.Raft;
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
 using ActorCluster.Snapshots;
+using ActorCluster.Upkeep;
 
 namespace ActorCluster.Tests.Seeded;
 
-/// <summary>Damages snapshot files and fills disks, at several nodes at once. One good copy of the state always remains.</summary>
+/// <summary>
+/// Damages snapshots and event files and fills disks, at several nodes at once, and damages one journal at a time. One good copy of the
+/// state always remains.
+/// </summary>
 internal sealed class SeededDamage(SeededCluster cluster)
 {
+    private const string Topic = "large";
+
     private readonly Random _random = cluster.Loop.Random;
+    private (TimeSpan Until, bool Value) _isRepaired;
 
-    /// <summary>Whether no running node knows of damage, and each could start from its newest snapshot.</summary>
-    public bool IsRepaired => cluster.Nodes.All(node => node.Running is not { } running
-        || (running.View.Damage.Problem is null && IsIntact(node, running.View.Member.Snapshot)));
+    public SeededRejoin Rejoin { get; } = new(cluster);
 
-    /// <summary>Spares one node, and the snapshots that are newer than that node's.</summary>
+    public int EventFilesStruck { get; private set; }
+
+    /// <summary>As <see cref="IsHealthy"/>, which is too slow to ask after each turn.</summary>
+    public bool IsRepaired =>
+        (_isRepaired = cluster.Loop.Now < _isRepaired.Until ? _isRepaired : (cluster.Loop.Now + TimeSpan.FromSeconds(1), IsHealthy)).Value;
+
+    private bool AreAllVoters => cluster.Members.Agreed is { IsJoint: false } agreed
+        && cluster.Nodes.All(node => !node.HasWrongData && agreed.IsVoter(node.Name));
+
+    /// <summary>Whether all nodes vote and run, none knows of damage, and each could start from its newest snapshot.</summary>
+    private bool IsHealthy =>
+        AreAllVoters && cluster.Nodes.All(node => node.Running is { View.Damage.Problem: null } && HasIntactFiles(node));
+
+    /// <summary>Publishes enough for an event file on each node.</summary>
+    public async Task PublishAsync()
+    {
+        for (var published = 0; published < 4;)
+        {
+            await cluster.Loop.Delay(TimeSpan.FromMilliseconds(_random.Next(10, 200)));
+            if (cluster.AnyUp()?.Running is { } node)
+            {
+                var data = new byte[300 << 10];
+                new Random(_random.Next()).NextBytes(data);
+                var publish = EventsTranslation.ToWire(new Publish(Topic, [new NewEvent("", "", data)]));
+                var answer = await cluster.Loop.Within(node.TopicService.PublishAsync(publish, default), TimeSpan.FromSeconds(1));
+                published += answer is { Failure: null } ? 1 : 0;
+            }
+        }
+    }
+
+    public async Task CheckEventsAsync()
+    {
+        var query = new EventsQuery(Topic, Offset.First, int.MaxValue, int.MaxValue);
+        foreach (var node in cluster.Nodes)
+        {
+            var before = ((EventsResult)cluster.Checks.Model.Ask(query).Result!).Events.Count;
+            var read = (EventsResult)(await node.Running!.ReadAsync(query, Consistency.Linearizable, default)).Result!;
+            var expected = ((EventsResult)cluster.Checks.Model.Ask(query).Result!).Events;
+            Demand.That(
+                read.Events.Count >= before
+                    && read.Events.Zip(expected).All(each => each.First.Data.Span.SequenceEqual(each.Second.Data.Span)),
+                $"{node.Name} has other events than the log says");
+        }
+    }
+
+    /// <summary>Spares one node, and the snapshots that are newer than that node's with their event files.</summary>
     public void DamageFiles(Action<SeededNode> crash)
     {
-        if (cluster.AnyUp() is not { Running.View.Member.Snapshot: var kept } spared || !IsIntact(spared, kept))
+        if (!AreAllVoters || cluster.AnyUp() is not { Running.View.Member.Snapshot: var kept } spared || !HasIntactFiles(spared))
         {
             return;
         }
@@ -23,16 +75,31 @@ internal sealed class SeededDamage(SeededCluster cluster)
         foreach (var node in cluster.Nodes.Where(node => node != spared && _random.Next(4) > 0))
         {
             var files = new SnapshotFiles(node.Snapshots);
-            foreach (var id in files.List().Where(id => id.Last.Index <= kept && _random.Next(8) > 0))
+            List<string> events = files.List().All(id => id.Last.Index <= kept) && kept.Value > 0
+                ? [.. node.Snapshots.Names().Where(name => name.EndsWith(EventFile.Suffix) && _random.Next(2) == 0)]
+                : [];
+            var snapshots = files.List().Where(id => id.Last.Index <= kept && _random.Next(events.Count > 0 ? 2 : 8) > 0);
+            foreach (var name in snapshots.Select(id => Path.GetFileName(files.PathOf(id))).Concat(events))
             {
-                var name = Path.GetFileName(files.PathOf(id));
                 cluster.Loop.Trace.Say(node.Name.Name, $"{name}: {node.Snapshots.Damage(name, _random)}");
             }
 
+            EventFilesStruck += events.Count;
             if (_random.Next(3) > 0)
             {
                 crash(node);
             }
+        }
+    }
+
+    /// <summary>The node loses all its data by this, so the others must have good copies.</summary>
+    public void DamageJournal(Action<SeededNode> crash)
+    {
+        if (IsHealthy && cluster.AnyUp() is { Disk.Stored.Count: > 0 } node)
+        {
+            crash(node);
+            node.HasWrongData = true;
+            cluster.Loop.Trace.Say(node.Name.Name, $"journal: {node.Disk.Damage(_random)}");
         }
     }
 
@@ -45,12 +112,9 @@ internal sealed class SeededDamage(SeededCluster cluster)
         }
     }
 
-    private static bool IsIntact(SeededNode node, LogIndex index)
-    {
-        var files = new SnapshotFiles(node.Snapshots);
-        return index == LogIndex.Zero
-            || files.List().Any(id => id.Last.Index == index && SnapshotFiles.ChecksumOf(files.Open(id)) is not null);
-    }
+    /// <summary>A scrub without pauses completes at once.</summary>
+    private static bool HasIntactFiles(SeededNode node) =>
+        new Scrub(node.Snapshots, _ => Task.CompletedTask).RunAsync(node.Running!.View.Member.Snapshot).Result is [];
 
     private void SetFull(SeededNode node, bool isFull)
     {

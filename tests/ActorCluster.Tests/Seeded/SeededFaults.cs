@@ -108,6 +108,9 @@ internal sealed class SeededFaults(SeededCluster cluster)
             case SeededFault.DamageFiles:
                 Damage.DamageFiles(CrashForAWhile);
                 break;
+            case SeededFault.DamageJournal:
+                Damage.DamageJournal(CrashForAWhile);
+                break;
             case SeededFault.FillDisks:
                 Damage.FillDisks();
                 break;

@@ -77,6 +77,13 @@ internal sealed class SeededMembers
         Watch(node);
     }
 
+    /// <summary>A node begins with an empty disk as the new member that has replaced it.</summary>
+    public void Rejoin(SeededNode node, ulong id)
+    {
+        node.BeginAnew(id, Cluster);
+        Watch(node);
+    }
+
     /// <summary>Another disk takes the place of a node's.</summary>
     public void Replace(SeededNode node, SeededDisk disk, SeededFolder snapshots)
     {

@@ -47,7 +47,7 @@ internal sealed class SeededNode
     public bool IsOut { get; set; }
 
     /// <summary>What is on its disk is not what it should be: it must stop, and says so in its log.</summary>
-    public bool HasWrongData { get; private set; }
+    public bool HasWrongData { get; set; }
 
     public SeededDisk Disk { get; private set; }
 
@@ -147,7 +147,7 @@ internal sealed class SeededNode
         Running = process.Start(() =>
         {
             var system = (ExtendedActorSystem)ActorSystem.Create(_settings.ClusterName, s_setup);
-            Endpoint = new SeededEndpoint(_network, system, MemberAddress.Of(_settings, _settings.Self.Remoting));
+            Endpoint = new SeededEndpoint(_network, system, Address);
             var witness = system.SystemActorOf(Props.Create(() => new ErrorWitness(this, process)), "witness");
             system.EventStream.Subscribe(witness, typeof(Error));
             var peers = new PeerAccess(Endpoint.ActorAt, Watcher: null);
@@ -188,6 +188,9 @@ internal sealed class SeededNode
         IsOut = true;
         Crash();
     }
+
+    /// <summary>Where the others expect its messages to come from.</summary>
+    public Address Address => MemberAddress.Of(_settings, _settings.Self.Remoting);
 
     /// <summary>An empty disk, and the cluster that it is to join; it has left, or never ran.</summary>
     public void BeginAnew(ulong id, KnownCluster cluster)

@@ -29,7 +29,7 @@ public enum SeededScenario
     /// <summary>Sagas, a topic with a consumer group, and read models, while all of it strikes: see <see cref="SeededOrders"/>.</summary>
     Orders,
 
-    /// <summary>Snapshot files are damaged and disks are full, at several nodes at once: see <see cref="SeededDamage"/>.</summary>
+    /// <summary>Snapshots, event files and journals are damaged and disks are full: see <see cref="SeededDamage"/>.</summary>
     Damage,
 }
 
@@ -54,6 +54,7 @@ internal enum SeededFault
     FailReadModel,
     DamageFiles,
     FillDisks,
+    DamageJournal,
 }
 
 /// <summary>What one seed's world is like; every seed draws its own mixture.</summary>
@@ -117,7 +118,7 @@ internal sealed record SeededProfile(
             FaultsOf(scenario, random))
         {
             SnapshotEvery = scenario == SeededScenario.Orders ? Pick(8, 30, 100) : 8,
-            ChunkBytes = scenario is SeededScenario.Orders or SeededScenario.Damage ? 4096 : 64,
+            ChunkBytes = scenario switch { SeededScenario.Orders => 4096, SeededScenario.Damage => 256 << 10, _ => 64 },
             WallClocksDiffer = scenario == SeededScenario.Orders ? Milliseconds(0, 50, 1000) : TimeSpan.Zero,
         };
     }
@@ -154,7 +155,7 @@ internal sealed record SeededProfile(
         SeededScenario.Damage =>
         [
             SeededFault.DamageFiles, SeededFault.DamageFiles, SeededFault.DamageFiles, SeededFault.FillDisks, SeededFault.CrashLeader,
-            SeededFault.CrashAll, SeededFault.Partition, SeededFault.Heal, SeededFault.Heal,
+            SeededFault.CrashAll, SeededFault.Partition, SeededFault.Heal, SeededFault.Heal, SeededFault.DamageJournal,
         ],
         SeededScenario.Everything =>
         [

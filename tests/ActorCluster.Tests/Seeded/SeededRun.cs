@@ -30,6 +30,12 @@ public sealed record SeededResult(
 
     /// <summary>Lost or damaged states that were replaced.</summary>
     public int Repaired { get; init; }
+
+    /// <summary>Nodes that returned as new members after damage to their journals.</summary>
+    public int Rejoined { get; init; }
+
+    /// <summary>Event files that were damaged or deleted.</summary>
+    public int EventFilesStruck { get; init; }
 }
 
 /// <summary>Runs ActorCluster's own actors under a seed: a time of faults, then a time without, in which everybody must be served again.</summary>
@@ -84,6 +90,8 @@ public static class SeededRun
         {
             Orders = orders?.Result,
             Repaired = cluster?.Checks.Repaired ?? 0,
+            Rejoined = cluster?.Faults.Damage.Rejoin.Completed ?? 0,
+            EventFilesStruck = cluster?.Faults.Damage.EventFilesStruck ?? 0,
         };
     }
 
@@ -93,6 +101,11 @@ public static class SeededRun
         cluster.Clients.Begin();
         cluster.Orders?.Begin();
         loop.Begin(cluster.Faults.RunAsync);
+        if (cluster.Profile.Scenario == SeededScenario.Damage)
+        {
+            loop.Begin(cluster.Faults.Damage.PublishAsync);
+        }
+
         if (cluster.Profile.Spares > 0)
         {
             loop.Begin(cluster.Operators.RunAsync);
@@ -109,12 +122,12 @@ public static class SeededRun
                 && (cluster.Profile.Scenario != SeededScenario.Damage || cluster.Faults.Damage.IsRepaired),
             Patience);
         var wayBack = isWhole ? loop.Now - ended : throw new SeededFailure($"no progress: {Patience} after the faults ended not everybody is served; applied through {cluster.Checks.Agreed}; {cluster.Orders}");
-        if (cluster.Orders is { } orders)
+        if (cluster.Orders is not null || cluster.Profile.Scenario == SeededScenario.Damage)
         {
             var isChecked = false;
             loop.Begin(async () =>
             {
-                await orders.CheckAsync();
+                await (cluster.Orders?.CheckAsync() ?? cluster.Faults.Damage.CheckEventsAsync());
                 isChecked = true;
             });
             Demand.That(loop.Run(() => isChecked, Patience), $"a node does not answer from its own state");

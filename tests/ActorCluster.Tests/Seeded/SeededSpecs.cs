@@ -51,7 +51,13 @@ public sealed class SeededSpecs(ITestOutputHelper output)
         }
 
         Assert.True(scenario != SeededScenario.Membership || results.Sum(result => result.Changes) > Seeds, "the runs must meet changes of the members");
-        Assert.True(scenario != SeededScenario.Damage || results.Sum(result => result.Repaired) > Seeds / 2, "the runs must meet repairs");
+        if (scenario == SeededScenario.Damage)
+        {
+            Assert.True(results.Sum(result => result.Repaired) > Seeds / 5, "the runs must meet repairs");
+            Assert.True(results.Sum(result => result.Rejoined) > Seeds / 5, "the runs must meet damaged journals");
+            Assert.True(results.Sum(result => result.EventFilesStruck) > Seeds / 5, "the runs must meet damaged event files");
+        }
+
         if (scenario != SeededScenario.Elections)
         {
             Assert.True(results.Sum(result => result.Installed) > Seeds / 5, "the runs must meet snapshots that are sent");

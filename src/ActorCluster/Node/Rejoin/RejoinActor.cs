@@ -32,7 +32,7 @@ internal sealed class RejoinActor(Func<ClusterNode?> started) : UntypedActor
         }
     }
 
-    private static async Task<RejoinRequest> AnswerAsync(ClusterNode node, RejoinRequest request, Address sender)
+    internal static async Task<RejoinRequest> AnswerAsync(ClusterNode node, RejoinRequest request, Address sender)
     {
         await node.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
         var (name, members) = (new NodeId(request.Name), node.Members);

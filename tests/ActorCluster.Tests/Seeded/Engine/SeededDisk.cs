@@ -129,6 +129,17 @@ internal sealed class SeededDisk(string name)
         void Later(TimeSpan delay, Action action) => loop.At(loop.Now + delay, new SeededTimer(process, action));
     }
 
+    /// <summary>Flips a bit of a stored event or truncates it, and says which.</summary>
+    public string Damage(Random random)
+    {
+        var row = random.Next(_stored.Count);
+        var payload = _stored[row].Payload.ToArray();
+        var (at, isCut) = (random.Next(payload.Length), random.Next(2) == 0);
+        payload[at] ^= (byte)(1 << random.Next(8));
+        _stored[row] = _stored[row] with { Payload = isCut ? payload[..at] : payload };
+        return $"row {_stored[row].SequenceNr} {(isCut ? "is truncated" : "has a flipped bit")} at {at}";
+    }
+
     /// <summary>Deletes events; the one with the highest number stays, so that no number is given twice.</summary>
     public void Delete(string persistenceId, long toSequenceNr)
     {

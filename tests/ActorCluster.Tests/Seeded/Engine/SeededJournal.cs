@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Persistence;
 
@@ -67,7 +68,15 @@ public sealed class SeededJournal : UntypedActor
         var wanted = all.Where(stored => stored.SequenceNr >= replay.FromSequenceNr && stored.SequenceNr <= replay.ToSequenceNr);
         foreach (var stored in wanted.Take((int)Math.Min(replay.Max, int.MaxValue)))
         {
-            replay.PersistentActor.Tell(new ReplayedMessage(stored.Read(_system)), ActorRefs.NoSender);
+            try
+            {
+                replay.PersistentActor.Tell(new ReplayedMessage(stored.Read(_system)), ActorRefs.NoSender);
+            }
+            catch (SerializationException damage)
+            {
+                replay.PersistentActor.Tell(new ReplayMessagesFailure(damage));
+                return;
+            }
         }
 
         replay.PersistentActor.Tell(new RecoverySuccess(all.Select(stored => stored.SequenceNr).DefaultIfEmpty().Max()));
