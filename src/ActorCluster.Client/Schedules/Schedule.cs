@@ -59,7 +59,7 @@ public sealed class Schedule
     public IReadOnlyList<ScheduleRun> Recent { get; }
 }
 
-/// <summary>What became of one occurrence, or of several missed ones.</summary>
+/// <summary>What became of one occurrence, or of several missed or skipped ones.</summary>
 public sealed class ScheduleRun
 {
     /// <summary>Creates a run for a unit test or a fake. Each parameter gives the property of the same name.</summary>

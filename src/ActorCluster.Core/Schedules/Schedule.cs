@@ -56,7 +56,7 @@ internal enum RunOutcome
     Failed,
 }
 
-/// <summary>What became of one occurrence, or of several missed ones.</summary>
+/// <summary>What became of one occurrence, or of several missed or skipped ones.</summary>
 /// <param name="Outcome">What became of it.</param>
 /// <param name="ScheduledUnixMs">The time of the occurrence; of the last one if there are several.</param>
 /// <param name="Detail">The ID of a run that was started or triggered; otherwise the reason.</param>

@@ -50,7 +50,14 @@ internal sealed class ScheduleTable : IStatePart<ScheduleTable>
     public StoredSchedule Record(StoredSchedule schedule, RunRecord run)
     {
         Totals.Add(run.Outcome, run.Count);
-        var recorded = schedule with { Recent = [run, .. schedule.Recent.Take(MaxRecent - 1)] };
+        var recorded = schedule with
+        {
+            // Skips behind one long run would push all other outcomes out of the list.
+            Recent = schedule.Recent is [{ Outcome: RunOutcome.Skipped } last, ..]
+                && (run.Outcome, run.Detail) == (last.Outcome, last.Detail)
+                ? [run with { Count = last.Count + run.Count }, .. schedule.Recent.Skip(1)]
+                : [run, .. schedule.Recent.Take(MaxRecent - 1)],
+        };
         return run.HasFired ? recorded with { Runs = schedule.Runs + 1, LastRunId = run.Detail } : recorded;
     }
 

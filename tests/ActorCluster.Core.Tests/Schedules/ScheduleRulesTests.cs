@@ -42,6 +42,16 @@ public sealed class ScheduleRulesTests
         Assert.Equal(("Started 10, Missed 11", "s:19700101T100000Z"), (History, Stored.LastRunId));
     }
 
+    [Fact]
+    public void The_skips_behind_one_run_share_a_record()
+    {
+        Put(Hourly with { Overlap = OverlapPolicy.Skip });
+        RunAt(10 * Hour);
+        RunAt(11 * Hour, isRunning: true);
+        RunAt(12 * Hour, isRunning: true);
+        Assert.Equal("Started 10, Skipped 12 x2", History);
+    }
+
     [Theory]
     [InlineData("Allow", "Started 10, Started 11")]
     [InlineData("Skip", "Started 10, Skipped 11")]
