@@ -113,7 +113,7 @@ public sealed class AtomicCommit
             json.WriteOptional("version", version);
             if (captured is not null)
             {
-                json.WriteJson("input", captured.WriteWith(values));
+                json.WriteJson("input", captured.WriteWith(values.ForWorkflows));
             }
         });
     }

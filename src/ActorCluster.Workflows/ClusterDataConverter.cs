@@ -4,7 +4,7 @@ using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>Converts inputs, results and state like keys and events, so that a workflow reads what a commit or a topic gives it.</summary>
+/// <summary>Converts inputs, results and state with the checks of keys and events, and reads names in any case.</summary>
 internal sealed class ClusterDataConverter(ValueSerializer values) : DataConverter
 {
     public override string? Serialize(object? value) => value switch
@@ -15,7 +15,7 @@ internal sealed class ClusterDataConverter(ValueSerializer values) : DataConvert
         // The SDK wraps an activity's input in such an array.
         object?[] items when items.GetType() == typeof(object[]) =>
             $"[{string.Join(',', items.Select(each => Serialize(each) ?? "null"))}]",
-        _ => values.Write(value).ToString(),
+        _ => values.ForWorkflows.Write(value).ToString(),
     };
 
     /// <summary>The SDK for JavaScript sends an empty string for no value.</summary>

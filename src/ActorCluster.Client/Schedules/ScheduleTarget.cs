@@ -26,7 +26,7 @@ public sealed class ScheduleTarget
     public string Name { get; }
 
     /// <summary>The input or the event's data, as JSON; empty for none.</summary>
-    public Bytes Input => _input is null ? default : _input(ValueSerializer.Default);
+    public Bytes Input => _input is null ? default : InputBy(ValueSerializer.Default);
 
     /// <summary>The workflow's version; null for none.</summary>
     public string? Version { get; private init; }
@@ -68,11 +68,13 @@ public sealed class ScheduleTarget
         json.WriteOptional("key", EventKey);
         if (_input is not null)
         {
-            json.WriteJson(input, _input(values));
+            json.WriteJson(input, InputBy(values));
         }
 
         json.WriteEndObject();
     }
+
+    private Bytes InputBy(ValueSerializer values) => _input!(Kind == ScheduleTargetKind.Workflow ? values.ForWorkflows : values);
 
     private static ScheduleTarget ReadEvent(JsonElement json) =>
         Event(json.Text("topic")!, json.Text("type"), RawOf(json, "data"), json.Text("key"));

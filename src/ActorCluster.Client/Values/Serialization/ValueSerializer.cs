@@ -18,6 +18,7 @@ internal sealed class ValueSerializer
     private const int MaxPathLength = 200;
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, ValueSerializer> s_byOptions = [];
+    private static readonly ValueSerializer s_declaredNames = new(new(JsonSerializerOptions.Web) { PropertyNamingPolicy = null });
 
     private readonly ConcurrentDictionary<Type, (JsonTypeInfo Contract, bool IsPlain, bool IsPlainState)> _types = new();
     private readonly JsonSerializerOptions _given;
@@ -44,6 +45,12 @@ internal sealed class ValueSerializer
 
     /// <summary>Names are written in camelCase, and enums as numbers.</summary>
     public static ValueSerializer Default { get; } = new(JsonSerializerOptions.Web);
+
+    /// <summary>
+    /// The serializer for workflows' payloads. Unless the application has options of its own, it writes names as they are declared:
+    /// Microsoft's SDK compares names exactly, and would leave the members of camelCase JSON at their defaults.
+    /// </summary>
+    public ValueSerializer ForWorkflows => this == Default ? s_declaredNames : this;
 
     /// <summary>The serializer for an application's options. It does not see later changes to them.</summary>
     public static ValueSerializer For(JsonSerializerOptions? options) =>

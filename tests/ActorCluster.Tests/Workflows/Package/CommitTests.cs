@@ -74,8 +74,22 @@ public sealed class CommitTests(WorkflowHost host)
     {
         var converter = new ClusterDataConverter(ValueSerializer.Default);
 
-        Assert.Equal("""[{"monthNumber":1}]""", converter.Serialize(new object[] { new Invoice(1) }));
+        Assert.Equal("""[{"MonthNumber":1}]""", converter.Serialize(new object[] { new Invoice(1) }));
         Assert.Throws<JsonException>(() => converter.Serialize(new object[] { "\ud800" }));
+    }
+
+    [Fact]
+    public void The_plain_SDK_reads_the_inputs_of_commits_schedules_and_this_package()
+    {
+        using var commit = JsonDocument.Parse(new AtomicCommit().StartWorkflow("w", new Invoice(7)).ToBody(ValueSerializer.Default));
+        string?[] inputs =
+        [
+            commit.RootElement.GetProperty("startWorkflows")[0].GetProperty("input").GetRawText(),
+            ScheduleTarget.Workflow("w", new Invoice(7)).Input.ToString(),
+            new ClusterDataConverter(ValueSerializer.Default).Serialize(new Invoice(7)),
+        ];
+
+        Assert.All(inputs, input => Assert.Equal(new Invoice(7), JsonDataConverter.Default.Deserialize<Invoice>(input)));
     }
 
     [Fact]
