@@ -22,11 +22,19 @@ internal sealed record WorkflowCounts(IReadOnlyDictionary<WorkflowStatus, long> 
         workflows.Work.Workers.Count(worker => !worker.Worker.IsClosed));
 }
 
-/// <summary>The workers at all nodes.</summary>
+/// <summary>The workers at all nodes, and the work that none of them accepts.</summary>
 internal sealed record WorkersQuery : RuleQuery
 {
-    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new WorkerList([.. context.Open<WorkflowStore>().Work.Workers.Select(WorkerInfo.Of)]), null);
+    private const int MaxUnserved = 100;
+
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
+    {
+        var work = context.Open<WorkflowStore>().Work;
+        var unserved = work.Unserved.Select(queue => queue with { IsSuspect = false }).Distinct()
+            .OrderBy(queue => queue.Name, StringComparer.Ordinal).ThenBy(queue => queue.Version, StringComparer.Ordinal)
+            .ThenBy(queue => queue.Kind);
+        return (new WorkerList([.. work.Workers.Select(WorkerInfo.Of)], [.. unserved.Take(MaxUnserved)]), null);
+    }
 }
 
 /// <summary>A worker, and how many items of each kind it holds.</summary>
@@ -36,7 +44,7 @@ internal sealed record WorkerInfo(Worker Worker, int Turns, int Activities, int 
         new(slots.Worker, slots.Held(WorkKind.Turn), slots.Held(WorkKind.Activity), slots.Held(WorkKind.Entity));
 }
 
-internal sealed record WorkerList(IReadOnlyList<WorkerInfo> Workers) : QueryResult;
+internal sealed record WorkerList(IReadOnlyList<WorkerInfo> Workers, IReadOnlyList<QueueName> Unserved) : QueryResult;
 
 /// <summary>What a node must know to propose <see cref="AdvanceWorkflows"/> and to look after workers.</summary>
 internal sealed record WorkflowDutiesQuery(long KeepEndedMs) : RuleQuery

@@ -15,6 +15,7 @@ public sealed class DispatchTests
         Array.ForEach(["c", "a", "b"], id => _rig.Start(id, name: id));
         _rig.Connect(slots: 2);
         Assert.Equal(["c", "a"], _rig.Held().Select(item => item.Id));
+        Assert.Empty(_rig.Ask<WorkerList>(new WorkersQuery()).Unserved);
 
         _rig.Turn("c");
         Assert.Equal(["a", "b"], _rig.Held().Select(item => item.Id));
@@ -29,6 +30,9 @@ public sealed class DispatchTests
         _rig.Turn("old", Activity(0, "flow") with { Version = "v1" });
 
         Assert.Empty(_rig.Held());
+        Assert.Equal(
+            [new(WorkKind.Activity, "flow", "v1", false), new(WorkKind.Turn, "flow", "v2", false)],
+            _rig.Ask<WorkerList>(new WorkersQuery()).Unserved);
         _rig.Connect(2);
         Assert.Equal(["new", "old"], _rig.Held(2).Select(item => item.Id));
     }

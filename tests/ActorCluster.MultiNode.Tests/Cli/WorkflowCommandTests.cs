@@ -19,7 +19,7 @@ public sealed class WorkflowCommandTests(CommandLineNode shared)
         Assert.Contains("is resumed", await OutputAsync("resume", Id));
         Assert.Contains("nothing to retry", await OutputAsync("retry", Id));
         Assert.Contains("nothing to skip", await OutputAsync("skip", Id));
-        Assert.Matches("items? waits? for a worker", await OutputAsync("workers"));
+        Assert.Matches("(?s)items? waits? for a worker.*no worker accepts the workflow 'Bill'", await OutputAsync("workers"));
         Assert.DoesNotContain(Id, await OutputAsync("parked"));
         Assert.Contains("terminate it before", (await RunAsync("purge", Id)).Error);
         Assert.Contains("is terminated", await OutputAsync("terminate", Id, "--reason", "enough", "--recursive"));

@@ -50,6 +50,10 @@ internal sealed class Dispatcher
 
     public IReadOnlyCollection<WorkerSlots> Workers => _workers.Values;
 
+    /// <summary>The queues that no connected worker's filters accept.</summary>
+    public IEnumerable<QueueName> Unserved =>
+        _queues.Names.Where(queue => !Workers.Any(each => !each.Worker.IsClosed && each.Matches(queue)));
+
     /// <summary>When the first timer is due or the first lease ends.</summary>
     public long DueUnixMs => Workers.Select(worker => worker.DueUnixMs).Append(_timers.NextDueUnixMs ?? long.MaxValue).Min();
 

@@ -27,6 +27,9 @@ internal sealed class WorkQueues
         }
     }
 
+    /// <summary>The queues that have items.</summary>
+    public IEnumerable<QueueName> Names => _firsts.Keys;
+
     public void Add(WorkItem queued)
     {
         var name = QueueName.Of(queued);

@@ -31,6 +31,9 @@ internal sealed class WorkerSlots(Worker worker)
     public bool CanTake(QueueName queue) =>
         !Worker.IsClosed && Held(queue.Kind) < LimitOf(queue.Kind) && !(queue.IsSuspect && _suspects > 0) && Matches(queue);
 
+    public bool Matches(QueueName queue) => _filters.Count == 0 || _filters[queue.Name].Any(filter => filter.Kind == queue.Kind
+        && (filter.Versions.Count == 0 || filter.Versions.Contains(queue.Version, StringComparer.OrdinalIgnoreCase)));
+
     /// <summary>Whether a smaller share of its slots is taken than of the other's.</summary>
     public bool IsLessBusyThan(WorkerSlots other, WorkKind kind) =>
         (long)Held(kind) * other.LimitOf(kind) < (long)other.Held(kind) * LimitOf(kind);
@@ -57,7 +60,4 @@ internal sealed class WorkerSlots(Worker worker)
         WorkKind.Activity => Worker.MaxActivities,
         _ => Worker.MaxEntities,
     };
-
-    private bool Matches(QueueName queue) => _filters.Count == 0 || _filters[queue.Name].Any(filter => filter.Kind == queue.Kind
-        && (filter.Versions.Count == 0 || filter.Versions.Contains(queue.Version, StringComparer.OrdinalIgnoreCase)));
 }

@@ -80,6 +80,11 @@ internal static class WorkflowViews
                     each.Accepts.Count == 0 ? "all" : Short(string.Join(", ", each.Accepts)),
                 ]);
             Stdio.Out.WriteLine($"{PlainText.Count(json.GetProperty("queued").GetInt64(), "item waits", "items wait")} for a worker");
+            foreach (var (kind, name, version) in json.GetProperty("unserved").Deserialize<UnservedWork[]>(HttpReplies.Json)!)
+            {
+                var what = $"{(kind == "turn" ? "workflow" : kind)} '{name}'{(version is null ? "" : $" in version '{version}'")}";
+                Stdio.Out.WriteLine(PlainText.OneLine($"no worker accepts the {what}"));
+            }
         }));
 
     private static string ProblemOf(WorkflowReply workflow) =>

@@ -59,7 +59,10 @@ internal sealed record WorkerReply(
         [.. info.Worker.Filters.Select(filter => filter.Name)]);
 }
 
-internal sealed record WorkersReply(IReadOnlyList<WorkerReply> Workers, long Queued);
+/// <summary>Work that waits because no connected worker accepts its name and version.</summary>
+internal sealed record UnservedWork(string Kind, string Name, string? Version);
+
+internal sealed record WorkersReply(IReadOnlyList<WorkerReply> Workers, long Queued, IReadOnlyList<UnservedWork> Unserved);
 
 internal sealed record SubscriptionBody(
     string Workflow, string? Action = null, string? EventType = null, string? Version = null, bool IdFromKey = false,

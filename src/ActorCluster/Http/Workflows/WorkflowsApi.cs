@@ -83,7 +83,9 @@ internal sealed class WorkflowsApi(ClusterNode node)
     {
         var counts = (WorkflowCounts)(await node.ReadAsync(context, new WorkflowCountsQuery())).Result!;
         await ReadAsync<WorkerList>(context, new WorkersQuery(), list => new WorkersReply(
-            [.. list.Workers.Where(each => !each.Worker.IsClosed).Select(WorkerReply.Of)], counts.Queued));
+            [.. list.Workers.Where(each => !each.Worker.IsClosed).Select(WorkerReply.Of)],
+            counts.Queued,
+            [.. list.Unserved.Select(each => new UnservedWork(Words.Of(each.Kind), each.Name, each.Version is "" ? null : each.Version))]));
     }
 
     private static string IdOf(HttpContext context) => context.NameInPath("id");

@@ -41,8 +41,10 @@ export const workers = {
   head: () => heading('Workers'),
   load: async () => Object.assign({}, ...await Promise.all(
     [get('v1/workers'), get('v1/parked-work', { limit: 50 }), get('v1/workflow-subscriptions')])),
-  body: ({ workers: connected, queued, items, subscriptions }) => [
+  body: ({ workers: connected, queued, unserved, items, subscriptions }) => [
     queued > 0 && h('p', { 'class': 'note warn', 'data-key': 'queued' }, `Items that wait for a worker: ${number(queued)}`),
+    unserved.length > 0 && h('p', { 'class': 'note warn', 'data-key': 'unserved' },
+      `No worker accepts: ${visible(unserved.map(each => each.version ? `${each.name} (${each.version})` : each.name).join(', '))}`),
     table([
       ['Address', each => visible(each.address), 'text'],
       ['Node', each => each.node],
