@@ -20,6 +20,13 @@ internal sealed class SeededRejoin(SeededCluster cluster)
         var info = node.Info;
         var request = await AskAsync(node, new(node.Name.Name, ++_lastId, info.Remoting, info.Client, info.Http));
         await AskAsync(node, request);
+
+        // A real node's lookup is linearizable, and this one's knows only what has been applied.
+        while (cluster.Members.Agreed.Find(node.Name)?.Id != request.NewId)
+        {
+            await _loop.Delay(TimeSpan.FromMilliseconds(10));
+        }
+
         cluster.Members.Rejoin(node, request.NewId);
         node.Start();
         Completed++;

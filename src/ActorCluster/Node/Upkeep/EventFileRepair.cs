@@ -88,8 +88,10 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
         catch (IOException)
         {
             var question = new PeerQuestion(PeerTopic.Events, chunk.First, topic, chunk.Count);
-            await foreach (var asked in Task.WhenEach(node.Log.Admission.OtherMembers.Select(member => question.AskAsync(node, member))))
+            for (var open = node.Log.Admission.OtherMembers.Select(member => question.AskAsync(node, member)).ToList(); open.Count > 0;)
             {
+                var asked = await Task.WhenAny(open);
+                open.Remove(asked);
                 if (await asked is { } content && content.Length == chunk.Place!.Value.Length)
                 {
                     return content;
