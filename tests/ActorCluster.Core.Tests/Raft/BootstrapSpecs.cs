@@ -94,7 +94,7 @@ public sealed class BootstrapSpecs
 
     [Fact]
     public void Under_faults_no_cluster_is_founded_until_all_have_the_backup() =>
-        Assert.All(Enumerable.Range(1, 100), seed => new BootstrapRun((ulong)seed).RunPartlyRestored());
+        Assert.All(Enumerable.Range(1, Tier.Pick(30, 100)), seed => new BootstrapRun((ulong)seed).RunPartlyRestored());
 
     [Fact]
     public void A_founder_that_comes_back_with_a_backup_is_missing_again()

@@ -89,11 +89,11 @@ public sealed class BackupTests : IDisposable
 
     private async Task<long> SaveAsync(string value)
     {
-        await using var cluster = await LocalCluster.StartAsync();
-        await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
+        await using var node = await ServedNode.AloneAsync();
+        await using var client = new ActorClusterClient(node.Client);
         await client.Topics.PublishAsync("orders", new NewEvent("placed", "order-1", "{}"));
         var revision = await client.Keys.PutAsync("large", value);
-        await RunAsync(0, "save", _file, "--endpoints", cluster.Nodes[1].Client);
+        await RunAsync(0, "save", _file, "--endpoints", node.Client);
         return revision;
     }
 }

@@ -26,7 +26,7 @@ public sealed class ReadModelProcessesTests(PostgresServer server)
         using var client = ClientOf([.. cluster.Nodes]);
         await WriteAndReadAsync(cluster, client);
         Assert.Equal(3, (await RunAsync(cluster, "readmodel", "pause", "m")).Split("paused").Length - 1);
-        for (var i = 0; i < 30; i++)
+        for (var i = 0; i < Tier.Pick(8, 30); i++)
         {
             await PublishAsync(client, 1000);
         }

@@ -64,7 +64,7 @@ public sealed class SeededSpecs(ITestOutputHelper output)
         }
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(SeededScenario.Everything)]
     [InlineData(SeededScenario.LeaderCrash)]
     public void The_same_seed_gives_the_same_run_line_by_line(SeededScenario scenario)
@@ -74,7 +74,7 @@ public sealed class SeededSpecs(ITestOutputHelper output)
         Assert.Equal(first.ToString(), second.ToString());
     }
 
-    [Fact]
+    [Fact, Long]
     public void Another_seed_gives_another_run() =>
         Assert.NotEqual(SeededRun.Run(SeededScenario.Replication, 1).Hash, SeededRun.Run(SeededScenario.Replication, 2).Hash);
 

@@ -7,6 +7,9 @@ namespace ActorCluster.Tests.Sagas.Simulation;
 public class SagaSimulationTests
 {
     [Fact]
+    public void The_invariants_hold() => Assert.All(Enumerable.Range(1, 8), seed => Assert.NotEmpty(SagaSimulation.Run(seed)));
+
+    [Fact, Long]
     public void The_invariants_hold_and_the_runs_meet_every_outcome()
     {
         var history = Enumerable.Range(1, 40).SelectMany(seed => SagaSimulation.Run(seed)).SelectMany(saga => saga.History);

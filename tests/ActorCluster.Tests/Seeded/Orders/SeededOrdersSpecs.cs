@@ -9,11 +9,8 @@ public sealed class SeededOrdersSpecs(ITestOutputHelper output)
 {
     private const int Seeds = 60;
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void Every_order_ends_and_everybody_agrees(int seed) => Assert.Null(SeededRun.Run(SeededScenario.Orders, seed).Failure);
+    [Fact]
+    public void Every_order_ends_and_everybody_agrees() => Assert.Null(SeededRun.Run(SeededScenario.Orders, 1).Failure);
 
     [Fact, Long(TimeoutMinutes = 10)]
     public void Every_order_ends_and_everybody_agrees_under_every_seed()
