@@ -54,7 +54,7 @@ public sealed class EventBusSpec(SharedCluster shared) : IDisposable
         await shared.Cluster.WhenServingAsync();
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_web_hook_that_was_away_opens_its_breaker_and_then_gets_everything()
     {
         await using var hook = await Hook.StartAsync();
@@ -78,7 +78,7 @@ public sealed class EventBusSpec(SharedCluster shared) : IDisposable
             !$"{await leader.CallAsync(HttpMethod.Get, "/v1/breakers", null, default)}".Contains("away:hook", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_slow_consumer_keeps_its_event_and_another_gets_it_once_that_is_killed()
     {
         // The event is larger than a pipe holds, and the test never reads it.

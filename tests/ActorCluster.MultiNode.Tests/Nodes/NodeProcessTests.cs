@@ -28,7 +28,7 @@ public sealed class NodeProcessTests : IDisposable
         Assert.Equal(ReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(stopped.PutAside(DateTimeOffset.UnixEpoch)!));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_node_without_a_terminal_goes_on_after_SIGHUP()
     {
         var file = Path.Combine(_folder, "n1.conf");
@@ -55,7 +55,7 @@ public sealed class NodeProcessTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task SIGQUIT_ends_a_node_instead_of_only_its_streams()
     {
         var file = Path.Combine(_folder, "n1.conf");

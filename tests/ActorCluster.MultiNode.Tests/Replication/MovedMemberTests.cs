@@ -22,7 +22,7 @@ public sealed class MovedMemberTests
             n2.Node.Members.Find(new NodeId("n3"))?.Remoting == n3.Node.Settings.Self.Remoting.ToString()));
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData("n2", "n1", "n3")]
     [InlineData("n2", "n3", "n1")]
     public async Task Members_that_start_at_each_others_addresses_correct_the_log(params string[] names)

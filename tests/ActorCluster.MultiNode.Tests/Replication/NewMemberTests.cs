@@ -80,7 +80,7 @@ public sealed class NewMemberTests
         Assert.Contains("member promote n2", (await node.RunAsync("leader", "move", "n2")).Error);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_cluster_takes_fifty_members_and_no_more()
     {
         await using var node = await ServedNode.AloneAsync();
