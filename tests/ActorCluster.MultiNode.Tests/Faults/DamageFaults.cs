@@ -29,10 +29,10 @@ internal static class DamageFaults
     ];
 
     /// <summary>Returns once the node votes again. Damage to unused or superseded pages needs no repair.</summary>
-    public static async Task DamageJournalAsync(FaultCluster cluster, FaultNode node, FileDamage damage)
+    public static async Task DamageJournalAsync(FaultCluster cluster, FaultNode node, FileDamage damage, string file = "journal.db")
     {
         await node.KillAsync();
-        damage.Inflict(Path.Combine(node.DataFolder, "journal.db"));
+        damage.Inflict(Path.Combine(node.DataFolder, file));
         node.Start();
         await cluster.WhenServingAsync(cluster.Nodes);
         using var calls = cluster.Calls();

@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Core.Raft;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Access;
@@ -26,6 +27,30 @@ public sealed class RejoinTests
 
         Assert.Null(await load.StopAndJudgeAsync());
         Assert.Contains("n3 rejoins as a new member", cluster.Log);
+    }
+
+    [Fact]
+    public async Task A_process_that_has_lost_its_write_ahead_log_rejoins_by_itself()
+    {
+        await using var cluster = await FaultCluster.StartAsync();
+        var node = cluster.Nodes[2];
+
+        // The stop moves everything into the database, so that the write-ahead log has only what follows.
+        await node.StopAsync();
+        node.Start();
+        await cluster.WhenServingAsync();
+        await using var client = new ActorClusterClient(node.Client);
+        await client.Keys.PutAsync("k", "v");
+        await client.Keys.GetAsync("k");
+        var marked = await File.ReadAllBytesAsync(Path.Combine(node.DataFolder, "applied"));
+        await client.Keys.PutAsync("k", "last");
+        await Eventually.HoldsAsync(
+            "the mark has moved", () => !File.ReadAllBytes(Path.Combine(node.DataFolder, "applied")).SequenceEqual(marked));
+
+        await DamageFaults.DamageJournalAsync(cluster, node, FileDamage.Missing, "journal.db-wal");
+
+        Assert.Contains("n3 rejoins as a new member", cluster.Log);
+        Assert.Equal("last", (await client.Keys.GetAsync("k"))?.Value.ToString());
     }
 
     [Fact]

@@ -24,7 +24,17 @@ internal sealed partial class MemberActor
         {
             _isRemoved = true;
             _parts.Requests.Close(Failures.Refused(_self));
-            _parts.Fault.Report(TextOf(refusal), null, NodeFailureKind.Refused);
+
+            // In an old copy or on a wrong volume, the applied mark is as old as the journal. A newer mark shows damage to this folder.
+            if (refusal.Reason is RefusalReason.OlderCopy or RefusalReason.LostEntries && _parts.View.Member.Missing is { } missing)
+            {
+                var lost = $"The journal ({DataDirectory.JournalPlace(_parts.Settings)}) has lost its end, with entry {missing}";
+                _parts.Fault.Report(DataErrorMessages.Damaged(_parts.Settings, lost), null, NodeFailureKind.Damaged);
+            }
+            else
+            {
+                _parts.Fault.Report(TextOf(refusal), null, NodeFailureKind.Refused);
+            }
         }
 
         if (report.RemovedAt is { } index && !_isRemoved)
