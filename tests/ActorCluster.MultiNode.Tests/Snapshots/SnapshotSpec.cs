@@ -43,7 +43,7 @@ public sealed class SnapshotSpec
 
         await PutAsync(leader, expected, 0, 150);
         foreach (var node in cluster.Nodes) await node.StopAsync();
-        foreach (var node in cluster.Nodes) Assert.InRange(Directory.GetFiles(Path.Combine(node.DataFolder, "snapshots")).Length, 1, 3);
+        foreach (var node in cluster.Nodes) Assert.InRange(Directory.GetFiles(Path.Combine(node.DataFolder, "snapshots"), "*.snapshot").Length, 1, 3);
         foreach (var node in cluster.Nodes) node.Start();
         await cluster.WhenServingAsync();
         await AssertAllAsync(cluster, expected);
