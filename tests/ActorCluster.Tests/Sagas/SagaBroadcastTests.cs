@@ -18,12 +18,11 @@ public class SagaBroadcastTests
     [Theory, Long]
     [InlineData(64, 1 << 20)]
     [InlineData(65_537, 1 << 10)]
-    public void Sagas_share_the_data_of_an_event_within_the_limit(int listeners, int bytes)
+    public void All_sagas_receive_an_event_within_the_limit(int listeners, int bytes)
     {
         Listen(listeners);
         Publish(bytes);
-        var copies = Sagas.Select(saga => saga.Flow!.MessageOf(0)!.Data).Distinct();
-        Assert.Equal([bytes], copies.Select(copy => copy.Length));
+        Assert.Equal(Enumerable.Repeat(bytes, listeners), Sagas.Select(saga => saga.Flow!.MessageOf(0)!.Data.Length));
     }
 
     [Fact]

@@ -34,8 +34,12 @@ public sealed class SeededSchedulesTests
     [Theory, Long]
     [InlineData(-1000)]
     [InlineData(1000)]
-    public void A_leader_that_misreads_the_progress_is_found(long wrongByMs) =>
-        Assert.Contains(Invariant, Assert.Throws<SeededFailure>(() => Run(SeededScenario.Partitions, 1, wrongByMs)).Message);
+    public void A_leader_that_misreads_the_progress_is_found(long wrongByMs)
+    {
+        // Reading too much progress shows only after an outage, which not every seed has.
+        var failures = Enumerable.Range(1, 20).Select(seed => Record.Exception(() => Run(SeededScenario.Partitions, seed, wrongByMs)));
+        Assert.Contains(Invariant, Assert.IsType<SeededFailure>(failures.FirstOrDefault(failure => failure is not null)).Message);
+    }
 
     private static void Run(SeededScenario scenario, int seed, long wrongByMs) => SeededThread.Run(seed, random =>
     {
