@@ -35,14 +35,6 @@ public sealed class TieredFramework(IMessageSink diagnostics) : XunitTestFramewo
             // Child processes live for seconds, so they optimize only their hottest methods.
             Environment.SetEnvironmentVariable("DOTNET_TieredPGO", "0");
             Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "0x1000");
-
-            // Long tests compute more than they wait, and too many at once would run into their timeouts.
-            const string threadsOption = "xunit.execution.MaxParallelThreads";
-            if (Tier.Current.IsLong && options.GetValue<int?>(threadsOption) is > 2 and var threads)
-            {
-                options.SetValue<int?>(threadsOption, threads * 3 / 4);
-            }
-
             var watchdog = new FixtureWatchdog();
             DisposalTracker.Add(watchdog);
             base.RunTestCases([.. tests.Select(test => new GuardedTestCase(test, watchdog, DiagnosticMessageSink))], sink, options);

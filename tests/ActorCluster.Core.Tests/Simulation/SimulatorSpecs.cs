@@ -21,7 +21,7 @@ public sealed class SimulatorSpecs(ITestOutputHelper output)
     public void A_cluster_keeps_every_promise_under_every_seed()
     {
         var met = new Coverage();
-        for (ulong seed = 1; seed <= Tier.Pick(20UL, 600UL); seed++)
+        for (ulong seed = 1; seed <= Tier.Pick(12UL, 600UL); seed++)
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");

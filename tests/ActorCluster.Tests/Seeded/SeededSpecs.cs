@@ -11,15 +11,13 @@ public sealed class SeededSpecs(ITestOutputHelper output)
 {
     private static readonly int Seeds = Tier.Pick(1, 50);
 
+    /// <summary>Everything mixes the faults of the scenarios that the default tier leaves out.</summary>
+    public static TheoryData<SeededScenario> Scenarios => Tier.Pick<TheoryData<SeededScenario>>(
+        [SeededScenario.Everything, SeededScenario.Membership, SeededScenario.Damage],
+        [.. Enum.GetValues<SeededScenario>().Where(scenario => scenario != SeededScenario.Orders)]);
+
     [Theory]
-    [InlineData(SeededScenario.Elections)]
-    [InlineData(SeededScenario.Replication)]
-    [InlineData(SeededScenario.LeaderCrash)]
-    [InlineData(SeededScenario.Partitions)]
-    [InlineData(SeededScenario.JournalFaults)]
-    [InlineData(SeededScenario.Everything)]
-    [InlineData(SeededScenario.Membership)]
-    [InlineData(SeededScenario.Damage)]
+    [MemberData(nameof(Scenarios))]
     public void Every_promise_is_kept_under_every_seed(SeededScenario scenario)
     {
         var clock = Stopwatch.StartNew();

@@ -40,7 +40,7 @@ public sealed class SeededOrdersSpecs(ITestOutputHelper output)
         Assert.True(results.Sum(result => result.ReadAgain) > Seeds / 10, "the runs must meet journals that are read again");
     }
 
-    [Fact]
+    [Fact, Long]
     public void The_same_seed_gives_the_same_run_line_by_line()
     {
         var (first, second) = (new StringWriter(), new StringWriter());
