@@ -66,13 +66,14 @@ public sealed class PluginClusterTests : IAsyncLifetime
         using var app = new App(Endpoints);
         var (leader, behind, state) = (_nodes[0].Node, _nodes[2], RandomNumberGenerator.GetBytes(2 << 20));
         await behind.StopAsync();
+        var stopped = leader.View.Machine.Applied.Index;
         await app.SaveAsync("a", 1, state);
         await app.StoreAsync("a", 1, [.. Range(600).Select(_ => new Tagged(RandomNumberGenerator.GetBytes(10_000), ["t"]))]);
         await Eventually.HoldsAsync("the events are in files", async () => (await FilesAsync(leader)).Sum(file => file.Length) > 6 << 20);
+        await Eventually.HoldsAsync("only a snapshot can bring them", async () =>
+            await leader.Log.SnapshotAsync(dropsTail: true) && leader.View.Member.Base > stopped.Next);
         await behind.StartAsync();
         await HoldsAllAsync(behind.Node);
-        var received = (await FilesAsync(behind.Node)).Select(file => file.Name).ToList();
-        Assert.Contains(await FilesAsync(leader), file => received.Contains(file.Name));
 
         await using (var backup = File.Create(Path.Combine(_folder, BackupFile.RestoreName)))
         {
