@@ -8,6 +8,16 @@ namespace ActorCluster.Tests.Replication;
 
 public sealed class PeerDirectoryTests
 {
+    [Fact]
+    public void A_peer_that_gossip_has_found_before_the_journal_is_read_stays_there()
+    {
+        var peers = new PeerDirectory(Given.Settings(N1, N2), (_, _) => ActorRefs.Nobody);
+        var found = peers.AddressOf(N2)!;
+        peers.Found(N2, found);
+        peers.Follow(new([new MemberInfo(N1, 1, "a:1"), new MemberInfo(N2, 2, "outdated:1")]));
+        Assert.Equal(found, peers.AddressOf(N2));
+    }
+
     [Theory]
     [InlineData("b", "a")]
     [InlineData("c", "c")]

@@ -29,7 +29,7 @@ internal sealed class PeerDirectory
         (_settings, _resolve) = (settings, resolve);
         foreach (var member in settings.Members.Where(member => member.Name != settings.Name))
         {
-            Found(member.Name, MemberAddress.Of(settings, member.Remoting));
+            _peers[member.Name] = At(MemberAddress.Of(settings, member.Remoting), null, null) with { IsFromSettings = true };
         }
     }
 
@@ -68,7 +68,8 @@ internal sealed class PeerDirectory
                 && HostPort.TryParse(member.Remoting, out var remoting))
             {
                 var address = MemberAddress.Of(_settings, remoting);
-                _peers[member.Name] = before is not null && (before.Address == address || IsDisplaced(before, member, configuration))
+                _peers[member.Name] = before is not null
+                    && (before.Address == address || before.IsFoundBeforeLog || IsDisplaced(before, member, configuration))
                     ? before with { Id = member.Id, Configured = member.Remoting }
                     : At(address, member.Id, member.Remoting);
             }
@@ -79,7 +80,7 @@ internal sealed class PeerDirectory
     public void Found(NodeId peer, Address address)
     {
         var before = _peers.GetValueOrDefault(peer);
-        if (before?.Address != address)
+        if (before?.Address != address || before.IsFromSettings)
         {
             _peers[peer] = At(address, before?.Id, before?.Configured);
         }
@@ -127,5 +128,11 @@ internal sealed class PeerDirectory
     /// <param name="Role">The actor of its role.</param>
     /// <param name="Id">The member's ID in the last configuration that named it.</param>
     /// <param name="Configured">The member's address in that configuration.</param>
-    private sealed record Known(Address Address, IActorRef Ref, IActorRef Role, ulong? Id, string? Configured);
+    private sealed record Known(Address Address, IActorRef Ref, IActorRef Role, ulong? Id, string? Configured)
+    {
+        public bool IsFromSettings { get; init; }
+
+        /// <summary>Gossip names an address only once, and may do so before the journal has been read.</summary>
+        public bool IsFoundBeforeLog => Configured is null && !IsFromSettings;
+    }
 }
