@@ -36,6 +36,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Locks = new LocksClient(_calls);
         Elections = new ElectionsClient(Keys, Locks);
         Topics = new TopicsClient(_calls);
+        Streams = new StreamsClient(_calls, Topics);
         Sagas = new SagasClient(_calls);
         Schedules = new SchedulesClient(_calls);
         WorkflowSubscriptions = new WorkflowSubscriptionsClient(_calls);
@@ -65,6 +66,9 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
 
     /// <inheritdoc cref="IActorCluster.Topics" />
     public TopicsClient Topics { get; }
+
+    /// <inheritdoc />
+    public IStreamsClient Streams { get; }
 
     /// <inheritdoc cref="IActorCluster.Sagas" />
     public SagasClient Sagas { get; }

@@ -68,12 +68,27 @@ public sealed class AtomicCommit
     {
         ArgumentNullException.ThrowIfNull(batch);
         NewEvent[] events = [.. batch.Events];
+        batch = batch with { ExpectedVersions = batch.ExpectedVersions?.ToDictionary() };
         _batches.Add(batch with { Events = events });
         return Add("publish", (json, values) =>
         {
             json.WriteText("topic", batch.Topic);
-            PublishBodies.Write(json, batch with { Events = [.. events.Select(each => each.With(values))] });
+            PublishBodies.Write(json, EventWire.RequestOf(batch with { Events = [.. events.Select(each => each.With(values))] }));
         });
+    }
+
+    /// <summary>Appends events to a key's stream. The version, from before the commit, is a condition of the whole commit.</summary>
+    /// <inheritdoc cref="IStreamsClient.AppendAsync" path="/param"/>
+    public AtomicCommit Append(string topic, string key, long? expectedVersion, params object[] events) =>
+        Publish(StreamEvents.BatchOf(topic, key, expectedVersion, events));
+
+    /// <summary>Appends events to a stream that must be unchanged since it was loaded.</summary>
+    public AtomicCommit Append<T>(LoadedStream<T> loaded, params object[] events)
+        where T : class, new()
+    {
+        ArgumentNullException.ThrowIfNull(loaded);
+        AggregateType<T>.Instance.RequireMethodsFor(events);
+        return Append(loaded.Topic, loaded.Key, loaded.Version, events);
     }
 
     /// <summary>Starts a saga. One that exists with the same definition and input is left alone; any other is a conflict.</summary>

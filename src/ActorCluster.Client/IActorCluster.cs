@@ -27,6 +27,9 @@ public interface IActorCluster
     /// <summary>Events and consumer groups.</summary>
     ITopicsClient Topics { get; }
 
+    /// <summary>The events of single keys, with versions: event sourcing.</summary>
+    IStreamsClient Streams { get; }
+
     /// <summary>Sagas.</summary>
     ISagasClient Sagas { get; }
 

@@ -37,4 +37,7 @@ public enum RejectionReason
 
     /// <summary>The requested revision does not exist yet.</summary>
     FutureRevision,
+
+    /// <summary>The state is being prepared for such requests; a retry helps.</summary>
+    NotReady,
 }

@@ -26,9 +26,10 @@ public static class ClusterModelFactory
         NewEvent published, Action<EventSettlement>? settled = null, long offset = 1, int delivery = 1, DateTimeOffset at = default,
         JsonSerializerOptions? json = null)
     {
-        JsonElement[] events = [JsonOf(published, offset, at, delivery, json)];
-        var answer = JsonSerializer.SerializeToElement(new { events, generation = 1, redeliverAfterMs = HoldMs });
-        return new GroupReceiver.Batch(new GroupReceiver(CallsTo(settled, json), "", Member, max: 1), Member, answer).Events().Single();
+        var answer = new Wire.Topics.ReceiveResponse { Generation = 1, RedeliverAfterMs = HoldMs };
+        answer.Events.Add(EventWire.EventOf(JsonOf(published, offset, at, delivery, json)));
+        var receiver = new GroupReceiver(CallsTo(settled, json), "topic", "group", Member, max: 1);
+        return new GroupReceiver.Batch(receiver, Member, answer).Events().Single();
     }
 
     /// <summary>An event as <c>ConsumeAsync</c> gives it. Its acknowledgement goes to <paramref name="settled"/>.</summary>
@@ -104,7 +105,16 @@ public static class ClusterModelFactory
             writer.WriteString("type", published.Type);
             writer.WriteString("key", published.Key);
             writer.WriteString("messageId", published.MessageId);
-            writer.WriteJson("data", published.With(ValueSerializer.For(json)).Data);
+            if (published.IsBinary)
+            {
+                writer.WriteBase64String("data", published.Data.Span);
+                writer.WriteString("encoding", "base64");
+            }
+            else
+            {
+                writer.WriteJson("data", published.With(ValueSerializer.For(json)).Data);
+            }
+
             writer.WriteJson("headers", JsonSerializer.SerializeToUtf8Bytes(published.Headers ?? new Dictionary<string, string>()));
         }).Span);
 

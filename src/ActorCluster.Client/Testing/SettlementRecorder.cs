@@ -8,10 +8,17 @@ internal sealed class SettlementRecorder(Action<EventSettlement>? settled) : Htt
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var body = JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancellationToken).ConfigureAwait(false))!;
-        var kind = request.RequestUri!.Segments[^1] switch
+        if (request.RequestUri!.AbsolutePath == Wire.TopicMethods.Acknowledge)
         {
-            "ack" or "complete" => EventSettlementKind.Acknowledged,
+            settled?.Invoke(new EventSettlement(EventSettlementKind.Acknowledged));
+            var frame = Wire.GrpcClient.Frame(new Wire.Topics.AcknowledgeResponse());
+            return new HttpResponseMessage { Content = new ByteArrayContent(frame), Headers = { { "grpc-status", "0" } } };
+        }
+
+        var body = JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancellationToken).ConfigureAwait(false))!;
+        var kind = request.RequestUri.Segments[^1] switch
+        {
+            "ack" => EventSettlementKind.Acknowledged,
             "refuse" => EventSettlementKind.Refused,
             "dead-letter" => EventSettlementKind.DeadLettered,
             "extend" => EventSettlementKind.Extended,

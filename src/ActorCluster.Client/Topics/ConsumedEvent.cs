@@ -8,7 +8,7 @@ public sealed class ConsumedEvent : Event
     private readonly GroupMember _member;
 
     internal ConsumedEvent(JsonElement json, GroupMember member)
-        : base(json) => _member = member;
+        : base(EventWire.EventOf(json)) => _member = member;
 
     /// <summary>
     /// Says that this event and all before it are done: the group is not handed them again. Repeating it does no harm.

@@ -1,19 +1,19 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Text.Json;
-using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
 
 /// <summary>An event to be published.</summary>
 /// <param name="Type">What happened, in a word of your own, such as "placed"; may be empty.</param>
 /// <param name="Key">What it happened to, such as "order-1"; may be empty.</param>
-/// <param name="Data">JSON.</param>
+/// <param name="Data">JSON, or with <see cref="IsBinary"/> any bytes.</param>
 public sealed record NewEvent(string Type, string Key, Bytes Data)
 {
     private readonly Bytes _data = Data;
 
-    /// <summary>JSON.</summary>
+    /// <summary>JSON, or with <see cref="IsBinary"/> any bytes.</summary>
     /// <exception cref="JsonException">The default options cannot write the object that <see cref="Of"/> was given.</exception>
     public Bytes Data
     {
@@ -26,6 +26,12 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
 
     /// <summary>Texts of your own.</summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
+
+    /// <summary>The data is not JSON. Readers find it in <see cref="Event.RawData"/>.</summary>
+    public bool IsBinary { get; init; }
+
+    /// <summary>Groups and webhooks pass over the event once it has been in its topic for this long; null: never.</summary>
+    public TimeSpan? ExpiresAfter { get; init; }
 
     private Attached<CapturedValue> Source { get; init; }
 
@@ -49,21 +55,20 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
 /// <summary>An event of a topic.</summary>
 public class Event
 {
-    private protected Event(JsonElement json)
+    private readonly bool _isBinary;
+    private object? _json;
+
+    internal Event(P.Event wire)
     {
-        Offset = json.GetProperty("offset").GetInt64();
-        At = json.GetProperty("at").GetDateTimeOffset();
-        Type = json.GetProperty("type").GetString()!;
-        Key = json.GetProperty("key").GetString()!;
-        Data = Json.Raw(json.GetProperty("data"));
-        MessageId = json.TryGetProperty("messageId", out var id) ? id.GetString() : null;
-        Headers = json.TryGetProperty("headers", out var headers)
-            ? headers.Deserialize<Dictionary<string, string>>()!
+        (Offset, At, Type, Key) = (wire.Offset, DateTimeOffset.FromUnixTimeMilliseconds(wire.AtUnixMs), wire.Type, wire.Key);
+        (RawData, _isBinary, MessageId) = (wire.Data.Memory, wire.IsBinary, wire.MessageId.Length > 0 ? wire.MessageId : null);
+        Headers = wire.Headers.Count > 0
+            ? wire.Headers.ToDictionary(header => header.Name, header => header.Value)
             : ReadOnlyDictionary<string, string>.Empty;
-        if (json.TryGetProperty(ActivityHeaders.Parent, out var parent))
+        if (wire.Traceparent.Length > 0)
         {
-            var state = json.TryGetProperty(ActivityHeaders.State, out var found) ? found.GetString() : null;
-            TraceContext = ActivityContext.TryParse(parent.GetString(), state, isRemote: true, out var context) ? context : default;
+            var state = wire.Tracestate.Length > 0 ? wire.Tracestate : null;
+            TraceContext = ActivityContext.TryParse(wire.Traceparent, state, isRemote: true, out var context) ? context : default;
         }
     }
 
@@ -79,8 +84,13 @@ public class Event
     /// <summary>What it happened to.</summary>
     public string Key { get; }
 
-    /// <summary>JSON; <c>ToString()</c> gives its text.</summary>
-    public Bytes Data { get; }
+    /// <summary>JSON on one line; <c>ToString()</c> gives its text. Other data is a JSON string with its base64.</summary>
+    public Bytes Data => (Bytes)(_json ??= (_isBinary ? null : JsonSyntax.OneLine(RawData.Memory)) is { } json
+        ? new Bytes(json)
+        : (Bytes)$"\"{Convert.ToBase64String(RawData.Span)}\"");
+
+    /// <summary>The bytes that were published. JSON may have lost the white space between its tokens.</summary>
+    public Bytes RawData { get; }
 
     /// <summary>The publisher's; null for none.</summary>
     public string? MessageId { get; }
@@ -100,5 +110,5 @@ public class Event
     /// <exception cref="NotSupportedException">The type has no way to take one of the members.</exception>
     public T? DataAs<T>() => Values.Read<T>(Data);
 
-    internal static Event Of(JsonElement json) => new(json);
+    internal static Event Of(JsonElement json) => new(EventWire.EventOf(json));
 }

@@ -1,26 +1,46 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
 
 /// <summary>A member that shares a group's events.</summary>
-internal sealed class GroupReceiver(ClusterCalls calls, string path, string member, int max, GroupReceiver.Demand? demand = null)
+internal sealed class GroupReceiver(
+    ClusterCalls calls, string topic, string group, string member, int max, GroupReceiver.Demand? demand = null)
 {
+    private readonly string _path = TopicsClient.PathOf(topic, group);
+    private AcknowledgementPipeline? _pipeline;
+    private volatile Exception? _unawaitedFailure;
+
+    private AcknowledgementPipeline Pipeline => LazyInitializer.EnsureInitialized(ref _pipeline, () => new(AcknowledgeAsync));
+
     private TimeProvider Time => calls.Time;
 
     private ValueSerializer Values => calls.Values;
 
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var group = new GroupCalls(calls, path, member) { OnePerKey = demand is not null, MayCreate = demand?.MayCreate ?? true };
+        var polls = new GroupCalls(calls, _path, EventWire.Checked(member))
+        {
+            OnePerKey = demand is not null,
+            MayCreate = demand?.MayCreate ?? true,
+        };
         ReceivedEvent? current = null;
         try
         {
             for (var isFirst = true; ; isFirst = false)
             {
-                var answer = await group.ReceiveAsync(demand?.Room() ?? max, isFirst, from: null, cancellation).ConfigureAwait(false);
-                demand?.Answered(!answer.TryGetProperty("noLeader", out _));
+                _ = Pipeline.Flush();
+                var answer = await polls.ReceiveAsync((topic, group), demand?.Room() ?? max, isFirst, EventWire.ReceivedOf, cancellation)
+                    .ConfigureAwait(false);
+                if (_unawaitedFailure is { } failure)
+                {
+                    ExceptionDispatchInfo.Throw(failure);
+                }
+
+                demand?.Answered(!answer.NoLeader);
                 var batch = new Batch(this, member, answer);
                 foreach (var next in batch.Events())
                 {
@@ -48,6 +68,7 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         using var patience = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
+            await Pipeline.Flush().WaitAsync(patience.Token).ConfigureAwait(false);
             if (current is { IsSettled: false })
             {
                 await current.RefuseAsync(BatchRules.EndedReason, null, patience.Token).ConfigureAwait(false);
@@ -61,8 +82,25 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         }
     }
 
+    /// <summary>No caller can cancel it, because several share it.</summary>
+    private Task<IReadOnlyList<long>> AcknowledgeAsync(long generation, IReadOnlyList<long> offsets)
+    {
+        var request = new P.AcknowledgeRequest { Topic = topic, Group = group, Member = member, Generation = generation };
+        request.Offsets.Add(offsets);
+        return new Attempts(calls, Repetition.Idempotent)
+            .RunAsync(node => node.Topics.CallAsync(() => CallAsync(node), () => PostAsync(node)), CancellationToken.None);
+
+        async Task<IReadOnlyList<long>> CallAsync(NodeCalls node) =>
+            (await node.CallAsync(TopicMethods.Acknowledge, request, P.AcknowledgeResponse.Parser, null, default).ConfigureAwait(false))
+                .NotHeld;
+
+        async Task<IReadOnlyList<long>> PostAsync(NodeCalls node) =>
+            (await node.SendAsync(Post("complete", new { member, generation, offsets }), default).ConfigureAwait(false))
+                .GetProperty("notHeld").Deserialize<long[]>()!;
+    }
+
     private ApiRequest Post(string verb, object body) =>
-        new(HttpMethod.Post, $"{path}/{verb}", JsonSerializer.SerializeToUtf8Bytes(body, TopicsClient.BodyOptions));
+        new(HttpMethod.Post, $"{_path}/{verb}", JsonSerializer.SerializeToUtf8Bytes(body, TopicsClient.BodyOptions));
 
     private Task<JsonElement> SendAsync(string verb, object body, CancellationToken cancellation) =>
         calls.SendAsync(Post(verb, body), Repetition.Idempotent, cancellation);
@@ -91,14 +129,13 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
         string Member, long Generation, IReadOnlyList<long> Offsets, string? Reason, long? DelayMs, int[]? Deliveries);
 
     /// <summary>The events of one answer.</summary>
-    internal sealed class Batch(GroupReceiver receiver, string member, JsonElement answer)
+    internal sealed class Batch(GroupReceiver receiver, string member, P.ReceiveResponse answer)
     {
-        private readonly BatchRules _rules = new(answer.GetProperty("redeliverAfterMs").GetInt64(), receiver.Time);
-
-        private IEnumerable<JsonElement> All => answer.GetProperty("events").EnumerateArray();
+        private readonly BatchRules _rules = new(answer.RedeliverAfterMs, receiver.Time);
+        private Task? _watched;
 
         public IEnumerable<ReceivedEvent> Events() => _rules.Offer(
-            All.Select(json => new ReceivedEvent(json, this) { Values = receiver.Values }),
+            answer.Events.Select(wire => new ReceivedEvent(wire, this) { Values = receiver.Values }),
             each => (each.Offset, each.Key, each.IsAcknowledged));
 
         public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
@@ -107,7 +144,7 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
 
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)
         {
-            var all = All.Select(json => json.GetProperty("offset").GetInt64());
+            var all = answer.Events.Select(each => each.Offset);
             var settled = await _rules
                 .ExtendAsync(all, offset, hold, (offsets, time) => SettleAsync("extend", offsets, null, time, cancellation), cancellation)
                 .ConfigureAwait(false);
@@ -117,10 +154,36 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             }
         }
 
+        public void Acknowledge(long offset)
+        {
+            var request = receiver.Pipeline.Add(answer.Generation, offset);
+            if (Interlocked.Exchange(ref _watched, request) != request)
+            {
+                _ = WatchAsync(request);
+            }
+        }
+
+        public async Task AcknowledgeAsync(long offset, CancellationToken cancellation)
+        {
+            try
+            {
+                cancellation.ThrowIfCancellationRequested();
+                if ((await receiver.Pipeline.Add(answer.Generation, offset).WaitAsync(cancellation).ConfigureAwait(false)).Contains(offset))
+                {
+                    throw new ActorClusterException(ErrorCodes.Conflict, BatchRules.NotHeld(member, offset));
+                }
+            }
+            catch
+            {
+                _rules.Lose();
+                throw;
+            }
+        }
+
         public async Task<JsonElement> SettleAsync(
             string verb, IReadOnlyList<long> offsets, string? reason, TimeSpan? delay, CancellationToken cancellation)
         {
-            var (generation, delayMs) = (answer.GetProperty("generation").GetInt64(), (long?)delay?.TotalMilliseconds);
+            var (generation, delayMs) = (answer.Generation, (long?)delay?.TotalMilliseconds);
             try
             {
                 int[]? deliveries = verb == "refuse" ? [.. offsets.Select(DeliveryOf)] : null;
@@ -149,7 +212,23 @@ internal sealed class GroupReceiver(ClusterCalls calls, string path, string memb
             }
         }
 
-        private int DeliveryOf(long offset) =>
-            All.First(json => json.GetProperty("offset").GetInt64() == offset).GetProperty("delivery").GetInt32();
+        private int DeliveryOf(long offset) => answer.Events.First(each => each.Offset == offset).Delivery;
+
+        /// <summary>A lost event comes again. Any other failure ends the member's loop at its next response.</summary>
+        private async Task WatchAsync(Task<IReadOnlyList<long>> request)
+        {
+            try
+            {
+                if ((await request.ConfigureAwait(false)).Count > 0)
+                {
+                    _rules.Lose();
+                }
+            }
+            catch (Exception failure)
+            {
+                _rules.Lose();
+                receiver._unawaitedFailure ??= failure is ActorClusterException { Code: ErrorCodes.Conflict } ? null : failure;
+            }
+        }
     }
 }

@@ -23,6 +23,16 @@ public interface ITopicsClient
     /// <exception cref="ActorClusterException">They were not published.</exception>
     Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default);
 
+    /// <summary>Stores an event now, and appends it to the topic after a delay. Until then it holds up no other event.</summary>
+    /// <exception cref="OutcomeUnknownException">It may or may not be stored.</exception>
+    /// <exception cref="ActorClusterException">It was not stored.</exception>
+    Task PublishLaterAsync(string topic, NewEvent @event, TimeSpan delay, CancellationToken cancellationToken = default);
+
+    /// <summary>Stores an event now, and appends it to the topic at a time; at once if that has passed.</summary>
+    /// <exception cref="OutcomeUnknownException">It may or may not be stored.</exception>
+    /// <exception cref="ActorClusterException">It was not stored.</exception>
+    Task PublishLaterAsync(string topic, NewEvent @event, DateTimeOffset at, CancellationToken cancellationToken = default);
+
     /// <summary>
     /// The events of a topic, first those that are there, then each one as it is published, until cancelled. If the node is lost, the
     /// stream goes on at the next one, without a gap and without a duplicate.
@@ -100,7 +110,7 @@ public interface ITopicsClient
     /// <summary>Reads the events that a topic has when the enumeration begins, page by page, and then ends.</summary>
     /// <param name="topic">The topic. One that does not exist has no events.</param>
     /// <param name="from">Where to begin.</param>
-    /// <param name="key">Only events with this key; null: all. The node scans the topic for them.</param>
+    /// <param name="key">Only events with this key; null: all. Without an index, the node scans the topic for them.</param>
     /// <param name="type">Only events of this type; null: all.</param>
     /// <param name="level">How fresh the first page must be; null: linearizable.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -126,6 +136,12 @@ public interface ITopicsClient
 
     /// <summary>Moves a group, forwards or back. Its members cannot settle what they hold any more.</summary>
     Task SeekAsync(string topic, string group, TopicStart to, CancellationToken cancellationToken = default);
+
+    /// <summary>Stops a group's deliveries until it is resumed. Its members can still settle the events that they hold.</summary>
+    Task PauseGroupAsync(string topic, string group, CancellationToken cancellationToken = default);
+
+    /// <summary>Resumes a group's deliveries.</summary>
+    Task ResumeGroupAsync(string topic, string group, CancellationToken cancellationToken = default);
 
     /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
     /// <returns>How many. A dead letter whose event and copy are both removed is forgotten, and not counted.</returns>

@@ -1,10 +1,10 @@
-using System.Text.Json;
 using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
 
 /// <summary>Sends one request that publishes to a topic, and gives its answer.</summary>
-internal delegate Task<JsonElement> SendEvents(string topic, ReadOnlyMemory<byte> body, Repetition repetition, CancellationToken token);
+internal delegate Task<P.PublishResponse> SendEvents(P.PublishRequest request, Repetition repetition, CancellationToken token);
 
 /// <summary>
 /// Joins the publishes to a topic that arrive while a request is under way into the next request. Each caller gets its own offset or its
@@ -14,7 +14,7 @@ internal delegate Task<JsonElement> SendEvents(string topic, ReadOnlyMemory<byte
 /// <param name="longestWait">How long a slow request holds the next one back; null: 10 ms.</param>
 internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = null)
 {
-    private const int MaxBytes = 48 << 10;
+    private const int MaxBytes = 2 * EventWire.MaxCopiedBytes;
 
     private readonly TimeSpan _longestWait = longestWait ?? TimeSpan.FromMilliseconds(10);
     private readonly Lock _gate = new();
@@ -27,8 +27,8 @@ internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = nu
     {
         cancellation.ThrowIfCancellationRequested();
         var batch = new EventBatch(topic, events);
-        var (lane, call) = (new Lane(topic, PublishBodies.RepetitionOf([batch])), new Call(batch, cancellation));
-        if (call.Body.Length > MaxBytes / 2)
+        var (lane, call) = (new Lane(topic, PublishBodies.RepetitionOf([batch])), new Call(EventWire.RequestOf(batch), cancellation));
+        if (call.Bytes > MaxBytes / 2)
         {
             _ = SendAsync(lane, [call]);
         }
@@ -45,28 +45,27 @@ internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = nu
         var (request, bytes) = (new List<Call>(), 0);
         foreach (var call in calls)
         {
-            if (bytes + call.Body.Length > MaxBytes)
+            if (bytes + call.Bytes > MaxBytes)
             {
                 yield return request;
                 (request, bytes) = ([], 0);
             }
 
             request.Add(call);
-            bytes += call.Body.Length;
+            bytes += call.Bytes;
         }
 
         yield return request;
     }
 
     /// <summary>Offsets follow each other, unless the answer lists them because some events were duplicates.</summary>
-    private static void Answer(List<Call> calls, JsonElement answer)
+    private static void Answer(List<Call> calls, P.PublishResponse answer)
     {
-        var (first, last) = (answer.GetProperty("firstOffset").GetInt64(), -1);
-        var isListed = answer.TryGetProperty("offsets", out var offsets);
+        var last = -1;
         foreach (var call in calls)
         {
-            last += call.Count;
-            call.SetResult(isListed ? offsets[last].GetInt64() : first + last);
+            last += call.Request.Events.Count;
+            call.SetResult(answer.Offsets.Count > 0 ? answer.Offsets[last] : answer.FirstOffset + last);
         }
     }
 
@@ -120,8 +119,10 @@ internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = nu
         var registrations = calls.ConvertAll(call => call.Cancellation.Register(GiveUp));
         try
         {
-            var body = calls is [var only] ? only.Body : PublishBodies.Join(calls.ConvertAll(call => call.Body));
-            Answer(calls, await send(lane.Topic, body, lane.Repetition, abandoned.Token).ConfigureAwait(false));
+            var request = calls is [var only]
+                ? only.Request
+                : new P.PublishRequest { Topic = lane.Topic, Events = { calls.SelectMany(call => call.Request.Events) } };
+            Answer(calls, await send(request, lane.Repetition, abandoned.Token).ConfigureAwait(false));
         }
         catch (ActorClusterException refusal) when (calls.Count > 1 && refusal.Code is ErrorCodes.Invalid or ErrorCodes.TooLarge)
         {
@@ -149,12 +150,12 @@ internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = nu
     /// <summary>Events with IDs go apart from those without, because only their requests may be repeated.</summary>
     private readonly record struct Lane(string Topic, Repetition Repetition);
 
-    private sealed class Call(EventBatch batch, CancellationToken cancellation)
+    private sealed class Call(P.PublishRequest request, CancellationToken cancellation)
         : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public ReadOnlyMemory<byte> Body { get; } = PublishBodies.Of(batch);
+        public P.PublishRequest Request { get; } = request;
 
-        public int Count { get; } = batch.Events.Count;
+        public int Bytes { get; } = request.CalculateSize();
 
         public CancellationToken Cancellation => cancellation;
 

@@ -1,10 +1,10 @@
-using System.Buffers;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
 
-/// <summary>The bodies of requests that publish.</summary>
+/// <summary>The JSON bodies of requests that publish.</summary>
 internal static class PublishBodies
 {
     /// <summary>Events that all have IDs are stored once, however often they are sent.</summary>
@@ -13,7 +13,7 @@ internal static class PublishBodies
             ? Repetition.Idempotent
             : Repetition.OnlyIfNotDone;
 
-    public static ReadOnlyMemory<byte> Of(EventBatch batch) => Json.Write(writer => Write(writer, batch));
+    public static ReadOnlyMemory<byte> Of(P.PublishRequest request) => Json.Write(writer => Write(writer, request));
 
     public static ReadOnlyMemory<byte> Of(IEnumerable<EventBatch> batches) => Json.Write(writer =>
     {
@@ -22,32 +22,22 @@ internal static class PublishBodies
         {
             writer.WriteStartObject();
             writer.WriteText("topic", batch.Topic);
-            Write(writer, batch);
+            Write(writer, EventWire.RequestOf(batch));
             writer.WriteEndObject();
         }
 
         writer.WriteEndArray();
     });
 
-    /// <summary>One body with the events of several, none of which expects an offset.</summary>
-    public static ReadOnlyMemory<byte> Join(IReadOnlyList<ReadOnlyMemory<byte>> bodies)
-    {
-        var head = "{\"events\":["u8;
-        var tail = "]}"u8;
-        var joined = new ArrayBufferWriter<byte>(bodies.Sum(body => body.Length));
-        foreach (var body in bodies)
-        {
-            joined.Write(joined.WrittenCount == 0 ? head : ","u8);
-            joined.Write(body.Span[head.Length..^tail.Length]);
-        }
-
-        joined.Write(tail);
-        return joined.WrittenMemory;
-    }
-
     /// <summary>A command in protobuf's JSON form: a put if the key has a version (null: any), and publishes in that branch.</summary>
     public static object Transaction(Bytes key, Bytes value, long? version, IEnumerable<EventBatch> batches)
     {
+        if (batches.Any(batch => batch is not { ExpectedVersions: null, DeliverAt: null, Delay: null }
+            || batch.Events.Any(each => each.IsBinary || each.ExpiresAfter is not null)))
+        {
+            throw new ActorClusterException(ErrorCodes.Invalid, "versions, delays, expiry and binary data need an atomic commit here");
+        }
+
         var txn = new
         {
             compare = version is null ? null : new[] { new { key = key.Span.ToArray(), version } },
@@ -77,39 +67,81 @@ internal static class PublishBodies
     private static IEnumerable<KeyValuePair<string, string>>? HeadersOf(NewEvent each) =>
         each.Headers?.Where(header => header.Value is not null);
 
-    public static void Write(Utf8JsonWriter writer, EventBatch batch)
+    /// <summary>Leaves out what is not set, because a node of an earlier release refuses fields that it does not know.</summary>
+    public static void Write(Utf8JsonWriter writer, P.PublishRequest request)
     {
-        if (batch.ExpectedLastOffset is { } expected)
+        if (request.HasExpectedLastOffset)
         {
-            writer.WriteNumber("expectedLastOffset", expected);
+            writer.WriteNumber("expectedLastOffset", request.ExpectedLastOffset);
         }
 
-        writer.WriteStartArray("events");
-        foreach (var each in batch.Events)
+        if (request.ExpectedVersions.Count > 0)
         {
-            writer.WriteStartObject();
-            writer.WriteText("type", each.Type ?? "");
-            writer.WriteText("key", each.Key ?? "");
-            writer.WriteJson("data", each.Data);
-            if (each.MessageId is { } id)
+            writer.WriteStartObject("expectedVersions");
+            foreach (var expected in request.ExpectedVersions)
             {
-                writer.WriteText("messageId", id);
-            }
-
-            if (HeadersOf(each) is { } headers)
-            {
-                writer.WriteStartObject("headers");
-                foreach (var (name, value) in headers)
-                {
-                    writer.WriteText(name, value);
-                }
-
-                writer.WriteEndObject();
+                writer.WriteNumber(expected.Key, expected.Version);
             }
 
             writer.WriteEndObject();
         }
 
+        if (request.DeliverAtUnixMs != 0)
+        {
+            writer.WriteString("deliverAt", DateTimeOffset.FromUnixTimeMilliseconds(request.DeliverAtUnixMs));
+        }
+
+        WriteUnlessZero(writer, "delayMs", request.DelayMs);
+        writer.WriteStartArray("events");
+        foreach (var each in request.Events)
+        {
+            Write(writer, each);
+        }
+
         writer.WriteEndArray();
+    }
+
+    private static void Write(Utf8JsonWriter writer, P.NewEvent each)
+    {
+        writer.WriteStartObject();
+        writer.WriteString("type", each.Type);
+        writer.WriteString("key", each.Key);
+        writer.WritePropertyName("data");
+        if (each.IsBinary)
+        {
+            writer.WriteBase64StringValue(each.Data.Span);
+            writer.WriteString("encoding", "base64");
+        }
+        else
+        {
+            writer.WriteRawValue(each.Data.Span, skipInputValidation: true);
+        }
+
+        if (each.MessageId.Length > 0)
+        {
+            writer.WriteString("messageId", each.MessageId);
+        }
+
+        if (each.Headers.Count > 0)
+        {
+            writer.WriteStartObject("headers");
+            foreach (var header in each.Headers)
+            {
+                writer.WriteString(header.Name, header.Value);
+            }
+
+            writer.WriteEndObject();
+        }
+
+        WriteUnlessZero(writer, "expiresAfterMs", each.ExpiresAfterMs);
+        writer.WriteEndObject();
+    }
+
+    private static void WriteUnlessZero(Utf8JsonWriter writer, string name, long number)
+    {
+        if (number != 0)
+        {
+            writer.WriteNumber(name, number);
+        }
     }
 }

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace ActorCluster.Client;
 
 /// <summary>
@@ -13,8 +11,8 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     private readonly GroupReceiver.Batch _batch;
     private string? _outcome;
 
-    internal ReceivedEvent(JsonElement json, GroupReceiver.Batch batch)
-        : base(json) => (Delivery, _batch) = (json.GetProperty("delivery").GetInt32(), batch);
+    internal ReceivedEvent(Wire.Topics.Event wire, GroupReceiver.Batch batch)
+        : base(wire) => (Delivery, _batch) = (wire.Delivery, batch);
 
     /// <summary>
     /// How often the group was handed it, from 1. That counts batches in which a loop never reached it, so leave the limit of attempts to
@@ -37,6 +35,16 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     /// <summary>This event, and no other, is done.</summary>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) => SettleAsync(Complete, null, null, cancellationToken);
 
+    /// <summary>
+    /// Acknowledges the event in the background, together with others, so that the loop goes on at once. If the member has lost the event,
+    /// or the process ends before the acknowledgement is stored, the event comes again.
+    /// </summary>
+    public void Acknowledge()
+    {
+        _outcome = Complete;
+        _batch.Acknowledge(Offset);
+    }
+
     /// <summary>The attempt has failed. The event comes again after the delay or the group's back-off, or becomes a dead letter.</summary>
     public Task RefuseAsync(string reason, TimeSpan? delay = null, CancellationToken cancellationToken = default) =>
         SettleAsync("refuse", BatchRules.Shorten(reason), delay, cancellationToken);
@@ -56,7 +64,10 @@ public sealed class ReceivedEvent : Event, IHeldEvent
         _outcome = verb;
         try
         {
-            await _batch.SettleAsync(verb, [Offset], reason, delay, cancellationToken).ConfigureAwait(false);
+            var settling = verb == Complete
+                ? _batch.AcknowledgeAsync(Offset, cancellationToken)
+                : _batch.SettleAsync(verb, [Offset], reason, delay, cancellationToken);
+            await settling.ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is OperationCanceledException or ActorClusterException { Code: ErrorCodes.Invalid })
         {

@@ -6,9 +6,21 @@ namespace ActorCluster.Client;
 /// <param name="Topic">The topic.</param>
 /// <param name="Events">At least one.</param>
 /// <param name="ExpectedLastOffset">Nothing is published unless this is the topic's last offset; null: any.</param>
-public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Events, long? ExpectedLastOffset = null);
+public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Events, long? ExpectedLastOffset = null)
+{
+    /// <summary>Nothing is published unless each of these keys has exactly so many events. See <see cref="IStreamsClient"/>.</summary>
+    public IReadOnlyDictionary<string, long>? ExpectedVersions { get; init; }
 
-/// <summary>The offsets of a batch's first and last event, and how many events were not stored because their IDs are known.</summary>
+    /// <summary>The events enter the topic at this time, and get their offsets then; null: at once.</summary>
+    public DateTimeOffset? DeliverAt { get; init; }
+
+    /// <summary>The same after a delay, by the cluster's clock.</summary>
+    public TimeSpan? Delay { get; init; }
+}
+
+/// <summary>
+/// The offsets of a batch's first and last event, and how many events were not stored because their IDs are known. Delayed events have 0.
+/// </summary>
 public sealed record PublishedBatch(long FirstOffset, long LastOffset, int Duplicates = 0);
 
 /// <summary>Where reading a topic begins. The default is the first event that the topic still has.</summary>
@@ -54,6 +66,9 @@ public sealed record TopicSettings
 
     /// <summary>How long a message ID is remembered, in milliseconds.</summary>
     public long? DuplicateWindowMs { get; init; }
+
+    /// <summary>Makes each key's events a stream: see <see cref="IStreamsClient"/>. It excludes retention, and cannot be undone.</summary>
+    public bool? IndexByKey { get; init; }
 }
 
 /// <summary>How a consumer group treats its members and failures. Times are milliseconds. Null is the cluster's default.</summary>
@@ -82,6 +97,22 @@ public sealed record GroupSettings
 
     /// <summary>Where the cluster pushes the events.</summary>
     public WebhookSettings? Webhook { get; init; }
+
+    /// <summary>Which events the group gets. An empty filter removes the group's filter.</summary>
+    public TopicFilter? Filter { get; init; }
+}
+
+/// <summary>Chooses the events of a group. An event must meet every part that is given.</summary>
+public sealed record TopicFilter
+{
+    /// <summary>The event's type must be one of these. <c>*</c> stands for any characters.</summary>
+    public IReadOnlyList<string>? Types { get; init; }
+
+    /// <summary>The event's key must begin with this.</summary>
+    public string? KeyPrefix { get; init; }
+
+    /// <summary>Conditions like <c>$.total >= 100</c> or <c>@headers.region = 'eu'</c>, which must all hold.</summary>
+    public IReadOnlyList<string>? Where { get; init; }
 }
 
 /// <summary>A service that is sent each event of a group.</summary>
@@ -96,7 +127,11 @@ public sealed record WebhookSettings(string Url, string Secret, bool CloudEvents
 
 /// <summary>What a topic holds. Without events its first offset is one more than its last.</summary>
 public sealed record TopicSummary(
-    string Topic, long FirstOffset, long LastOffset, long Events, long Bytes, IReadOnlyList<string> Groups, TopicSettings Options);
+    string Topic, long FirstOffset, long LastOffset, long Events, long Bytes, IReadOnlyList<string> Groups, TopicSettings Options)
+{
+    /// <summary>How many more events wait for their time.</summary>
+    public long Delayed { get; init; }
+}
 
 /// <summary>Where a consumer group stands.</summary>
 /// <param name="Group">Its name.</param>
@@ -111,6 +146,12 @@ public sealed record GroupSummary(
 {
     /// <summary>The event after <see cref="Position"/> if an attempt at it has failed; otherwise null.</summary>
     public FailingEventSummary? Failing { get; init; }
+
+    /// <summary>Whether it gets no events until it is resumed.</summary>
+    public bool Paused { get; init; }
+
+    /// <summary>How many events expired before the group had done them.</summary>
+    public long Expired { get; init; }
 }
 
 /// <summary>An event, how many attempts at it have failed, why the last one has, and when its pause ends if it has one.</summary>

@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
 
@@ -65,7 +67,7 @@ public sealed partial class TopicsClient
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
         new EachLoop<ReceivedEvent>(() =>
-            new GroupReceiver(_calls, PathOf(topic, group), member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}", maxEvents)
+            new GroupReceiver(_calls, topic, group, member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}", maxEvents)
                 .ReceiveAsync(cancellationToken));
 
     /// <inheritdoc />
@@ -103,6 +105,14 @@ public sealed partial class TopicsClient
         SendAsync(HttpMethod.Post, $"{PathOf(topic, group)}/seek", new { to = to.ToString() }, Repetition.OnlyIfNotDone, cancellationToken);
 
     /// <inheritdoc />
+    public Task PauseGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
+        _calls.SendAsync(new ApiRequest(HttpMethod.Post, $"{PathOf(topic, group)}/pause"), Repetition.Idempotent, cancellationToken);
+
+    /// <inheritdoc />
+    public Task ResumeGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
+        _calls.SendAsync(new ApiRequest(HttpMethod.Post, $"{PathOf(topic, group)}/resume"), Repetition.Idempotent, cancellationToken);
+
+    /// <inheritdoc />
     public async Task<int> RedriveAsync(
         string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
         CancellationToken cancellationToken = default)
@@ -118,9 +128,9 @@ public sealed partial class TopicsClient
         _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic, group)), Repetition.OnlyIfNotDone, cancellationToken);
 
     internal IAsyncEnumerable<ReceivedEvent> ReceiveOnDemandAsync(string topic, string group, string member, GroupReceiver.Demand demand) =>
-        new GroupReceiver(_calls, PathOf(topic, group), member, max: 1, demand).ReceiveAsync(CancellationToken.None);
+        new GroupReceiver(_calls, topic, group, member, max: 1, demand).ReceiveAsync(CancellationToken.None);
 
-    private static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
+    internal static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
 
     private async Task SetAsync(HttpMethod method, string path, object settings, CancellationToken cancellationToken)
     {
@@ -136,13 +146,27 @@ public sealed partial class TopicsClient
 
     private async Task<PublishedBatch> PublishBatchAsync(EventBatch batch, CancellationToken cancellationToken)
     {
-        var answer = await SendBatchAsync(batch.Topic, PublishBodies.Of(batch), PublishBodies.RepetitionOf([batch]), cancellationToken)
-            .ConfigureAwait(false);
-        return answer.Deserialize<PublishedBatch>(BodyOptions)!;
+        var request = EventWire.RequestOf(batch);
+        if (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity))
+        {
+            (request.Traceparent, request.Tracestate) = (activity.Id, activity.TraceStateString ?? "");
+        }
+
+        var answer = await SendAsync(request, PublishBodies.RepetitionOf([batch]), cancellationToken).ConfigureAwait(false);
+        return new(answer.FirstOffset, answer.LastOffset, answer.Duplicates);
     }
 
-    private Task<JsonElement> SendBatchAsync(string topic, ReadOnlyMemory<byte> body, Repetition repetition, CancellationToken token) =>
-        _calls.SendAsync(new ApiRequest(HttpMethod.Post, $"{PathOf(topic)}/events?envelope=true", body), repetition, token);
+    private Task<P.PublishResponse> SendAsync(P.PublishRequest request, Repetition repetition, CancellationToken token)
+    {
+        var path = $"{PathOf(request.Topic)}/events?envelope=true";
+        return new Attempts(_calls, repetition).RunAsync(
+            node => node.Topics.CallAsync(
+                () => node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, token), () => PostAsync(node)),
+            token);
+
+        async Task<P.PublishResponse> PostAsync(NodeCalls node) =>
+            EventWire.PublishedOf(await node.SendAsync(new(HttpMethod.Post, path, PublishBodies.Of(request)), token).ConfigureAwait(false));
+    }
 
     private Task<JsonElement> SendAsync(
         HttpMethod method, string path, object body, Repetition repetition, CancellationToken cancellation) =>

@@ -11,7 +11,7 @@ public sealed partial class TopicsClient : ITopicsClient
     private readonly ClusterCalls _calls;
     private readonly PublishBatcher _batcher;
 
-    internal TopicsClient(ClusterCalls calls) => (_calls, _batcher) = (calls, new PublishBatcher(SendBatchAsync));
+    internal TopicsClient(ClusterCalls calls) => (_calls, _batcher) = (calls, new PublishBatcher(SendAsync));
 
     /// <inheritdoc />
     public Task<long> PublishAsync(string topic, NewEvent @event, CancellationToken cancellationToken = default) =>
@@ -31,6 +31,14 @@ public sealed partial class TopicsClient : ITopicsClient
     }
 
     /// <inheritdoc />
+    public Task PublishLaterAsync(string topic, NewEvent @event, TimeSpan delay, CancellationToken cancellationToken = default) =>
+        PublishAllAsync([new EventBatch(topic, [@event]) { Delay = delay }], cancellationToken);
+
+    /// <inheritdoc />
+    public Task PublishLaterAsync(string topic, NewEvent @event, DateTimeOffset at, CancellationToken cancellationToken = default) =>
+        PublishAllAsync([new EventBatch(topic, [@event]) { DeliverAt = at }], cancellationToken);
+
+    /// <inheritdoc />
     public async IAsyncEnumerable<Event> SubscribeAsync(
         string topic, long from = 1, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -42,16 +50,18 @@ public sealed partial class TopicsClient : ITopicsClient
     }
 
     /// <summary>From 0: from the first event that the topic still has.</summary>
-    private IAsyncEnumerable<Event> FollowAsync(string topic, long from, CancellationToken cancellationToken)
+    private IAsyncEnumerable<Event> FollowAsync(string topic, long from, CancellationToken cancellation)
     {
-        return TopicStream<Event>.FollowAsync(_calls, PathOf(topic), from, Parse, item => item.Data.Offset, cancellationToken);
+        var path = PathOf(topic);
+        return TopicStream<Event>.FollowAsync(_calls, from, OpenAsync, cancellation);
 
-        Event Parse(string type, ReadOnlySpan<byte> json)
-        {
-            var next = Event.Of(JsonElement.Parse(json, NodeCalls.AnyDepth));
-            next.Values = _calls.Values;
-            return next;
-        }
+        Task<TopicStream<Event>> OpenAsync(NodeCalls node, long first) => node.Topics.CallAsync(
+            () => TopicStream<Event>.OpenAsync(node, new() { Topic = topic, FromOffset = first }, EventOf, cancellation),
+            () => TopicStream<Event>.OpenAsync(node, path, first, Parse, item => item.Data.Offset, cancellation));
+
+        Event Parse(string type, ReadOnlySpan<byte> json) => EventOf(EventWire.EventOf(JsonElement.Parse(json, NodeCalls.AnyDepth)));
+
+        Event EventOf(Wire.Topics.Event wire) => new(wire) { Values = _calls.Values };
     }
 
     /// <inheritdoc />
@@ -85,5 +95,5 @@ public sealed partial class TopicsClient : ITopicsClient
     private EventBatch[] Written(IEnumerable<EventBatch> batches) =>
         [.. batches.Select(each => each with { Events = Written(each.Events) })];
 
-    private static string PathOf(string topic) => $"/v1/topics/{ApiRequest.Escape("topic", topic)}";
+    internal static string PathOf(string topic) => $"/v1/topics/{ApiRequest.Escape("topic", topic)}";
 }

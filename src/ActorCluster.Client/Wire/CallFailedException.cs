@@ -29,6 +29,12 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the response is a bare status, as a proxy sends it.</summary>
     public bool IsBare { get; private init; }
 
+    /// <summary>Whether the node may lack the gRPC method. With authentication, it asks for the role root for such a method.</summary>
+    public bool IsUnknownMethod =>
+        IsUnimplemented || (Code == ErrorCodes.PermissionDenied && Message.EndsWith("role root", StringComparison.Ordinal));
+
+    private bool IsUnimplemented { get; init; }
+
     /// <summary>There was no connection.</summary>
     public static CallFailedException Unreachable(string message) =>
         new(ErrorCodes.Unavailable, message) { IsWorthRepeating = true, IsUnreachable = true };
@@ -50,6 +56,10 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     public static CallFailedException Of(GrpcException failure) => failure switch
     {
         UnreachableException => Unreachable(failure.Message),
+        { HttpStatus: { } status } when !IsOfProxy(status) && BareCodeOf(status) is not ErrorCodes.Internal and var code =>
+            Of(code, failure.Message, isBare: true),
+        { Code: GrpcStatusCode.Unimplemented } or { HttpStatus: HttpStatusCode.NotFound } =>
+            new(ErrorCodes.Internal, ReasonOf(failure)) { IsResponse = true, IsUnimplemented = true },
         { IsAboutLogin: true } => Of(ErrorCodes.Unauthenticated, ReasonOf(failure)),
         { Code: GrpcStatusCode.PermissionDenied } => Of(ErrorCodes.PermissionDenied, ReasonOf(failure)),
         { Code: GrpcStatusCode.Unavailable, Message: GrpcException.NoLeaderText } => Of(ErrorCodes.Unavailable, ReasonOf(failure)),
@@ -84,16 +94,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException)
         {
-            // A proxy refuses with these statuses before it passes the request on.
-            var code = status switch
-            {
-                HttpStatusCode.BadRequest => ErrorCodes.Invalid,
-                HttpStatusCode.Unauthorized => ErrorCodes.Unauthenticated,
-                HttpStatusCode.Forbidden => ErrorCodes.PermissionDenied,
-                HttpStatusCode.RequestEntityTooLarge => ErrorCodes.TooLarge,
-                HttpStatusCode.TooManyRequests => ErrorCodes.TooManyRequests,
-                _ => ErrorCodes.Internal,
-            };
+            var code = BareCodeOf(status);
             return IsOfProxy(status)
                 ? Lost($"{endpoint} answered HTTP {(int)status}, as a proxy does that cannot reach its node")
                 : Of(code, $"{endpoint} answered HTTP {(int)status} without a reason; is it a client address of a node?", isBare: true);
@@ -103,6 +104,17 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether a proxy gives this status when the node behind it fails. The request may have reached that node.</summary>
     public static bool IsOfProxy(HttpStatusCode status) =>
         status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
+
+    /// <summary>A proxy refuses with these statuses before it passes the request on.</summary>
+    private static string BareCodeOf(HttpStatusCode status) => status switch
+    {
+        HttpStatusCode.BadRequest => ErrorCodes.Invalid,
+        HttpStatusCode.Unauthorized => ErrorCodes.Unauthenticated,
+        HttpStatusCode.Forbidden => ErrorCodes.PermissionDenied,
+        HttpStatusCode.RequestEntityTooLarge => ErrorCodes.TooLarge,
+        HttpStatusCode.TooManyRequests => ErrorCodes.TooManyRequests,
+        _ => ErrorCodes.Internal,
+    };
 
     private static string ReasonOf(GrpcException failure) => failure.Detail is { Length: > 0 } detail ? detail : failure.Message;
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Wire;
 
@@ -32,21 +33,26 @@ internal sealed class GroupCalls(ClusterCalls calls, string path, string member)
     public Task<JsonElement> ReceiveAsync(int max, bool isFirst, string? from, CancellationToken cancellation)
     {
         var attempts = 0;
-        return PollAsync(() => Post("receive", writer =>
-        {
-            var rejoin = isFirst || _attempts.MayBeDone;
-            writer.WriteNumber("max", max);
-            writer.WriteBoolean("rejoin", rejoin);
-            writer.WriteBoolean("create", isFirst && MayCreate);
+        return PollAsync(() => Receive(RequestOf(max, isFirst, attempts++), from), cancellation);
+    }
 
-            // A repeated request hardly waits: the time for repetitions would pass at a node that is well. With 0 it would need a leader.
-            writer.WriteNumber("waitMs", rejoin ? 0 : attempts++ > 0 ? 1 : calls.WaitMs(Wait));
-            writer.WriteBoolean("onePerKey", OnePerKey);
-            if (from is not null)
-            {
-                writer.WriteText("from", from);
-            }
-        }), cancellation);
+    /// <summary>The same over gRPC. A node without that is asked over HTTP, and its response converted.</summary>
+    public async Task<ReceiveResponse> ReceiveAsync(
+        (string Topic, string Group) names, int credit, bool isFirst, Func<JsonElement, ReceiveResponse> convert, CancellationToken stop)
+    {
+        var attempts = 0;
+        var response = await _attempts.RunAsync(AskAsync, stop).ConfigureAwait(false);
+        await PauseAsync(response.NoLeader, isBusy: false, stop).ConfigureAwait(false);
+        return response;
+
+        Task<ReceiveResponse> AskAsync(NodeCalls node)
+        {
+            var request = RequestOf(credit, isFirst, attempts++);
+            (request.Topic, request.Group) = names;
+            return node.Topics.CallAsync(
+                () => node.CallAsync(TopicMethods.Receive, request, ReceiveResponse.Parser, level: null, stop),
+                async () => convert(await node.SendAsync(Receive(request, from: null), stop).ConfigureAwait(false)));
+        }
     }
 
     /// <summary>
@@ -73,19 +79,45 @@ internal sealed class GroupCalls(ClusterCalls calls, string path, string member)
     private async Task<JsonElement> PollAsync(Func<ApiRequest> request, CancellationToken cancellation)
     {
         var response = await _attempts.RunAsync(node => node.SendAsync(request(), cancellation), cancellation).ConfigureAwait(false);
-        var hasNoLeader = response.TryGetProperty("noLeader", out _);
+        var isBusy = response.TryGetProperty("busyWith", out var other) && other.ValueKind == JsonValueKind.String;
+        await PauseAsync(response.TryGetProperty("noLeader", out _), isBusy, cancellation).ConfigureAwait(false);
+        return response;
+    }
+
+    private Task PauseAsync(bool hasNoLeader, bool isBusy, CancellationToken cancellation)
+    {
         if (hasNoLeader)
         {
             _attempts.LeaveLeaderlessNode();
         }
 
-        if (hasNoLeader || (response.TryGetProperty("busyWith", out var other) && other.ValueKind == JsonValueKind.String))
-        {
-            await Task.Delay(RetryPause, cancellation).ConfigureAwait(false);
-        }
-
-        return response;
+        return hasNoLeader || isBusy ? Task.Delay(RetryPause, cancellation) : Task.CompletedTask;
     }
+
+    private ReceiveRequest RequestOf(int credit, bool isFirst, int earlierAttempts) => new()
+    {
+        Member = member,
+        Credit = credit,
+        Rejoin = isFirst || _attempts.MayBeDone,
+        Create = isFirst && MayCreate,
+        OnePerKey = OnePerKey,
+
+        // A repeated request hardly waits: the time for repetitions would pass at a node that is well. With 0 it would need a leader.
+        WaitMs = isFirst || _attempts.MayBeDone ? 0 : earlierAttempts > 0 ? 1 : calls.WaitMs(Wait),
+    };
+
+    private ApiRequest Receive(ReceiveRequest request, string? from) => Post("receive", writer =>
+    {
+        writer.WriteNumber("max", request.Credit);
+        writer.WriteBoolean("rejoin", request.Rejoin);
+        writer.WriteBoolean("create", request.Create);
+        writer.WriteNumber("waitMs", request.WaitMs);
+        writer.WriteBoolean("onePerKey", request.OnePerKey);
+        if (from is not null)
+        {
+            writer.WriteText("from", from);
+        }
+    });
 
     private ApiRequest Fetch(int max, TimeSpan? redeliverAfter, int waitMs) => Post("fetch", writer =>
     {

@@ -117,7 +117,8 @@ internal sealed class GrpcClient : IDisposable
     internal static byte[] Frame(IMessage request)
     {
         var size = request.CalculateSize();
-        var bytes = new byte[FrameHeaderSize + size];
+        var bytes = GC.AllocateUninitializedArray<byte>(FrameHeaderSize + size);
+        bytes[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), size);
         request.WriteTo(bytes.AsSpan(FrameHeaderSize));
         return bytes;
@@ -129,7 +130,10 @@ internal sealed class GrpcClient : IDisposable
         {
             throw CallFailedException.IsOfProxy(response.StatusCode)
                 ? new GrpcException(GrpcStatusCode.Unavailable, $"{Endpoint} answered HTTP {(int)response.StatusCode}")
-                : new(GrpcStatusCode.Unknown, $"{Endpoint} answered HTTP {(int)response.StatusCode}; is it a client endpoint?");
+                : new(GrpcStatusCode.Unknown, $"{Endpoint} answered HTTP {(int)response.StatusCode}; is it a client endpoint?")
+                {
+                    HttpStatus = response.StatusCode,
+                };
         }
 
         var status = Header(response, "grpc-status")

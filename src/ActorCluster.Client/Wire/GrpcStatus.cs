@@ -43,6 +43,9 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
 
     /// <summary>What stands behind a message that is a word of etcd's; null for nothing more.</summary>
     public string? Detail { get; init; }
+
+    /// <summary>The status of a response that is not gRPC, as from a proxy; otherwise null.</summary>
+    public System.Net.HttpStatusCode? HttpStatus { get; init; }
 }
 
 /// <summary>The endpoint could not be connected to: nothing was sent.</summary>

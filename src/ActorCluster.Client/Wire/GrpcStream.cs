@@ -12,6 +12,11 @@ internal sealed class GrpcStream<T>(NodeCalls node, HttpResponseMessage response
     /// <summary>Why the stream has ended; null while it goes on, and if its status is OK.</summary>
     public CallFailedException? Failure { get; private set; }
 
+    /// <summary>Whether the node has ended the stream, rather than the connection.</summary>
+    public bool HasStatus { get; private set; }
+
+    public HttpResponseMessage Response => response;
+
     /// <summary>Begins the call. If it needs a leader, it fails at a node without one, so that the caller can try another.</summary>
     /// <exception cref="CallFailedException">The node cannot be reached.</exception>
     public static async Task<GrpcStream<T>> OpenAsync(
@@ -46,6 +51,7 @@ internal sealed class GrpcStream<T>(NodeCalls node, HttpResponseMessage response
             var body = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
             if (await body.ReadAsync(_header.AsMemory(0, 1), cancellation).ConfigureAwait(false) == 0)
             {
+                HasStatus = true;
                 node.ThrowUnlessOk(response);
                 return null;
             }
@@ -53,7 +59,7 @@ internal sealed class GrpcStream<T>(NodeCalls node, HttpResponseMessage response
             await body.ReadExactlyAsync(_header.AsMemory(1), cancellation).ConfigureAwait(false);
             var length = BinaryPrimitives.ReadInt32BigEndian(_header.AsSpan(1));
             var message = _header[0] == 0 && length >= 0
-                ? new byte[length]
+                ? GC.AllocateUninitializedArray<byte>(length)
                 : throw new GrpcException(GrpcStatusCode.Unknown, "the stream is not gRPC; is this a client address of a node?");
             await body.ReadExactlyAsync(message, cancellation).ConfigureAwait(false);
             return parser.ParseFrom(message);

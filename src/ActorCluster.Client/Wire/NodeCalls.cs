@@ -20,6 +20,8 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
     public string Endpoint => endpoint;
 
+    public TopicMethods Topics { get; } = new();
+
     public TimeSpan? Timeout => _patience.Limit;
 
     public NodeCalls WithTimeout(TimeSpan? timeout) => new(endpoint, http, timeout);

@@ -36,14 +36,14 @@ internal sealed partial class ConsumerGroup
         var holdMs = receive.RedeliverAfterMs > 0 ? receive.RedeliverAfterMs
             : receive.FallbackRedeliverAfterMs > 0 && Options == GroupOptions.Default ? receive.FallbackRedeliverAfterMs
             : Options.RedeliverAfterMs;
-        if (nowUnixMs < Exclusive?.UntilUnixMs)
+        if (IsPaused || nowUnixMs < Exclusive?.UntilUnixMs)
         {
             return new Received(member.Generation, [], holdMs);
         }
 
         Exclusive = null;
         GroupMember[] silent = receive.StandsIn ? [.. Members.All.Where(other => SilentFrom(other) <= nowUnixMs)] : [];
-        var events = HandOut(member, silent, receive, nowUnixMs + holdMs);
+        var events = HandOut(member, silent, receive, nowUnixMs, nowUnixMs + holdMs);
         WakeMembers();
         return new Received(member.Generation, events, holdMs);
     }
@@ -71,8 +71,8 @@ internal sealed partial class ConsumerGroup
 
         var heartbeat = Options.Webhook is null ? member.HeardUnixMs + (Options.SessionTimeoutMs / HeartbeatsOfSession) : long.MaxValue;
         var withoutKey = 0;
-        var mayHaveOwn = Exclusive is null && MayHaveOwnEvents(member, out withoutKey);
-        var events = Exclusive?.UntilUnixMs ?? (mayHaveOwn || withoutKey > 0 ? 0 : long.MaxValue);
+        var mayHaveOwn = Exclusive is null && !IsPaused && MayHaveOwnEvents(member, out withoutKey);
+        var events = IsPaused ? long.MaxValue : Exclusive?.UntilUnixMs ?? (mayHaveOwn || withoutKey > 0 ? 0 : long.MaxValue);
         return new ReceiveDue(Math.Min(events, Math.Min(heartbeat, DueUnixMs)), member.Generation)
         {
             HasOneAttempt = Options.MaxAttempts == 1,
@@ -80,7 +80,9 @@ internal sealed partial class ConsumerGroup
             HasEventsOutOfOrder = Backlog.OutOfOrder > 0,
             NeedsShortScan = NeedsShortScan,
             HasOtherMembers = Members.All.Count > 1,
-            StandInAtUnixMs = Members.All.Where(other => other != member && other.Held.Count > 0 && (CanScan || other.Ready.Count > 0))
+            IsSelective = IsPaused || _filter is not null,
+            StandInAtUnixMs = Members.All
+                .Where(other => other != member && other.Held.Count > 0 && (CanScan || other.Ready.Count > 0) && !IsPaused)
                 .Select(SilentFrom).Append(long.MaxValue).Min(),
             ForAnyMember = mayHaveOwn ? 0 : withoutKey,
         };
@@ -161,7 +163,7 @@ internal sealed partial class ConsumerGroup
     /// <summary>
     /// Later events of a key come only in the same answer as its first open one: if an answer is lost, none overtakes what it held.
     /// </summary>
-    private List<DeliveredEvent> HandOut(GroupMember member, GroupMember[] silent, ReceiveEvents receive, long untilUnixMs)
+    private List<DeliveredEvent> HandOut(GroupMember member, GroupMember[] silent, ReceiveEvents receive, long nowUnixMs, long untilUnixMs)
     {
         List<DeliveredEvent> events = [];
         HashSet<OpenEvent> followed = [];
@@ -173,6 +175,12 @@ internal sealed partial class ConsumerGroup
             if (EventOf(open.Offset, open.Copy) is not { } found)
             {
                 Miss(open);
+                continue;
+            }
+
+            if (!IsWanted(found, nowUnixMs))
+            {
+                Drop(open, found, nowUnixMs);
                 continue;
             }
 
@@ -210,6 +218,12 @@ internal sealed partial class ConsumerGroup
             {
                 var scanned = topic.Log[Backlog.Scanned + 1];
                 scanBytesLeft -= EventChunk.SizeOf(scanned);
+                if (!Matches(scanned))
+                {
+                    Backlog.SkipNext();
+                    continue;
+                }
+
                 var added = new OpenEvent(Backlog.Scanned + 1, GroupMembers.HashOf(scanned.Key));
                 Backlog.Add(added);
                 ready = added.Previous is { } previous && followed.Contains(previous) ? added : Backlog.ReadyFor(member, silent);

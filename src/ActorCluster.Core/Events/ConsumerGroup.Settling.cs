@@ -179,9 +179,16 @@ internal sealed partial class ConsumerGroup
             return;
         }
 
+        if (failed.IsErased)
+        {
+            Backlog.Remove(open);
+            return;
+        }
+
         var target = topic.Store.Open(DeadLetterTopic);
         var offset = target.Append(DeadLetterEvents.Of(failed, topic.Name, name, open), failed.Trace, nowUnixMs);
         topic.Store.Archive.CopiedBytes += EventChunk.SizeOf(failed);
+        topic.Keys.NoteCopy(failed.Key, target.Name, offset);
         target.Retain(nowUnixMs);
         DeadLetters[open.Offset] = open.Copy = new DeadLetter(target.Name, offset, open.Key);
         open.IsBlocking = Options.BlockKey && open.Key != GroupMembers.NoKey;

@@ -15,7 +15,20 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
 {
     public string Name => name;
 
-    public GroupOptions Options { get; set; } = GroupOptions.Default;
+    public GroupOptions Options
+    {
+        get;
+        set
+        {
+            if (value.Filter != field.Filter)
+            {
+                _filter = value.Filter is { } filter ? new FilterRules(filter) : null;
+                topic.FiltersChanged();
+            }
+
+            field = value;
+        }
+    } = GroupOptions.Default;
 
     public GroupBacklog Backlog { get; set; } = new(position, position);
 
@@ -54,14 +67,26 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
     public Fetched Fetch(FetchGroup fetch, long nowUnixMs)
     {
         Expire(nowUnixMs);
+        if (IsPaused)
+        {
+            return new Fetched([], Position, null);
+        }
+
         var held = Delivery is { } delivery && nowUnixMs < delivery.UntilUnixMs ? delivery : null;
         if (held is not null && (held.Member != fetch.Member || Exclusive is null))
         {
             return new Fetched([], Position, new BusyGroup(held.Member, held.UntilUnixMs));
         }
 
-        var most = held is null ? fetch.MaxEvents : (int)(held.Last - Position);
-        var events = topic.Log.Slice(Position.Next.Value, most, EventStore.MaxDeliveryBytes);
+        var most = held is not null ? (int)(held.Last - Position)
+            : _filter is null ? fetch.MaxEvents
+            : Math.Max(fetch.MaxEvents, MaxScannedAtOnce);
+        var events = WantedOf(topic.Log.Slice(Position.Next.Value, most, EventStore.MaxDeliveryBytes), nowUnixMs);
+        if (held is null && events.Count > fetch.MaxEvents)
+        {
+            events = events[..fetch.MaxEvents];
+        }
+
         if (events.Count > 0)
         {
             Exclusive = new GroupDelivery(fetch.Member, events[^1].Offset, nowUnixMs + fetch.RedeliverAfterMs);
@@ -73,6 +98,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
     public Acknowledged Acknowledge(Offset offset)
     {
         Backlog.Pass(offset.Value, _ => false);
+        SkipFiltered();
         EndExclusiveIfPassed();
         WakeMembers();
         return new Acknowledged(Position);
@@ -112,6 +138,8 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook?.WithoutSecret() })
     {
         Failing = Backlog.Find(Position.Next.Value)?.AsFailing(),
+        IsPaused = IsPaused,
+        Expired = Expired,
     };
 
     private void EndExclusiveIfPassed() => Exclusive = Exclusive?.Last > Position ? Exclusive : null;
@@ -119,7 +147,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
     /// <summary>Members that wait look again, unless every event is held or done.</summary>
     private void WakeMembers()
     {
-        if (Members.All.Count > 0 && Lag > Backlog.HeldCount)
+        if (Members.All.Count > 0 && Lag > Backlog.HeldCount && !IsPaused)
         {
             topic.Store.Touch(topic);
         }

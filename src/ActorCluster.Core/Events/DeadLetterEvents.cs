@@ -20,6 +20,7 @@ internal static class DeadLetterEvents
     public static NewEvent Of(Event failed, string topic, string group, OpenEvent open) => new(failed.Type, failed.Key, failed.Data)
     {
         MessageId = failed.MessageId,
+        IsBinary = failed.IsBinary,
         Headers = new Dictionary<string, string>(failed.Headers)
         {
             ["dead-letter-topic"] = topic,

@@ -30,20 +30,23 @@ public sealed class EventArchive
     /// <summary>The chunks that are not on disk. Unlike <see cref="Plan(long)"/>, it may be asked while the state loads.</summary>
     public IReadOnlyList<EventChunk> InMemory() => [.. _logs().SelectMany(log => log.Chunks).Where(chunk => chunk.Place is null)];
 
-    /// <summary>The chunks to write: those in memory, and those that alone keep a mostly unused file from being deleted.</summary>
+    /// <summary>The chunks to write: those in memory, and those of files that are mostly unused or have erased events.</summary>
     /// <param name="atLeastBytes">Fewer bytes are not worth a file.</param>
     public IReadOnlyList<EventChunk> Plan(long atLeastBytes = SmallestFileBytes) => Plan(atLeastBytes, 50, MaxRewrittenBytes);
 
     /// <summary>Also rewrites files of which a tenth is unused, but only about so many bytes.</summary>
     internal IReadOnlyList<EventChunk> PlanToFree(long rewriteBytes) => Plan(SmallestFileBytes, 90, Math.Min(rewriteBytes, 1L << 30));
 
+    internal HashSet<IEventFile> FilesWithErasedEvents() => _logs().SelectMany(log => log.Chunks)
+        .Where(chunk => chunk.Erased.Count > 0).Select(chunk => chunk.Place?.File).OfType<IEventFile>().ToHashSet();
+
     private List<EventChunk> Plan(long atLeastBytes, int minUsedPercent, long rewriteBytes)
     {
         HashSet<IEventFile> sparse = [];
-        var rewritten = 0L;
+        var (rewritten, withErased) = (0L, FilesWithErasedEvents());
         foreach (var (file, used) in _usedBytes)
         {
-            if (used < file.Length * minUsedPercent / 100 && rewritten < rewriteBytes)
+            if ((used < file.Length * minUsedPercent / 100 || withErased.Contains(file)) && rewritten < rewriteBytes)
             {
                 sparse.Add(file);
                 rewritten += used;
@@ -69,9 +72,10 @@ public sealed class EventArchive
     /// <summary>These chunks are on disk now. Those that were removed meanwhile are passed over.</summary>
     public void Moved(IReadOnlyDictionary<EventChunk, ChunkPlace> places)
     {
+        var byOriginal = places.ToDictionary(written => written.Key.Original);
         foreach (var log in _logs())
         {
-            log.Move(places);
+            log.Move(byOriginal);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text;
 
 namespace ActorCluster.Core.Events;
@@ -24,7 +25,7 @@ public readonly record struct ChunkPlace(IEventFile File, long Position, int Len
 /// <summary>
 /// Consecutive events of a topic as bytes, in memory or in a file. Each node cuts its own chunks: no rule may depend on their borders.
 /// <code>
-/// event := at type key data 0 | at type key data 1 message-id traceparent tracestate count (name value)…
+/// event := at type key data parts [message-id traceparent tracestate count (name value)…] [expires-after] [erased-bytes]
 /// </code>
 /// </summary>
 public sealed class EventChunk
@@ -37,6 +38,16 @@ public sealed class EventChunk
 
     internal EventChunk(long first, int count, long lastAtUnixMs, long bytes, ReadOnlyMemory<byte> content, ChunkPlace place = default) =>
         (First, Count, LastAtUnixMs, Bytes, _content, _place) = (first, count, lastAtUnixMs, bytes, content, place);
+
+    [Flags]
+    private enum Parts : byte
+    {
+        None = 0,
+        Described = 1,
+        Binary = 2,
+        Expiring = 4,
+        Erased = 8,
+    }
 
     internal long First { get; }
 
@@ -51,19 +62,47 @@ public sealed class EventChunk
 
     internal ChunkPlace? Place => _place.File is null ? null : _place;
 
-    /// <summary>Its bytes. Any thread may ask.</summary>
-    public ReadOnlyMemory<byte> Content() =>
-        Place is { } place ? place.File.Read(place.Position, place.Length) : _content;
+    /// <summary>The offsets of erased events that <see cref="Stored"/> still has.</summary>
+    internal IReadOnlyList<long> Erased { get; private init; } = [];
 
-    internal EventChunk MovedTo(ChunkPlace place) => new(First, Count, LastAtUnixMs, Bytes, default, place);
+    /// <summary>The chunk that this one was made from by erasing events, or this one.</summary>
+    internal EventChunk Original { get => field ?? this; private init; }
+
+    /// <summary>Its bytes, without erased events. Any thread may ask.</summary>
+    public ReadOnlyMemory<byte> Content()
+    {
+        if (Erased.Count == 0)
+        {
+            return Stored();
+        }
+
+        var writer = new RecordWriter();
+        Array.ForEach(Decode(), each => Write(writer, each));
+        return writer.Take();
+    }
+
+    internal ReadOnlyMemory<byte> Stored() => Place is { } place ? place.File.Read(place.Position, place.Length) : _content;
+
+    internal EventChunk Erasing(IEnumerable<long> offsets) =>
+        new(First, Count, LastAtUnixMs, Bytes, _content, _place) { Erased = [.. Erased.Union(offsets)], Original = Original };
+
+    /// <param name="place">Has the content of <paramref name="written"/>.</param>
+    /// <param name="written">This chunk as it was then. More of its events may have been erased since.</param>
+    internal EventChunk MovedTo(ChunkPlace place, EventChunk written) =>
+        new(First, Count, LastAtUnixMs, Bytes, default, place) { Erased = written == this ? [] : [.. Erased.Except(written.Erased)] };
 
     internal Event[] Decode()
     {
-        var reader = new CompactReader(Content());
+        var reader = new CompactReader(Stored());
         var events = new Event[Count];
         for (var i = 0; i < events.Length; i++)
         {
             events[i] = Read(ref reader, new Offset(First + i));
+        }
+
+        foreach (var offset in Erased)
+        {
+            events[offset - First] = events[offset - First].Erased();
         }
 
         return events;
@@ -71,7 +110,7 @@ public sealed class EventChunk
 
     /// <summary>What an event counts for retention.</summary>
     internal static long SizeOf(Event each) =>
-        each.Data.Length + Utf8(each.Type) + Utf8(each.Key) + Utf8(each.MessageId) + SizeOfHeaders(each.Headers);
+        each.Data.Length + Utf8(each.Type) + Utf8(each.Key) + Utf8(each.MessageId) + SizeOfHeaders(each.Headers) + each.ErasedBytes;
 
     internal static int SizeOfHeaders(IReadOnlyDictionary<string, string> headers) =>
         headers.Count == 0 ? 0 : headers.Sum(header => Utf8(header.Key) + Utf8(header.Value));
@@ -84,24 +123,36 @@ public sealed class EventChunk
         writer.Bytes(each.Data.Span);
     }
 
+    /// <summary>Whether <see cref="WritePlain"/> loses nothing but the trace.</summary>
+    internal static bool IsPlain(Event each) =>
+        each is { MessageId: "", Headers.Count: 0 } && (PartsOf(each) & ~Parts.Described) == Parts.None;
+
     internal static void Write(RecordWriter writer, Event each)
     {
         WritePlain(writer, each);
-        if (each is { MessageId: "", Trace: null, Headers.Count: 0 })
+        var parts = PartsOf(each);
+        writer.Octet((byte)parts);
+        if (parts.HasFlag(Parts.Described))
         {
-            writer.Octet(0);
-            return;
+            writer.Text(each.MessageId);
+            writer.Text(each.Trace?.Parent ?? "");
+            writer.Text(each.Trace?.State ?? "");
+            writer.Number(each.Headers.Count);
+            foreach (var (name, value) in each.Headers)
+            {
+                writer.Text(name);
+                writer.Text(value);
+            }
         }
 
-        writer.Octet(1);
-        writer.Text(each.MessageId);
-        writer.Text(each.Trace?.Parent ?? "");
-        writer.Text(each.Trace?.State ?? "");
-        writer.Number(each.Headers.Count);
-        foreach (var (name, value) in each.Headers)
+        if (parts.HasFlag(Parts.Expiring))
         {
-            writer.Text(name);
-            writer.Text(value);
+            writer.Number(each.ExpiresAfterMs);
+        }
+
+        if (parts.HasFlag(Parts.Erased))
+        {
+            writer.Number(each.ErasedBytes);
         }
     }
 
@@ -110,21 +161,35 @@ public sealed class EventChunk
 
     internal static Event Read(ref CompactReader reader, Offset offset)
     {
-        var plain = ReadPlain(ref reader, offset);
-        if (!reader.Flag())
+        var (atUnixMs, type, key, data, parts) = (reader.Number(), reader.Text(), reader.Text(), reader.Bytes(), (Parts)reader.Octet());
+        var isDescribed = parts.HasFlag(Parts.Described);
+        return new(offset, atUnixMs, type, key, data)
         {
-            return plain;
-        }
+            MessageId = isDescribed ? reader.Text() : "",
+            Trace = isDescribed ? TraceContext.Parse(reader.Text(), reader.Text()) : null,
+            Headers = (isDescribed ? ReadHeaders(ref reader) : null) ?? ReadOnlyDictionary<string, string>.Empty,
+            IsBinary = parts.HasFlag(Parts.Binary),
+            ExpiresAfterMs = parts.HasFlag(Parts.Expiring) ? reader.Number() : 0,
+            ErasedBytes = parts.HasFlag(Parts.Erased) ? (int)reader.Number() : 0,
+        };
+    }
 
-        var (id, trace) = (reader.Text(), TraceContext.Parse(reader.Text(), reader.Text()));
+    private static IReadOnlyDictionary<string, string>? ReadHeaders(ref CompactReader reader)
+    {
         Dictionary<string, string>? headers = null;
         for (var left = reader.Count(); left > 0; left--)
         {
             (headers ??= [])[reader.Text()] = reader.Text();
         }
 
-        return plain with { MessageId = id, Trace = trace, Headers = headers ?? plain.Headers };
+        return headers;
     }
+
+    private static Parts PartsOf(Event each) =>
+        (each is { MessageId: "", Trace: null, Headers.Count: 0 } ? Parts.None : Parts.Described)
+        | (each.IsBinary ? Parts.Binary : Parts.None)
+        | (each.ExpiresAfterMs > 0 ? Parts.Expiring : Parts.None)
+        | (each.IsErased ? Parts.Erased : Parts.None);
 
     private static int Utf8(string text) => Encoding.UTF8.GetByteCount(text);
 }

@@ -9,6 +9,9 @@ namespace ActorCluster.Core.Events;
 ///         | 4 chunk content | 5 chunk file position length                   its next chunk
 ///         | 0 plain-event | 6 event                                          its next event
 ///         | 7 message-id offset at | 9 message-id offset at content-hash command-hash
+///         | 11 is-indexed indexed-through delayed next-number due            its index and delayed events
+///         | 12 count offset…                                                 erased events that its last chunk's file still has
+///         | 13 routing                                                       see <see cref="GroupRecords"/>
 ///         | 10 report                                                        see <see cref="ProjectionPositions"/>
 ///         | 2 group | 8 group sharing                                        see <see cref="GroupRecords"/>
 /// chunk  := count last-at bytes
@@ -119,6 +122,17 @@ internal sealed class EventCursor : IRecordSource
                     kind == EventRecord.Chunk ? reader.Bytes() : default,
                     kind == EventRecord.Chunk ? default : ReadPlace(ref reader, files)));
                 break;
+            case EventRecord.TopicExtras when topic is not null:
+                topic.Options = topic.Options with { IndexByKey = reader.Flag() };
+                topic.Keys.IndexedThrough = reader.Number();
+                topic.Delayed.Totals = new(reader.Number(), reader.Number(), reader.Number());
+                break;
+            case EventRecord.Erased when topic is not null:
+                topic.Log.Erase(ReadNumbers(ref reader));
+                break;
+            case EventRecord.Routing:
+                GroupRecords.ReadRouting(ref reader, store);
+                break;
             case EventRecord.PlainEvent when topic is not null:
                 topic.Log.Restore(EventChunk.ReadPlain(ref reader, new(topic.Log.Last + 1)));
                 break;
@@ -169,14 +183,33 @@ internal sealed class EventCursor : IRecordSource
         };
     }
 
-    private static bool IsPlain(Event each) => each is { MessageId: "", Headers.Count: 0 };
+    private static long[] ReadNumbers(ref CompactReader reader)
+    {
+        var numbers = new long[reader.Count()];
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            numbers[i] = reader.Number();
+        }
+
+        return numbers;
+    }
+
+    private static void WriteNumbers(RecordWriter block, EventRecord kind, params ReadOnlySpan<long> numbers)
+    {
+        block.Octet((byte)kind);
+        block.Numbers(numbers);
+    }
 
     private void Capture(Topic topic)
     {
         var (log, options) = (topic.Log, topic.Options);
         EventChunk[] chunks = [.. log.Chunks];
         Event[] tail = [.. log.Tail.SkipWhile(each => each.Offset.Value < log.First)];
-        var isPlain = tail is [{ Offset.Value: 1 } first, ..] && IsPlain(first) && topic.Generation == 0 && options == TopicOptions.Default;
+        var delayed = topic.Delayed.Totals;
+        long[] extras = [options.IndexByKey ? 1 : 0, topic.Keys.IndexedThrough, delayed.Count, delayed.NextNumber, delayed.DueUnixMs];
+        var hasExtras = options.IndexByKey || delayed.Count > 0;
+        var isPlain = tail is [{ Offset.Value: 1 } first, ..] && EventChunk.IsPlain(first) && topic.Generation == 0
+            && options == TopicOptions.Default && !hasExtras;
         long[] head =
         [
             topic.Exists ? 1 : 0, topic.Generation, log.First, chunks.Length > 0 ? chunks[0].First : log.First,
@@ -184,6 +217,7 @@ internal sealed class EventCursor : IRecordSource
             options.MaxAgeMs, options.MaxBytes, options.MaxEvents, options.RemoveConsumed ? 1 : 0, options.DuplicateWindowMs,
         ];
         _runs.Enqueue((isPlain ? 0 : 1, (block, _) => WriteNamed(block, EventRecord.Topic, topic.Name, head)));
+        _runs.Enqueue((hasExtras ? 1 : 0, (block, _) => WriteNumbers(block, EventRecord.TopicExtras, extras)));
         _runs.Enqueue((chunks.Length, (block, i) => WriteChunk(block, chunks[i])));
         _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
     }
@@ -217,6 +251,10 @@ internal sealed class EventCursor : IRecordSource
         if (filed is { } place)
         {
             block.Numbers(_fileNumbers![place.File], place.Position, place.Length);
+            if (chunk.Erased.Count > 0)
+            {
+                WriteNumbers(block, EventRecord.Erased, [chunk.Erased.Count, .. chunk.Erased]);
+            }
         }
         else
         {
@@ -226,7 +264,7 @@ internal sealed class EventCursor : IRecordSource
 
     private void WriteEvent(RecordWriter block, string topic, Event each, bool beginsTopic)
     {
-        if (!IsPlain(each))
+        if (!EventChunk.IsPlain(each))
         {
             block.Octet((byte)EventRecord.Event);
             EventChunk.Write(block, each);
@@ -260,4 +298,7 @@ internal enum EventRecord : byte
     Group = 8,
     DigestedMessageId = 9,
     Projections = 10,
+    TopicExtras = 11,
+    Erased = 12,
+    Routing = 13,
 }

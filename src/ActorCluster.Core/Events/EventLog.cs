@@ -26,7 +26,7 @@ internal sealed class EventLog(EventArchive archive)
 
     public IReadOnlyList<Event> Tail => _tail;
 
-    public long BytesInMemory => _tailBytes + _chunks.Where(chunk => chunk.Place is null).Sum(chunk => (long)chunk.Content().Length);
+    public long BytesInMemory => _tailBytes + _chunks.Where(chunk => chunk.Place is null).Sum(chunk => (long)chunk.Stored().Length);
 
     /// <summary>When the first event was published; there must be one.</summary>
     public long OldestUnixMs => Ceilings.Limit(First, OutlineOf(First).AtUnixMs);
@@ -162,14 +162,34 @@ internal sealed class EventLog(EventArchive archive)
         (_tail, _tailBytes) = ([], 0);
     }
 
-    public void Move(IReadOnlyDictionary<EventChunk, ChunkPlace> places)
+    /// <summary>Hides events at once. Their bytes go when their chunks are next written.</summary>
+    public void Erase(IEnumerable<long> offsets)
+    {
+        var stored = _chunks.Count > 0 ? _chunks[0].First : TailFirst;
+        foreach (var same in offsets.Where(offset => offset >= stored).GroupBy(offset => FirstChunkWith(offset, static each => each.Last)))
+        {
+            if (same.Key < _chunks.Count)
+            {
+                _chunks[same.Key] = _chunks[same.Key].Erasing(same);
+                continue;
+            }
+
+            foreach (var offset in same)
+            {
+                _tail[(int)(offset - TailFirst)] = this[offset].Erased();
+            }
+        }
+    }
+
+    /// <param name="places">By <see cref="EventChunk.Original"/>: the chunks that were written, and where.</param>
+    public void Move(IReadOnlyDictionary<EventChunk, KeyValuePair<EventChunk, ChunkPlace>> places)
     {
         for (var i = 0; i < _chunks.Count; i++)
         {
-            if (places.TryGetValue(_chunks[i], out var place))
+            if (places.TryGetValue(_chunks[i].Original, out var written))
             {
                 archive.Forget(_chunks[i]);
-                _chunks[i] = _chunks[i].MovedTo(place);
+                _chunks[i] = _chunks[i].MovedTo(written.Value, written.Key);
                 archive.Use(_chunks[i]);
             }
         }

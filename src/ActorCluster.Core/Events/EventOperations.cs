@@ -25,8 +25,26 @@ public sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : Eve
     /// <summary>Ties the events to a branch of the last key-value transaction before it in the same command.</summary>
     public PublishWhen When { get; init; }
 
+    /// <summary>The command is refused unless each key had its version before the command. The topic must be indexed by key.</summary>
+    internal IReadOnlyList<KeyVersionCheck> ExpectedVersions { get; init; } = [];
+
+    /// <summary>The events enter the topic at this time; 0: at once.</summary>
+    internal long DeliverAtUnixMs { get; init; }
+
+    /// <summary>The events enter the topic after this time, by the log's clock.</summary>
+    internal long DelayMs { get; init; }
+
+    internal bool HasCondition => ExpectedLast is not null || ExpectedVersions.Count > 0;
+
     /// <summary>The <see cref="EventDigest.Command"/> to store with its message IDs; 0 for none.</summary>
     internal ulong CommandDigest { get; init; }
+}
+
+/// <summary>How many events a key must have.</summary>
+internal readonly record struct KeyVersionCheck(string Key, long Version)
+{
+    /// <summary>Only requires the index.</summary>
+    public const long Any = -1;
 }
 
 /// <summary>The branch of a transaction that a <see cref="Publish"/> belongs to; numbered as in the log.</summary>
@@ -55,6 +73,12 @@ public sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data
 
     /// <summary>Texts of the publisher's own.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <inheritdoc cref="Event.IsBinary"/>
+    public bool IsBinary { get; init; }
+
+    /// <inheritdoc cref="Event.ExpiresAfterMs"/>
+    public long ExpiresAfterMs { get; init; }
 }
 
 /// <summary>Hands the next events to one member of a group; another member meanwhile is told that the group is busy.</summary>

@@ -22,8 +22,22 @@ public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key
     /// <summary>Texts of the publisher's own.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>The data is not JSON, even if it looks like it.</summary>
+    public bool IsBinary { get; init; }
+
+    /// <summary>Groups pass over the event once it is so old; 0: never.</summary>
+    public long ExpiresAfterMs { get; init; }
+
+    /// <summary>Only its offset and time are left. Readers pass over it.</summary>
+    public bool IsErased => ErasedBytes > 0;
+
+    /// <summary>What an erased event counted for retention. It still does, so erasing needs to read no file.</summary>
+    internal int ErasedBytes { get; init; }
+
     /// <summary>The same as the parent of an <see cref="Activity"/> in which the event is processed; the default for none.</summary>
     public ActivityContext TraceContext => Trace?.ToActivityContext() ?? default;
+
+    internal Event Erased() => new(Offset, AtUnixMs, "", "", default) { ErasedBytes = (int)EventChunk.SizeOf(this) };
 }
 
 /// <summary>What operations on topics and groups give.</summary>
@@ -34,7 +48,7 @@ public abstract record EventResult : OperationResult
     }
 }
 
-/// <summary>The offsets of the first and the last event; zero for a publish of a branch that was not taken.</summary>
+/// <summary>The offsets of the first and the last event; zero for delayed events, and for a branch that was not taken.</summary>
 public sealed record Published(Offset First, Offset Last) : EventResult
 {
     /// <summary>How many events were not stored, because their message IDs are known.</summary>
@@ -99,6 +113,10 @@ public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? De
 {
     /// <summary>False for a group that was never created, or was deleted; null if it was not asked for.</summary>
     public bool? Exists { get; init; }
+
+    internal bool IsPaused { get; init; }
+
+    internal bool HasFilter { get; init; }
 }
 
 /// <summary>Events in the hands of a member.</summary>

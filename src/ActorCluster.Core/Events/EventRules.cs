@@ -7,6 +7,7 @@ public static class EventRules
     public const long MaxRedeliverAfterMs = 24 * 60 * 60 * 1000;
 
     internal const int MaxMessageIdLength = 1024;
+    internal const long CenturyMs = 36_500 * MaxRedeliverAfterMs;
     private const int MaxHeaderBytes = 64 << 10;
 
     /// <summary>What a reader of removed events is told.</summary>
@@ -20,7 +21,8 @@ public static class EventRules
         foreach (var each in publish.Events)
         {
             var wrong = TopicChangeRules.Range("the length of a message ID", each.MessageId.Length, 0, MaxMessageIdLength)
-                ?? TopicChangeRules.Range("the size of an event's headers", EventChunk.SizeOfHeaders(each.Headers), 0, MaxHeaderBytes);
+                ?? TopicChangeRules.Range("the size of an event's headers", EventChunk.SizeOfHeaders(each.Headers), 0, MaxHeaderBytes)
+                ?? TopicChangeRules.Range("expiresAfterMs", each.ExpiresAfterMs, 0, CenturyMs);
             if (wrong is not null)
             {
                 return wrong;
@@ -37,7 +39,9 @@ public static class EventRules
             return Invalid($"expectedLastOffset is {publish.ExpectedLast}: give 0 or more");
         }
 
-        return publish.Events.Count > 0 ? null : Invalid($"topic '{publish.Topic}': publish at least one event");
+        return publish.Events.Count > 0
+            ? CheckDelay(publish) ?? CheckVersions(publish)
+            : Invalid($"topic '{publish.Topic}': publish at least one event");
     }
 
     public static Rejection? Check(FetchGroup fetch)
@@ -65,6 +69,30 @@ public static class EventRules
         if (query.From < Offset.First)
             return Invalid($"from is {query.From}: offsets count from 1");
         return query.MaxEvents >= 1 ? null : Invalid($"max_events is {query.MaxEvents}: read at least one event");
+    }
+
+    private static Rejection? CheckDelay(Publish publish) => publish switch
+    {
+        { DeliverAtUnixMs: 0, DelayMs: 0 } => null,
+        { DeliverAtUnixMs: not 0, DelayMs: not 0 } => Invalid("give deliverAt or delayMs, not both"),
+        { HasCondition: true } => Invalid("delayed events cannot have an expected offset or version: other events may come first"),
+        _ => TopicChangeRules.Range("delayMs", publish.DelayMs, 0, CenturyMs)
+            ?? TopicChangeRules.Range("deliverAt", publish.DeliverAtUnixMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()),
+    };
+
+    private static Rejection? CheckVersions(Publish publish)
+    {
+        foreach (var (key, version) in publish.ExpectedVersions)
+        {
+            if (key.Length == 0 || version < KeyVersionCheck.Any)
+            {
+                return Invalid(key.Length == 0
+                    ? "an expected version needs a key: events without one belong to no stream"
+                    : $"the expected version is {version}: give 0 or more, or -1 for any");
+            }
+        }
+
+        return null;
     }
 
     private static Rejection? CheckGroup(string topic, string group, string member) =>

@@ -33,6 +33,8 @@ public sealed partial class EventStore
         return new GroupResult(group.Position, LastOf(query.Topic), group.Delivery)
         {
             Exists = query.WithExistence ? TopicOf(query.Topic).Groups.ContainsKey(query.Group) : null,
+            IsPaused = group.IsPaused,
+            HasFilter = group.Options.Filter is not null,
         };
     }
 
@@ -60,7 +62,7 @@ public sealed partial class EventStore
     /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
     internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) => _topics.Values
         .Where(topic => topic.Log.Last > earlier.LastOf(topic.Name).Value || topic.Generation > 0
-            || !earlier.TopicOf(topic.Name).Groups.IsEmpty)
+            || topic.AwaitedAtUnixMs < long.MaxValue || !earlier.TopicOf(topic.Name).Groups.IsEmpty)
         .Select(InfoOf);
 
     private static TopicInfo InfoOf(Topic topic) => new(topic.Name, new(topic.Log.Last));
@@ -89,8 +91,9 @@ public sealed partial class EventStore
             [.. _topics.Values.Select(topic => (topic.Name, topic.DueUnixMs)).Where(due => due.DueUnixMs < long.MaxValue)],
             [.. _topics.Values.SelectMany(topic => topic.Groups.Values.Select(each => HookOf(topic.Name, each))).OfType<WebhookGroup>()])
         {
-            RedeliveryAtUnixMs =
-                _topics.Values.SelectMany(topic => topic.Groups.Values).Min(each => each.Backlog.NextDue?.DueUnixMs) ?? long.MaxValue,
+            RedeliveryAtUnixMs = _topics.Values.SelectMany(topic => topic.Groups.Values).Select(each => each.Backlog.NextDue?.DueUnixMs)
+                .Concat(_topics.Values.Select(topic => (long?)topic.Delayed.NextDueUnixMs)).Min() ?? long.MaxValue,
+            AwaitedAtUnixMs = _topics.Values.Min(topic => (long?)topic.AwaitedAtUnixMs) ?? long.MaxValue,
             Pauses =
             [
                 .. from topic in _topics.Values

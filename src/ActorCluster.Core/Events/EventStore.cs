@@ -41,6 +41,9 @@ public sealed partial class EventStore
     /// <summary>The topics whose readers should look again after the last operation.</summary>
     internal IReadOnlyList<Topic> Touched => _touched;
 
+    /// <summary>The events that the last operation has published: no duplicates, and delayed ones only once they are due.</summary>
+    internal List<Publish> Appended { get; } = [];
+
     /// <summary>What is wrong with an operation in the present state, or null. Every message ID that is remembered counts.</summary>
     public Rejection? Check(EventOperation operation) => Check(operation, 0);
 
@@ -64,9 +67,10 @@ public sealed partial class EventStore
     public EventResult Apply(EventOperation operation, long nowUnixMs)
     {
         _touched.Clear();
+        Appended.Clear();
         return operation switch
         {
-            Publish publish => Open(publish.Topic).Publish(publish, nowUnixMs),
+            Publish publish => Publish(Open(publish.Topic), publish, nowUnixMs),
             SkippedPublish => new Published(Offset.Zero, Offset.Zero),
             FetchGroup fetch => Fetch(fetch, nowUnixMs),
             AcknowledgeGroup acknowledge => Acknowledge(acknowledge, nowUnixMs),
@@ -75,19 +79,6 @@ public sealed partial class EventStore
             TopicChange change => Change(Open(change.Topic), OptionUpdates.Complete(change, this), nowUnixMs),
             _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation on events"),
         };
-    }
-
-    /// <summary>What was stored of the publish that was applied last.</summary>
-    internal Publish WithoutDuplicates(Publish publish, Published published)
-    {
-        if (published.Duplicates == 0)
-        {
-            return publish;
-        }
-
-        var before = LastOf(publish.Topic).Value - (publish.Events.Count - published.Duplicates);
-        var stored = publish.Events.Zip(published.Offsets).Where(each => each.Second > before).DistinctBy(each => each.Second);
-        return publish with { Events = [.. stored.Select(each => each.First)] };
     }
 
     /// <summary>Begins to write the store out as it is now.</summary>
@@ -138,6 +129,24 @@ public sealed partial class EventStore
         }
     }
 
+    private Published Publish(Topic topic, Publish publish, long nowUnixMs)
+    {
+        var before = topic.Log.Last;
+        var published = topic.Publish(publish, nowUnixMs);
+        if (topic.Log.Last > before)
+        {
+            Appended.Add(published.Duplicates == 0 ? publish : WithoutDuplicates(publish, published, before));
+        }
+
+        return published;
+    }
+
+    private static Publish WithoutDuplicates(Publish publish, Published published, long lastBefore)
+    {
+        var stored = publish.Events.Zip(published.Offsets).Where(each => each.Second > lastBefore).DistinctBy(each => each.Second);
+        return publish with { Events = [.. stored.Select(each => each.First)] };
+    }
+
     private TopicChanged Record(ReportProjections report, long nowUnixMs)
     {
         ReportProjections[] before = [.. Projections.Reports];
@@ -152,7 +161,14 @@ public sealed partial class EventStore
     {
         if (change is not GroupChange { Group: var name })
         {
-            return change is DeleteTopic && !topic.Exists && topic.Groups.IsEmpty ? NoTopic(topic.Name) : null;
+            return change switch
+            {
+                DeleteTopic when !topic.Exists && topic.Groups.IsEmpty => NoTopic(topic.Name),
+                ConfigureTopic { Only: { } only, Options.IndexByKey: false } when only.HasFlag(ChangedOptions.IndexByKey)
+                    && topic.Options.IndexByKey =>
+                    new(RejectionReason.Invalid, $"topic '{topic.Name}' keeps its index until it is deleted: its versions would be lost"),
+                _ => null,
+            };
         }
 
         return (change, topic.Groups.GetValueOrDefault(name)) switch
@@ -171,6 +187,7 @@ public sealed partial class EventStore
     private EventResult Change(Topic topic, TopicChange change, long nowUnixMs)
     {
         var result = change is GroupChange ofGroup ? ChangeGroup(topic, ofGroup, nowUnixMs) : ChangeTopic(topic, change, nowUnixMs);
+        topic.Groups.GetValueOrDefault((change as GroupChange)?.Group ?? "")?.SkipFiltered();
         topic.Retain(nowUnixMs);
         if (change is not (ReceiveEvents or SettleEvents))
         {
@@ -186,7 +203,7 @@ public sealed partial class EventStore
         switch (change)
         {
             case ConfigureTopic configure:
-                (topic.Exists, topic.Options) = (true, configure.Options);
+                topic.Configure(configure.Options);
                 break;
             case DeleteTopic:
                 topic.Delete();
@@ -218,6 +235,9 @@ public sealed partial class EventStore
                 break;
             case SeekGroup seek:
                 group.Seek(topic.Log.OffsetOf(seek.To));
+                break;
+            case PauseGroup pause:
+                group.IsPaused = pause.IsPaused;
                 break;
             case LeaveGroup leave:
                 group.Leave(leave);

@@ -26,6 +26,7 @@ internal static class EventTimes
             }
 
             Shift(topic.Ids, store, shift);
+            topic.Delayed.Shift(shift);
             foreach (var group in topic.Groups.Values)
             {
                 Shift(group, shift);

@@ -95,6 +95,13 @@ internal sealed class GroupBacklog(long position, long scanned)
         Index(open);
     }
 
+    /// <summary>The event after <see cref="Scanned"/> is done without being opened.</summary>
+    public void SkipNext()
+    {
+        Scanned++;
+        Advance();
+    }
+
     public void Set(OpenEvent open, GroupMember? holder, long dueUnixMs)
     {
         Unindex(open);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>How a consumer group treats its members and their failures. Times are milliseconds, at most a day.</summary>
@@ -26,6 +28,10 @@ public sealed record GroupOptions
 
     /// <summary>Where the cluster pushes the events; null: members ask for them.</summary>
     public Webhook? Webhook { get; init; }
+
+    /// <summary>Which events the group gets; null: all. An empty filter is the same as none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public GroupFilter? Filter { get; init => field = value == GroupFilter.Empty ? null : value; }
 
     // Entries of the log rely on these values: other defaults would replay to another state.
     internal static GroupOptions Default { get; } = new();

@@ -7,6 +7,7 @@ namespace ActorCluster.Core.Events;
 /// sharing := length options scanned missed (member generation heard)… open… (offset copy)…
 /// open    := offset key due blocking deliveries failures holder copy (at member reason silent)…
 /// copy    := "" | topic offset key
+/// routing := topic name is-paused expired filter
 /// </code>
 /// </summary>
 internal static class GroupRecords
@@ -18,6 +19,7 @@ internal static class GroupRecords
         var isPlain = group is { Missed: 0, DeadLetters.Count: 0, Backlog: { Count: 0, Members.All.Count: 0 } }
             && group.Options == GroupOptions.Default;
         var sharing = isPlain ? default : SharingOf(group);
+        var (isPaused, expired, filter) = (group.IsPaused, group.Expired, group.Options.Filter);
         return block =>
         {
             block.Octet((byte)(isPlain ? EventRecord.PlainGroup : EventRecord.Group));
@@ -34,7 +36,23 @@ internal static class GroupRecords
             {
                 block.Bytes(sharing.Span);
             }
+
+            if (isPaused || expired > 0 || filter is not null)
+            {
+                block.Octet((byte)EventRecord.Routing);
+                block.Text(topic);
+                block.Text(group.Name);
+                block.Numbers(isPaused ? 1 : 0, expired);
+                (filter ?? GroupFilter.Empty).Write(block);
+            }
         };
+    }
+
+    public static void ReadRouting(ref CompactReader reader, EventStore store)
+    {
+        var group = store.Open(reader.Text()).Groups.GetValueOrDefault(reader.Text()) ?? throw new FormatException("a filter has no group");
+        (group.IsPaused, group.Expired) = (reader.Flag(), reader.Number());
+        group.Options = group.Options with { Filter = GroupFilter.Read(ref reader) };
     }
 
     public static void Read(ref CompactReader reader, EventStore store, EventRecord kind)

@@ -18,6 +18,8 @@ public enum ChangedOptions
     DeadLetterTopic = 1 << 10,
     BlockKey = 1 << 11,
     Webhook = 1 << 12,
+    Filter = 1 << 13,
+    IndexByKey = 1 << 14,
 }
 
 /// <summary>Asks for the options of a topic and of one of its groups, as they are stored.</summary>
@@ -29,11 +31,13 @@ public sealed record StoredOptions(TopicOptions Topic, GroupOptions? Group) : Qu
 /// <summary>Merges partial updates with the stored options when they are applied, so that concurrent updates all take effect.</summary>
 internal static class OptionUpdates
 {
-    /// <summary>Turns a partial update into a change of all options. Other changes are returned as they are.</summary>
+    /// <summary>Turns a partial update into a change of all options. A topic keeps its index when its options are replaced.</summary>
     public static TopicChange Complete(TopicChange change, EventStore store) => change switch
     {
         ConfigureTopic { Only: { } only } update =>
             update with { Only = null, Options = Merge(store.TopicOf(update.Topic).Options, update.Options, only) },
+        ConfigureTopic replace when store.TopicOf(replace.Topic).Options.IndexByKey =>
+            replace with { Options = replace.Options with { IndexByKey = true } },
         ConfigureGroup { Only: { } only } update =>
             update with { Only = null, Options = Merge(OptionsOf(update, store), update.Options, only) },
         _ => change,
@@ -49,6 +53,7 @@ internal static class OptionUpdates
         MaxEvents = (only.HasFlag(ChangedOptions.MaxEvents) ? given : stored).MaxEvents,
         RemoveConsumed = (only.HasFlag(ChangedOptions.RemoveConsumed) ? given : stored).RemoveConsumed,
         DuplicateWindowMs = (only.HasFlag(ChangedOptions.DuplicateWindowMs) ? given : stored).DuplicateWindowMs,
+        IndexByKey = (only.HasFlag(ChangedOptions.IndexByKey) ? given : stored).IndexByKey,
     };
 
     private static GroupOptions Merge(GroupOptions stored, GroupOptions given, ChangedOptions only)
@@ -63,6 +68,7 @@ internal static class OptionUpdates
             DeadLetterTopic = (only.HasFlag(ChangedOptions.DeadLetterTopic) ? given : stored).DeadLetterTopic,
             BlockKey = (only.HasFlag(ChangedOptions.BlockKey) ? given : stored).BlockKey,
             Webhook = (only.HasFlag(ChangedOptions.Webhook) ? given : stored).Webhook,
+            Filter = (only.HasFlag(ChangedOptions.Filter) ? given : stored).Filter,
         };
         if (!only.HasFlag(ChangedOptions.MaxBackoffMs))
         {

@@ -10,6 +10,7 @@ internal sealed class Topic(string name, EventStore store)
 
     /// <summary>Groups that had not passed the first event when all were last compared.</summary>
     private Stack<ConsumerGroup>? _slowest;
+    private ConsumerGroup[]? _filtered;
 
     public string Name => name;
 
@@ -18,6 +19,10 @@ internal sealed class Topic(string name, EventStore store)
     public EventLog Log { get; } = new(store.Archive);
 
     public MessageIds Ids { get; } = new(store.Rows, name);
+
+    public KeyIndex Keys => field ??= new(this);
+
+    public DelayedEvents Delayed => field ??= new(store.Rows, name);
 
     public TopicOptions Options { get; set; } = TopicOptions.Default;
 
@@ -42,14 +47,17 @@ internal sealed class Topic(string name, EventStore store)
         private set
         {
             store.GroupCount += value.Count - _groups.Count;
-            _groups = value;
+            (_groups, _filtered) = (value, null);
         }
     }
 
     /// <summary>When <see cref="Maintain"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
     public long DueUnixMs => Math.Min(
-        _groups.IsEmpty ? long.MaxValue : _groups.Values.Min(group => group.DueUnixMs),
+        Math.Min(AwaitedAtUnixMs, _groups.IsEmpty ? long.MaxValue : _groups.Values.Min(group => group.DueUnixMs)),
         Math.Min(ExpiresAtLatestUnixMs(), (Ids.NextToForgetUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue));
+
+    /// <inheritdoc cref="TopicDuties.AwaitedAtUnixMs"/>
+    public long AwaitedAtUnixMs => Keys.IsBehind ? 0 : Delayed.NextDueUnixMs;
 
     private long ExpiresUnixMs => Options.MaxAgeMs > 0 && Log.First <= Log.Last ? Log.OldestUnixMs + Options.MaxAgeMs : long.MaxValue;
 
@@ -61,17 +69,27 @@ internal sealed class Topic(string name, EventStore store)
 
     public void RemoveGroup(string group) => (Groups, _slowest) = (_groups.Remove(group), null);
 
-    /// <summary>A repeated publish is no conflict: its own events have moved the last offset.</summary>
+    public void FiltersChanged() => _filtered = null;
+
+    /// <summary>A repeated publish is no conflict: its own events have moved the last offset and the versions.</summary>
     public Rejection? Check(Publish publish, long nowUnixMs) =>
-        IsAsExpected(publish) || publish.Events.All(each => Known(each, nowUnixMs) is not null)
-            ? null
-            : NotAsExpected(publish);
+        (publish.ExpectedVersions.Count > 0 ? Keys.Check() : null)
+        ?? (Unexpected(publish) is { } conflict && !publish.Events.All(each => Known(each, nowUnixMs) is not null) ? conflict : null);
 
-    public bool IsAsExpected(Publish publish) =>
-        publish.ExpectedLast is not { } expected || expected.Value == Log.Last || (expected == Offset.Zero && !Exists);
+    /// <summary>The conflict with a publish's expected offset or versions; null if there is none.</summary>
+    public Rejection? Unexpected(Publish publish)
+    {
+        var problem = publish.ExpectedLast is { } expected && expected.Value != Log.Last && (expected != Offset.Zero || Exists)
+            ? $"the last offset of topic '{name}' is {Log.Last}, not {expected}"
+            : Keys.Mismatch(publish.ExpectedVersions);
+        return problem is null ? null : new(RejectionReason.Conflict, $"{problem}: nothing was published");
+    }
 
-    public Rejection NotAsExpected(Publish publish) => new(
-        RejectionReason.Conflict, $"the last offset of topic '{name}' is {Log.Last}, not {publish.ExpectedLast}: nothing was published");
+    public void Configure(TopicOptions options)
+    {
+        (Exists, Options) = (true, options);
+        Keys.CatchUp();
+    }
 
     /// <summary>The entry of an event's message ID, if that was stored within the window.</summary>
     public SeenId? Known(NewEvent each, long nowUnixMs) => Ids.EntryOf(each.MessageId, nowUnixMs - Options.DuplicateWindowMs);
@@ -91,19 +109,27 @@ internal sealed class Topic(string name, EventStore store)
 
     public Published Publish(Publish publish, long nowUnixMs)
     {
+        if (publish.ExpectedVersions.Count > 0 && !Options.IndexByKey)
+        {
+            Configure(Options with { IndexByKey = true });
+        }
+
         var windowBegin = nowUnixMs - Options.DuplicateWindowMs;
         Ids.Forget(windowBegin);
-        var (before, offsets) = (Log.Last, new long[publish.Events.Count]);
+        var (duplicates, offsets) = (0, new long[publish.Events.Count]);
+        var dueUnixMs = Math.Max(publish.DeliverAtUnixMs, nowUnixMs + publish.DelayMs);
         for (var i = 0; i < offsets.Length; i++)
         {
             var added = publish.Events[i];
             if (Ids.Find(added.MessageId, windowBegin) is { } known)
             {
-                offsets[i] = known;
+                (offsets[i], duplicates) = (known, duplicates + 1);
                 continue;
             }
 
-            offsets[i] = Append(added, publish.Trace, nowUnixMs);
+            offsets[i] = dueUnixMs > nowUnixMs
+                ? Delay(publish with { Events = [added] }, dueUnixMs)
+                : Append(added, publish.Trace, nowUnixMs);
             if (added.MessageId.Length > 0)
             {
                 var digest = publish.CommandDigest == 0 ? default : new EventDigest(EventDigest.Of(added), publish.CommandDigest);
@@ -111,7 +137,6 @@ internal sealed class Topic(string name, EventStore store)
             }
         }
 
-        var duplicates = offsets.Length - (int)(Log.Last - before);
         var published = new Published(new(offsets[0]), new(offsets[^1]));
         Retain(nowUnixMs);
         return duplicates == 0 ? published : published with { Duplicates = duplicates, Offsets = offsets };
@@ -120,12 +145,22 @@ internal sealed class Topic(string name, EventStore store)
     public long Append(NewEvent added, TraceContext? trace, long nowUnixMs)
     {
         Exists = true;
-        Log.Append(new Event(new(Log.Last + 1), nowUnixMs, added.Type, added.Key, added.Data)
+        var stored = new Event(new(Log.Last + 1), nowUnixMs, added.Type, added.Key, added.Data)
         {
             Trace = trace,
             MessageId = added.MessageId,
             Headers = added.Headers,
-        });
+            IsBinary = added.IsBinary,
+            ExpiresAfterMs = added.ExpiresAfterMs,
+        };
+        Log.Append(stored);
+        Keys.Appended(stored);
+        var viewed = new FilteredEvent(stored);
+        foreach (var group in _filtered ??= [.. _groups.Values.Where(group => group.Options.Filter is not null)])
+        {
+            group.Published(ref viewed);
+        }
+
         store.Archive.CopiedBytes += trace is null ? 0 : trace.State.Length;
         store.Touch(this);
         return Log.Last;
@@ -165,16 +200,35 @@ internal sealed class Topic(string name, EventStore store)
         {
             group.Expire(nowUnixMs);
         }
+
+        Keys.CatchUp();
+        foreach (var due in Delayed.TakeDue(nowUnixMs))
+        {
+            Append(due.Events[0], due.Trace, nowUnixMs);
+            store.Archive.CopiedBytes += due.Events[0].Data.Length;
+            store.Appended.Add(due);
+        }
     }
 
     public void Delete()
     {
         Log.Trim(Log.Last);
         Ids.Forget(long.MaxValue);
+        Keys.Clear();
+        Delayed.Clear();
         (Exists, Options, Groups, _slowest) = (false, TopicOptions.Default, _groups.Clear(), null);
     }
 
-    public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. _groups.Keys], Options);
+    public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. _groups.Keys], Options) { Delayed = Delayed.Totals.Count };
+
+    /// <returns>The offset of an event that has none yet.</returns>
+    private long Delay(Publish single, long dueUnixMs)
+    {
+        Exists = true;
+        Delayed.Add(single, dueUnixMs);
+        store.Touch(this);
+        return 0;
+    }
 
     /// <summary>One damaged file must not hide the duties of all topics. Retention meets the damage once the whole chunk is due.</summary>
     private long ExpiresAtLatestUnixMs()

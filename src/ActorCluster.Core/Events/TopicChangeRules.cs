@@ -38,10 +38,13 @@ public static class TopicChangeRules
         : Invalid($"{name} is {value}: give {(max == long.MaxValue ? $"{min} or more" : $"{min} to {max}")}");
 
     private static Rejection? Check(TopicOptions options) =>
-        Range("maxAgeMs", options.MaxAgeMs, 0, 36_500 * DayMs)
+        Range("maxAgeMs", options.MaxAgeMs, 0, EventRules.CenturyMs)
         ?? Range("maxBytes", options.MaxBytes, 0)
         ?? Range("maxEvents", options.MaxEvents, 0)
-        ?? Range("duplicateWindowMs", options.DuplicateWindowMs, 0, 7 * DayMs);
+        ?? Range("duplicateWindowMs", options.DuplicateWindowMs, 0, 7 * DayMs)
+        ?? (options is { IndexByKey: true, HasRetention: true }
+            ? Invalid("a topic with indexByKey cannot have retention, which would cut its streams: erase keys instead")
+            : null);
 
     private static Rejection? Check(string topic, GroupOptions options) =>
         Range("redeliverAfterMs", options.RedeliverAfterMs, 1, DayMs)
@@ -51,7 +54,8 @@ public static class TopicChangeRules
         ?? Range("maxBackoffMs", options.MaxBackoffMs, options.BackoffMs, DayMs)
         ?? (options.DeadLetterTopic is { } dead ? Names.Check("dead-letter topic", dead) : null)
         ?? (options.DeadLetterTopic == topic ? Invalid($"topic '{topic}' cannot take its own dead letters: name another one") : null)
-        ?? (options.Webhook is { } webhook ? Check(webhook) : null);
+        ?? (options.Webhook is { } webhook ? Check(webhook) : null)
+        ?? (options.Filter is { } filter ? FilterRules.Check(filter) : null);
 
     /// <summary>The URL is not parsed here: what a parser accepts can change with the runtime, and entries must replay alike.</summary>
     private static Rejection? Check(Webhook webhook) =>

@@ -29,6 +29,9 @@ public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Opt
 /// <summary>Forgets a group.</summary>
 public sealed record DeleteGroup(string Topic, string Group) : GroupChange(Topic, Group);
 
+/// <summary>Stops or resumes the deliveries of a group. Its members can still settle the events that they hold.</summary>
+public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : GroupChange(Topic, Group);
+
 /// <summary>Moves a group, forwards or back, and fences all its members.</summary>
 public sealed record SeekGroup(string Topic, string Group, StartAt To) : GroupChange(Topic, Group);
 

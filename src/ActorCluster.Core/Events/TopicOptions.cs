@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>What a topic keeps. An event is removed as soon as one of the limits says so; by default none is.</summary>
@@ -17,6 +19,12 @@ public sealed record TopicOptions
 
     /// <summary>How long a message ID is remembered, in milliseconds; at most a week.</summary>
     public long DuplicateWindowMs { get; init; } = 120_000;
+
+    /// <summary>The events of each key form a stream with versions. Such a topic has no retention, and keeps its index.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IndexByKey { get; init; }
+
+    internal bool HasRetention => MaxAgeMs > 0 || MaxBytes > 0 || MaxEvents > 0 || RemoveConsumed;
 
     // Entries of the log rely on these values: other defaults would replay to another state.
     internal static TopicOptions Default { get; } = new();

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>Questions that <see cref="EventStore.Ask(EventQuery)"/> answers.</summary>
@@ -31,6 +33,10 @@ public sealed record TopicStatus(
 {
     /// <summary>How many events it has.</summary>
     public long Events => LastOffset - FirstOffset + 1;
+
+    /// <summary>How many more events wait for their time.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Delayed { get; init; }
 }
 
 /// <summary>Asks for <see cref="GroupStatuses"/>: of the group with this name, if there is one, or of all of a topic.</summary>
@@ -64,6 +70,12 @@ public sealed record GroupStatus(
 {
     /// <summary>The event after <see cref="Position"/> if an attempt at it has failed; otherwise null.</summary>
     public FailingEvent? Failing { get; init; }
+
+    /// <summary>Whether it gets no events until it is resumed.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>How many events expired before the group had done them.</summary>
+    public long Expired { get; init; }
 }
 
 /// <summary>An event that a group has tried in vain.</summary>
@@ -109,6 +121,9 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
 
     /// <summary>If there are only events without a key for the member: how many. Any other member may take them first.</summary>
     public int ForAnyMember { get; init; }
+
+    /// <summary>The group is paused or has a filter, so a publish may bring it nothing.</summary>
+    internal bool IsSelective { get; init; }
 }
 
 /// <summary>Asks in which deliveries a member holds some events.</summary>
@@ -131,8 +146,11 @@ public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Ma
     /// <summary>For each web hook with events in an <see cref="AskedPause"/>: the one whose pause ends last.</summary>
     public IReadOnlyList<(string Topic, string Group, FailingEvent Event)> Pauses { get; init; } = [];
 
-    /// <summary>When the next hold or back-off of an event ends, in any group; <see cref="long.MaxValue"/>: never.</summary>
+    /// <summary>When the next hold, back-off or delay of an event ends; <see cref="long.MaxValue"/>: never.</summary>
     public long RedeliveryAtUnixMs { get; init; } = long.MaxValue;
+
+    /// <summary>The earliest <see cref="Maintenance"/> that clients wait for: delayed events, or the next part of an index.</summary>
+    internal long AwaitedAtUnixMs { get; init; } = long.MaxValue;
 }
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>

@@ -78,6 +78,9 @@ public abstract record Input
     {
         /// <summary>Keeps only a few entries for lagging members, to free disk space.</summary>
         internal bool DropsTail { get; init; }
+
+        /// <summary>Keeps no entry up to this one for lagging members, because those entries hold erased data.</summary>
+        internal LogIndex DropsThrough { get; init; }
     }
 
     /// <summary>The last chunk of a snapshot was stored.</summary>

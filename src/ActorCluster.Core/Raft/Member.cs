@@ -157,7 +157,8 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     /// <see cref="CompactionOptions.HeldBytes"/>.
     /// </param>
     /// <param name="dropsTail">Whether the tail is cut to a few entries.</param>
-    public void Compact(SnapshotInfo snapshot, LogIndex? needed = null, bool dropsTail = false)
+    /// <param name="dropsThrough">The tail begins after this entry at the earliest.</param>
+    public void Compact(SnapshotInfo snapshot, LogIndex? needed = null, bool dropsTail = false, LogIndex dropsThrough = default)
     {
         // Ignored: a newer snapshot from the leader was installed while this one was being written.
         if (snapshot.Last.Index < Log.Base.Index)
@@ -177,6 +178,7 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
 
         Newest = snapshot;
         var tail = Log.TailBegin(dropsTail ? options.Compaction with { TailEntries = 100, TailBytes = 64 << 10 } : options.Compaction);
+        tail = tail < dropsThrough ? dropsThrough : tail;
         var end = tail < snapshot.Last.Index ? tail : snapshot.Last.Index;
         if (needed is { } held && held < end && held >= Log.Base.Index && Log.IsWithin(held, options.Compaction.HeldBytes))
         {

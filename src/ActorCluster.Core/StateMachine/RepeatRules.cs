@@ -28,7 +28,7 @@ internal static class RepeatRules
 
     /// <summary>A saga's transition is exempt: the saga's own state lets it happen once.</summary>
     public static bool AppliesTo(Operation[] prepared) =>
-        Array.Exists(prepared, static each => each is KvOperation or StartSaga or RequireKeys or Publish { ExpectedLast: not null })
+        Array.Exists(prepared, static each => each is KvOperation or StartSaga or RequireKeys or Publish { HasCondition: true })
         && Array.Exists(prepared, static each => each is Publish publish && publish.Events.Any(added => added.MessageId.Length > 0))
         && prepared[0] is not AdvanceSaga;
 
@@ -74,7 +74,7 @@ internal static class RepeatRules
         foreach (var publish in prepared.OfType<Publish>())
         {
             var topic = events.TopicOf(publish.Topic);
-            unexpected ??= topic.IsAsExpected(publish) ? null : topic.NotAsExpected(publish);
+            unexpected ??= topic.Unexpected(publish);
             foreach (var each in publish.Events)
             {
                 var (known, name) = (topic.Known(each, nowUnixMs), (topic.Name, each.MessageId));
@@ -91,7 +91,7 @@ internal static class RepeatRules
             }
         }
 
-        // Known IDs excuse a wrong expected offset only if the command adds nothing to any topic.
+        // Known IDs excuse a wrong expected offset or version only if the command adds nothing to any topic.
         return hasNewEvents ? unexpected : null;
     }
 

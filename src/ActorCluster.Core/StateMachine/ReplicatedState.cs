@@ -124,7 +124,7 @@ public sealed partial class ReplicatedState
     /// <summary>As <see cref="BeginSnapshot()"/>, but the stream refers to the archive's files instead of copying their events.</summary>
     public StateCursor BeginSnapshotBeside(IReadOnlyList<IEventFile> eventFiles) => BeginSnapshot(StateFormat.BlockSize, eventFiles);
 
-    /// <summary>Ends a batch of entries. Afterwards the store has all rows.</summary>
+    /// <summary>Ends a batch of entries: a checkpoint of the store may follow.</summary>
     internal void Commit() => Context.Store.Commit(Applied.Index.Value);
 
     /// <param name="blockSize">The size at which a block ends.</param>
@@ -309,11 +309,7 @@ public sealed partial class ReplicatedState
                         (_topics ??= []).Add(new TopicInfo(topic.Name, new(topic.Log.Last)));
                     }
 
-                    if (events is Publish publish)
-                    {
-                        _sagas.Hear(_events.WithoutDuplicates(publish, (Published)results[i]));
-                    }
-
+                    _events.Appended.ForEach(_sagas.Hear);
                     break;
                 case SagaOperation sagas:
                     results[i] = _sagas.Apply(sagas, NowUnixMs, Applied.Index);

@@ -30,6 +30,7 @@ internal static class CommandTree
         ["subscribe"] = SubscribeCommand.Create,
         ["topic"] = TopicCommand.Create,
         ["group"] = GroupCommand.Create,
+        ["stream"] = StreamCommand.Create,
         ["saga"] = SagaCommand.Create,
         ["workflow"] = WorkflowCommand.Create,
         ["schedule"] = ScheduleCommand.Create,

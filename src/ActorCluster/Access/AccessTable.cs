@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using ActorCluster.Auth.Wire;
+using ActorCluster.Client.Wire.Topics;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
@@ -9,6 +10,8 @@ using static ActorCluster.Core.Auth.KeyAccess;
 using static ActorCluster.Http.Routing.AccessRule;
 using static ActorCluster.Http.Routing.RouteChecks;
 using static ActorCluster.Modules.KeyPermissions;
+using static ActorCluster.Modules.NamedPermissions;
+using TopicMethods = ActorCluster.Client.Wire.TopicMethods;
 
 namespace ActorCluster.Access;
 
@@ -54,6 +57,14 @@ internal static class AccessTable
         ["/actorcluster.actors.Actors/Read"] = RouteChecks.OfStore<ActorStores.Wire.PageRequest>(Read, call => call.Store),
         ["/actorcluster.actors.Actors/ReadSnapshot"] = RouteChecks.OfStore<ActorStores.Wire.SnapshotRequest>(Read, call => call.Store),
         ["/actorcluster.actors.Actors/Lease"] = RouteChecks.OfStore<ActorStores.Wire.LeaseRequest>(Write, call => call.Store),
+        [TopicMethods.Publish] =
+            Call<PublishRequest>((caller, call) => caller.Require(Write, Named($"+topics/{call.Topic}"))) with
+            {
+                Parser = PublishRequest.Parser, // Unknown fields stay, to be refused.
+            },
+        [TopicMethods.Subscribe] = Local(Call<SubscribeRequest>((caller, call) => caller.Require(Read, Named($"+topics/{call.Topic}")))),
+        [TopicMethods.Receive] = Call<ReceiveRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)),
+        [TopicMethods.Acknowledge] = Call<AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)),
         ["/grpc.health.v1.Health/Check"] = Anyone,
         ["/grpc.health.v1.Health/Watch"] = Anyone,
 

@@ -16,6 +16,9 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Ca
 
     public Grants Grants { get; } = auth.GrantsOf(login.User);
 
+    /// <summary>Completes when any user or role changes after this caller was admitted.</summary>
+    public Task WhenOutdated => auth.WhenReplaced;
+
     public bool HasRole(string role) => auth.State.Users[login.User].Roles.Contains(role);
 
     public void RequireRoot(bool unless = false)

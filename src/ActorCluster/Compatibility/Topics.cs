@@ -20,7 +20,7 @@ public sealed partial class Topics : ITopics
 
     /// <summary>Appends events to a topic. The answer holds one result, <see cref="Wire.Published"/>, or a failure.</summary>
     public Task<Answer> PublishAsync(string topic, IEnumerable<NewEvent> events, CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(topic, _service.PublishAsync(EventsTranslation.ToWire(new Publish(topic, [.. events])), cancellationToken));
+        _refusals.WatchAsync(topic, _service.PublishAsync(new Publish(topic, [.. events]), cancellationToken));
 
     /// <summary>
     /// The events of a topic from an offset on, first those that are there, then what is published later, until cancelled. Read from this
@@ -38,7 +38,7 @@ public sealed partial class Topics : ITopics
     {
         await foreach (var page in _service.PagesAsync(topic, from, skipsRemoved: false, cancellationToken))
         {
-            foreach (var each in page)
+            foreach (var each in page.Where(each => !each.IsErased))
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 yield return each;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using ActorCluster.Core.Machine;
 using Google.Protobuf;
@@ -65,7 +66,7 @@ public static class CommandBytes
     internal static ReadOnlyMemory<byte> Named(ReadOnlyMemory<byte> command, RequestName request, bool isStrict)
     {
         ReadOnlySpan<byte> tag = isStrict ? StrictRequestTag : [RequestTag];
-        var bytes = new byte[command.Length + 1 + sizeof(ulong) + tag.Length + SizeOf((ulong)request.Number)];
+        var bytes = GC.AllocateUninitializedArray<byte>(command.Length + 1 + sizeof(ulong) + tag.Length + SizeOf((ulong)request.Number));
         command.CopyTo(bytes);
         var rest = bytes.AsSpan(command.Length);
         Write(ref rest, OriginTag);
@@ -122,20 +123,34 @@ public static class CommandBytes
         return bytes;
     }
 
+    /// <summary>One operation. Its content is copied once, and ends the command.</summary>
+    internal static ReadOnlyMemory<byte> Of(DateTimeOffset at, int kind, ReadOnlySequence<byte> content)
+    {
+        var bytes = Begin((ulong)at.ToUnixTimeMilliseconds(), kind, (int)content.Length);
+        content.CopyTo(bytes.AsSpan(^(int)content.Length));
+        return bytes;
+    }
+
     private static ReadOnlyMemory<byte> Of(int kind, ReadOnlySpan<byte> request)
     {
-        var at = (ulong)NowUnixMs();
+        var bytes = Begin((ulong)NowUnixMs(), kind, request.Length);
+        request.CopyTo(bytes.AsSpan(^request.Length));
+        return bytes;
+    }
+
+    /// <summary>A command of one operation, whose content the caller must write into the last bytes.</summary>
+    private static byte[] Begin(ulong at, int kind, int contentLength)
+    {
         var kindTag = ((uint)kind << 3) | 2;
-        var operation = SizeOf(kindTag) + SizeOf((ulong)request.Length) + request.Length;
-        var bytes = new byte[1 + SizeOf(at) + 1 + SizeOf((ulong)operation) + operation];
+        var operation = SizeOf(kindTag) + SizeOf((ulong)contentLength) + contentLength;
+        var bytes = GC.AllocateUninitializedArray<byte>(1 + SizeOf(at) + 1 + SizeOf((ulong)operation) + operation);
         var rest = bytes.AsSpan();
         Write(ref rest, AtTag);
         Write(ref rest, at);
         Write(ref rest, OperationTag);
         Write(ref rest, (ulong)operation);
         Write(ref rest, kindTag);
-        Write(ref rest, (ulong)request.Length);
-        request.CopyTo(rest);
+        Write(ref rest, (ulong)contentLength);
         return bytes;
     }
 

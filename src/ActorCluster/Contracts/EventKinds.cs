@@ -7,18 +7,25 @@ namespace ActorCluster.Machine;
 /// <summary>
 /// Encodes the operations on events that only nodes write. They are protobuf, but no part of the published .proto files.
 /// <code>
-/// message QualifiedChange { TopicChange change = 1; repeated int32 numbers = 2 [packed = false]; }  // changed options, or deliveries
+/// message QualifiedChange {
+///   TopicChange change = 1;
+///   repeated int32 numbers = 2 [packed = false];  // changed options, or deliveries
+///   bytes later_options = 3;                      // the options that TopicChange lacks
+/// }
 /// message Projections { string member = 1; repeated Position positions = 2; }
 /// message Position { string model = 1; string topic = 2; int64 through = 3; bool is_shared = 4; }   // all fields are written
 /// </code>
 /// </summary>
 internal static class EventKinds
 {
-    public static Wire.Operation Qualified(Events.Wire.TopicChange change, IEnumerable<int> numbers) =>
-        OperationOf(LogFormat.QualifiedChangeKind, [Field(1, change.ToByteArray()), .. numbers.Select(number => Field(2, number))]);
+    public static Wire.Operation Qualified(Events.Wire.TopicChange change, IEnumerable<int> numbers, byte[]? options = null) =>
+        OperationOf(
+            LogFormat.QualifiedChangeKind,
+            [Field(1, change.ToByteArray()), .. numbers.Select(each => Field(2, each)), options is null ? [] : Field(3, options)]);
 
     /// <exception cref="FormatException">The bytes are not such a message.</exception>
-    public static (Events.Wire.TopicChange Change, List<int> Numbers) ReadQualified(ReadOnlyMemory<byte> bytes)
+    public static (Events.Wire.TopicChange Change, List<int> Numbers, ReadOnlyMemory<byte> LaterOptions) ReadQualified(
+        ReadOnlyMemory<byte> bytes)
     {
         var reader = new WireReader(bytes);
         var content = Next(ref reader, 1).Bytes();
@@ -28,13 +35,19 @@ internal static class EventKinds
             throw new FormatException(unknown);
         }
 
-        List<int> numbers = [];
+        var (numbers, options) = (new List<int>(), ReadOnlyMemory<byte>.Empty);
         while (reader.Next())
         {
+            if (reader.Field == 3)
+            {
+                options = reader.Bytes();
+                continue;
+            }
+
             numbers.Add(reader.Field == 2 ? (int)reader.Varint() : throw Unknown("QualifiedChange", reader.Field));
         }
 
-        return (change, numbers);
+        return (change, numbers, options);
     }
 
     public static Wire.Operation Projections(string member, IEnumerable<ProjectedOffset> positions)

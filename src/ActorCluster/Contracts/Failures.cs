@@ -93,6 +93,7 @@ public static class Failures
             RejectionReason.Conflict => Failure.Types.Code.Conflict,
             RejectionReason.Compacted => Failure.Types.Code.Compacted,
             RejectionReason.FutureRevision => Failure.Types.Code.FutureRevision,
+            RejectionReason.NotReady => Failure.Types.Code.Unavailable,
             _ => throw new ArgumentOutOfRangeException(nameof(rejection), rejection.Reason, "a reason that has no code"),
         },
         Message = rejection.Message == KvRules.TxnTooLong ? TxnTooLong : rejection.Message,

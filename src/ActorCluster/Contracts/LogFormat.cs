@@ -50,6 +50,15 @@ internal static class LogFormat
     /// <summary>The kind of operation of a <see cref="Core.Events.ReportProjections"/>.</summary>
     public const int ProjectionsKind = 1513;
 
+    /// <summary>The kind of operation of a publish with expected versions, a delay, or events that are binary or expire.</summary>
+    public const int ExtendedPublishKind = 1514;
+
+    /// <summary>The kind of operation of a <see cref="Core.Events.PauseGroup"/>.</summary>
+    public const int PauseKind = 1515;
+
+    /// <summary>The kind of operation of a <see cref="Core.Events.StreamOperation"/>.</summary>
+    public const int StreamKind = 1516;
+
     /// <summary>The kind of operation of a start with a <see cref="Core.Sagas.StartSaga.Baseline"/>.</summary>
     public const int StartWithBaselineKind = 1520;
 

@@ -12,7 +12,8 @@ internal static class EventJson
     /// <param name="writer">Where to.</param>
     /// <param name="each">The event.</param>
     /// <param name="delivery">How often its group was handed it; 0 without a group.</param>
-    public static void Write(Utf8JsonWriter writer, Event each, int delivery = 0)
+    /// <param name="version">Its place in its key's stream; 0 if that is not known.</param>
+    public static void Write(Utf8JsonWriter writer, Event each, int delivery = 0, long version = 0)
     {
         writer.WriteStartObject();
         writer.WriteNumber("offset"u8, each.Offset.Value);
@@ -27,6 +28,7 @@ internal static class EventJson
         else
         {
             writer.WriteBase64StringValue(each.Data.Span);
+            writer.WriteString("encoding"u8, "base64"u8);
         }
 
         WriteUnlessEmpty(writer, "messageId", each.MessageId);
@@ -41,6 +43,16 @@ internal static class EventJson
             writer.WriteEndObject();
         }
 
+        if (each.ExpiresAfterMs > 0)
+        {
+            writer.WriteNumber("expiresAfterMs", each.ExpiresAfterMs);
+        }
+
+        if (version > 0)
+        {
+            writer.WriteNumber("version", version);
+        }
+
         WriteUnlessEmpty(writer, "traceparent", each.Trace?.Parent);
         WriteUnlessEmpty(writer, "tracestate", each.Trace?.State);
         if (delivery > 0)
@@ -51,9 +63,12 @@ internal static class EventJson
         writer.WriteEndObject();
     }
 
-    /// <summary>The data on one line; null if they are not JSON, or a CloudEvent's media type says that they only look like it.</summary>
-    public static ReadOnlyMemory<byte>? JsonOf(Event each) =>
-        CloudEventJson.IsJson(each.Headers.GetValueOrDefault(CloudEventJson.ContentTypeHeader)) ? JsonText.OneLine(each.Data) : null;
+    /// <summary>The data on one line; null if they are not JSON, or only look like it.</summary>
+    public static ReadOnlyMemory<byte>? JsonOf(Event each) => IsBinary(each) ? null : JsonText.OneLine(each.Data);
+
+    /// <summary>Whether the publisher, or a CloudEvent's media type, says that the data is not JSON.</summary>
+    public static bool IsBinary(Event each) =>
+        each.IsBinary || !CloudEventJson.IsJson(each.Headers.GetValueOrDefault(CloudEventJson.ContentTypeHeader));
 
     private static void WriteUnlessEmpty(Utf8JsonWriter writer, string name, string? value)
     {

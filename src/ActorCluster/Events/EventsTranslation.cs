@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Machine;
 using Google.Protobuf;
 
 namespace ActorCluster.Events;
@@ -51,13 +52,33 @@ public static class EventsTranslation
         Tracestate = each.Trace?.State ?? "",
         MessageId = each.MessageId,
         Headers = { ToWire(each.Headers) },
+        IsBinary = each.IsBinary,
+        ExpiresAfterMs = each.ExpiresAfterMs,
     };
+
+    /// <summary>Decodes without copying. The generated parser judges any unusual block, so that old entries replay alike.</summary>
+    internal static Publish DecodePublish(ReadOnlyMemory<byte> block, out string? unknown)
+    {
+        try
+        {
+            unknown = null;
+            return PublishCoding.Decode(block, isExtended: false);
+        }
+        catch (FormatException)
+        {
+            var parsed = ToCore(Wire.Publish.Parser.ParseFrom(block.Span));
+            unknown = WireSchema.Of(Wire.Publish.Descriptor).FindUnknown(block);
+            return parsed;
+        }
+    }
 
     internal static Event ToCore(Wire.Event wire) => new(new(wire.Offset), wire.AtUnixMs, wire.Type, wire.Key, wire.Data.Memory)
     {
         Trace = TraceContext.Parse(wire.Traceparent, wire.Tracestate),
         MessageId = wire.MessageId,
         Headers = wire.Headers,
+        IsBinary = wire.IsBinary,
+        ExpiresAfterMs = wire.ExpiresAfterMs,
     };
 
     internal static Published ToCore(Wire.Published wire) =>

@@ -133,7 +133,7 @@ internal sealed class GroupCalls(
                 hasYielded = false;
                 var woken = news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(dueInMs, Math.Ceiling(leftMs))), time, cancellationToken);
                 var ask = TopicChangeTranslation.OperationOf(receive with { CreateAt = null });
-                if (due.HasOneAttempt)
+                if (due.HasOneAttempt || due.IsSelective)
                 {
                     await woken;
                 }

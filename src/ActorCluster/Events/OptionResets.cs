@@ -57,7 +57,12 @@ internal static class OptionResets
         {
             var (option, was, now) = (Enum.Parse<ChangedOptions>(property.Name), property.GetValue(before), property.GetValue(after));
             var isGiven = given?.HasFlag(option) ?? !Equals(now, property.GetValue(new T()));
-            if (isGiven || Equals(was, now))
+            if (option == ChangedOptions.IndexByKey && isGiven && !Equals(was, now) && was is true)
+            {
+                warnings.Add("the topic keeps its index until it is deleted");
+            }
+
+            if (isGiven || Equals(was, now) || option == ChangedOptions.IndexByKey)
             {
                 continue;
             }
@@ -68,7 +73,8 @@ internal static class OptionResets
             }
             else
             {
-                resets.Add($"{JsonNamingPolicy.CamelCase.ConvertName(property.Name)} (was {JsonSerializer.Serialize(was)})");
+                var json = JsonSerializer.Serialize(was, JsonSerializerOptions.Web);
+                resets.Add($"{JsonNamingPolicy.CamelCase.ConvertName(property.Name)} (was {json})");
             }
         }
 

@@ -39,9 +39,10 @@ internal static class TopicChangeTranslation
     /// <exception cref="FormatException">The bytes are not of <see cref="LogFormat.QualifiedChangeKind"/>.</exception>
     public static TopicChange ReadQualified(ReadOnlyMemory<byte> bytes)
     {
-        var (wire, numbers) = EventKinds.ReadQualified(bytes);
-        return (ToCore(wire), numbers) switch
+        var (wire, numbers, laterOptions) = EventKinds.ReadQualified(bytes);
+        return (ChangeCoding.WithLaterOptions(ToCore(wire), laterOptions), numbers) switch
         {
+            ((ConfigureTopic or ConfigureGroup) and var replace, []) => replace,
             (ConfigureTopic update, [var only]) => update with { Only = OptionsOf(only) },
             (ConfigureGroup update, [var only]) => update with { Only = OptionsOf(only) },
             (ReceiveEvents receive, []) => receive with { IsAscending = true, IsScanShort = true, StandsIn = true },
@@ -53,8 +54,11 @@ internal static class TopicChangeTranslation
     /// <summary>The oldest kind of operation that can express the change.</summary>
     public static Machine.Wire.Operation OperationOf(TopicChange change) => change switch
     {
-        ConfigureTopic { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only]),
-        ConfigureGroup { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only]),
+        ConfigureTopic { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only], ChangeCoding.LaterOptionsOf(change)),
+        ConfigureGroup { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only], ChangeCoding.LaterOptionsOf(change)),
+        ConfigureTopic or ConfigureGroup when ChangeCoding.LaterOptionsOf(change) is { } later =>
+            EventKinds.Qualified(ToWire(change), [], later),
+        PauseGroup pause => LogFormat.OperationOf(LogFormat.PauseKind, ChangeCoding.Encode(pause).Span),
         ReceiveEvents { IsAscending: true } => EventKinds.Qualified(ToWire(change), []),
         SettleEvents { Deliveries: { } deliveries } => EventKinds.Qualified(ToWire(change), deliveries),
         _ => new() { TopicChange = ToWire(change) },

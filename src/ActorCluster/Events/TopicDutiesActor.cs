@@ -16,6 +16,9 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
 
     private const int TopicsOfOneCommand = 100;
 
+    /// <summary>Each look visits all topics.</summary>
+    private const long ShortestIntervalMs = 50;
+
     private static readonly TimeSpan AfterNews = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -45,7 +48,8 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
             RunSenders(_isLeader ? duties.Webhooks : []);
             if (_hasNews || duties.Maintenance.Count > 0 || duties.Webhooks.Count > 0)
             {
-                LookAfter(Interval);
+                var awaitedInMs = duties.AwaitedAtUnixMs - _calls.Time.GetUtcNow().ToUnixTimeMilliseconds();
+                LookAfter(TimeSpan.FromMilliseconds(Math.Clamp(awaitedInMs, ShortestIntervalMs, (long)Interval.TotalMilliseconds)));
             }
         });
         Receive<Status.Failure>(failure =>

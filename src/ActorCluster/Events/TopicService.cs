@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
@@ -46,16 +47,49 @@ internal sealed class TopicService
         return [.. answer.Results.Select(result => EventsTranslation.ToCore(result.Published))];
     }
 
-    public static Operation OperationOf(Publish publish) =>
-        new() { Publish = EventsTranslation.ToWire(publish with { Trace = publish.Trace ?? Traces.Current }) };
+    /// <summary>The oldest kind of operation that can express the publish, in the caller's trace.</summary>
+    public static Operation OperationOf(Publish publish)
+    {
+        publish = publish with { Trace = publish.Trace ?? Traces.Current };
+        return publish.IsExtended()
+            ? LogFormat.OperationOf(LogFormat.ExtendedPublishKind, PublishCoding.Encode(publish).Span)
+            : new() { Publish = EventsTranslation.ToWire(publish) };
+    }
+
+    /// <returns>How many events were erased.</returns>
+    public async Task<long> ChangeAsync(StreamOperation change, CancellationToken cancellationToken)
+    {
+        var answer = await ExecuteAsync([LogFormat.OperationOf(LogFormat.StreamKind, ChangeCoding.Encode(change).Span)], cancellationToken);
+        return ((StreamChanged)answer.Results[0].Local!).ErasedEvents;
+    }
 
     public async Task<Answer> ExecuteAsync(Operation[] operations, CancellationToken cancellationToken) =>
         (operations.Length == 0
             ? Failures.Invalid("publish at least one event")
             : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operations), cancellationToken)).EnsureSuccess();
 
+    /// <summary>Publishes a client's block, which is copied before this returns and enters the log unchanged.</summary>
+    /// <exception cref="FormatException">The block is not of <see cref="PublishCoding"/>.</exception>
+    public Task<Answer> PublishAsync(ReadOnlySequence<byte> block, CancellationToken cancellationToken)
+    {
+        var command = CommandBytes.Of(time.GetUtcNow(), Operation.PublishFieldNumber, block);
+        var publish = PublishCoding.Decode(command[^(int)block.Length..]);
+        if (publish.Trace is { } trace && Traces.Current is null)
+        {
+            Traces.Enter(trace);
+        }
+
+        return PublishAsync(publish, publish.IsExtended() ? default : command, cancellationToken);
+    }
+
     /// <summary>Appends events to a topic, in the trace in which the caller is.</summary>
-    internal async Task<Answer> PublishAsync(Wire.Publish publish, CancellationToken cancellationToken)
+    public Task<Answer> PublishAsync(Publish publish, CancellationToken cancellationToken) =>
+        PublishAsync(publish, command: default, cancellationToken);
+
+    /// <param name="publish">The events.</param>
+    /// <param name="command">The same as a command; empty if it is not encoded yet.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    private async Task<Answer> PublishAsync(Publish publish, ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         using var span = Traces.Begin(ActivityKind.Producer, "publish", publish.Topic)
             ?.SetTag("messaging.system", "actorcluster")
@@ -63,9 +97,13 @@ internal sealed class TopicService
             .SetTag("messaging.operation.type", "send")
             .SetTag("messaging.destination.name", publish.Topic)
             .SetTag("messaging.batch.message_count", publish.Events.Count);
-        if (Traces.Current is { } trace)
-            (publish.Traceparent, publish.Tracestate) = (trace.Parent, trace.State);
-        var answer = await Calls.Waiting.PublishAsync(publish, cancellationToken);
+        if ((Traces.Current ?? publish.Trace) is var trace && (command.IsEmpty || trace != publish.Trace))
+        {
+            var kind = publish.IsExtended() ? LogFormat.ExtendedPublishKind : Operation.PublishFieldNumber;
+            command = CommandBytes.Of(time.GetUtcNow(), kind, new(PublishCoding.Encode(publish with { Trace = trace })));
+        }
+
+        var answer = await Calls.Waiting.PublishAsync(publish.Topic, command, cancellationToken);
         if (answer.Failure is { } failure)
             span.Fail(failure.Code.ToString(), failure.Message);
         return answer;
@@ -166,7 +204,7 @@ internal sealed class TopicService
             existed = groupState.Exists == true;
             var left = wait - time.GetElapsedTime(began);
             var busy = BusyFor(member, groupState.Delivery);
-            if (busy is null && groupState.Last > groupState.Position)
+            if (busy is null && groupState.Last > groupState.Position && !groupState.IsPaused)
                 return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ToWire(fetch)), cancellationToken);
             if (mayLag && read.Leader is not null)
             {
@@ -180,7 +218,7 @@ internal sealed class TopicService
                 return Nothing(read, new Fetched([], groupState.Position, busy));
             var pause = busy is null ? LongestPause : BusyPause;
             var woken = news.WaitAsync(left < pause ? left : pause, time, cancellationToken);
-            if (busy is not null)
+            if (busy is not null || groupState.IsPaused || groupState.HasFilter)
             {
                 await woken;
             }

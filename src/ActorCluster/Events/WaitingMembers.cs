@@ -47,20 +47,19 @@ internal sealed class WaitingMembers(IReplica replica, TimeProvider time)
         return mayHold || answer is { Results: [{ Received.Events.Count: > 0 } or { Fetched.Events.Count: > 0 }] } ? answer : null;
     }
 
-    public Task<Answer> PublishAsync(Wire.Publish publish, CancellationToken cancellationToken)
+    public Task<Answer> PublishAsync(string topic, ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        var command = CommandBytes.Of(now, new Operation { Publish = publish });
         lock (_gate)
         {
-            if (_byTopic.TryGetValue(publish.Topic, out var members) && members.Count <= MaxAsked)
+            if (_byTopic.TryGetValue(topic, out var members) && members.Count <= MaxAsked)
             {
                 // Encoded first: the role wakes with the publish, and must find these too.
                 var asks = members.Where(member => !member.Cancellation.IsCancellationRequested)
                     .Select(member => (Member: member, Command: CommandBytes.Of(now, member.Ask))).ToList();
                 var published = replica.ExecuteAsync(command, cancellationToken);
                 asks.ForEach(ask => ask.Member.Asked = replica.ExecuteAsync(ask.Command, ask.Member.Cancellation));
-                _byTopic.Remove(publish.Topic);
+                _byTopic.Remove(topic);
                 return published;
             }
         }

@@ -39,6 +39,7 @@ internal sealed class CallOutcomes(ClusterNode node) : Interceptor
 
             // These take as long as another client holds the lock or writes nothing, or as a workflow runs.
             if (request is not (Wire.LockRequest or Wire.CampaignRequest or ActorStores.Wire.PageRequest { Waits: true })
+                && request is not Client.Wire.Topics.ReceiveRequest { WaitMs: > 0 }
                 && !context.Method.StartsWith($"{DurableTask.ResponseEndpoint.Service}WaitFor", StringComparison.Ordinal))
             {
                 node.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));

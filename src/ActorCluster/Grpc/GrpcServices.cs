@@ -24,6 +24,7 @@ internal static class GrpcServices
         Service.Of<MaintenanceService>(Maintenance.BindService, () => Maintenance.Descriptor),
         Service.Of<AuthService>(Auth.Wire.Auth.BindService, () => Auth.Wire.Auth.Descriptor),
         Service.Of<ActorsService>(ActorStores.Wire.Actors.BindService, () => ActorStores.Wire.Actors.Descriptor),
+        Service.Of<TopicsService>(TopicsService.Bind, () => Client.Wire.Topics.TopicsReflection.Descriptor.Services[0]),
         Service.Of<HealthService>(Health.BindService, () => Health.Descriptor),
         Service.Of<DurableTask.TaskHubService>(TaskHub.BindService, () => TaskHub.Descriptor),
     ];

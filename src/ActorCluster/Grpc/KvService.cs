@@ -30,6 +30,7 @@ internal sealed class KvService
             ["/etcdserverpb.KV/Put"] = services.PutAsync,
             ["/etcdserverpb.KV/DeleteRange"] = services.DeleteRangeAsync,
             ["/etcdserverpb.KV/Compact"] = services.CompactAsync,
+            [TopicMethods.Publish] = (block, cancellation) => TopicsService.PublishAsync(node, block, cancellation),
         };
     }
 

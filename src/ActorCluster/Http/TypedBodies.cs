@@ -98,6 +98,7 @@ internal static class TypedBodies
         TypeCode.String when json.ValueKind != JsonValueKind.String => "a string",
         TypeCode.Boolean when json.ValueKind is not (JsonValueKind.True or JsonValueKind.False) => "true or false",
         TypeCode.Int32 or TypeCode.Int64 when JsonBodies.WholeOf(json) is null => "a whole number",
+        _ when type == typeof(byte[]) => json.ValueKind == JsonValueKind.String ? null : "a string in base64",
         _ => type.IsArray && json.ValueKind != JsonValueKind.Array ? "an array" : null,
     };
 }

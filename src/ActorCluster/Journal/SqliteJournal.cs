@@ -92,8 +92,13 @@ public sealed class SqliteJournal : AsyncWriteJournal
     /// <inheritdoc />
     protected override bool ReceivePluginInternal(object message)
     {
+        if (message is Purge)
+        {
+            WithFileAsync(_file.Purge).PipeTo(Sender, useConfigureAwait: true);
+        }
+
         (message as FileWork)?.Do();
-        return message is FileWork;
+        return message is FileWork or Purge;
     }
 
     /// <inheritdoc />
@@ -157,6 +162,9 @@ public sealed class SqliteJournal : AsyncWriteJournal
             return cause;
         }
     }
+
+    /// <summary>Asks for <see cref="SqliteJournalFile.Purge"/>, whose result is the reply.</summary>
+    internal sealed record Purge : INoSerializationVerificationNeeded;
 
     /// <summary>What this actor does with the file next.</summary>
     private sealed record FileWork(Action Do) : INoSerializationVerificationNeeded;

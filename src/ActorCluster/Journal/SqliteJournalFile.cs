@@ -120,6 +120,20 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         return count;
     });
 
+    /// <summary>Removes what is left of deleted events: in the row that marks the deletion, in free pages, and in the log.</summary>
+    /// <returns>False if another connection keeps the write-ahead log from being emptied.</returns>
+    public bool Purge() => Use(() =>
+    {
+        Statement("BEGIN IMMEDIATE").Run();
+        Statement("""
+            UPDATE journal SET message = x'' WHERE deleted = 1
+              AND (persistence_id, sequence_number) IN (SELECT persistence_id, MIN(sequence_number) FROM journal GROUP BY persistence_id)
+            """).Run();
+        Commit();
+        Statement("VACUUM").Run();
+        return raw.sqlite3_wal_checkpoint_v2(_connection!.Handle!, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _) == raw.SQLITE_OK;
+    });
+
     /// <summary>Why the last checkpoint has left the write-ahead log growing; otherwise null.</summary>
     public string? CheckpointProblem { get; private set; }
 

@@ -16,8 +16,9 @@ internal sealed class EventModule : IFeatureModule
     [
         new OperationKind<Proto.Publish, Publish>(Field.PublishFieldNumber, EventsTranslation.ToCore)
         {
+            FastDecoder = EventsTranslation.DecodePublish,
             Permission = (caller, publish) => CheckWriteAsync(caller, Named($"+topics/{publish.Topic}")),
-            Cost = publish => new() { NeedsHeap = true, Topic = publish.Topic },
+            Cost = CostOf,
             Revised = (publish, isAlone) => !isAlone || publish.ExpectedLast is not null,
         },
         new OperationKind<Proto.FetchGroup, FetchGroup>(Field.FetchFieldNumber, EventsTranslation.ToCore)
@@ -50,6 +51,17 @@ internal sealed class EventModule : IFeatureModule
             Cost = CostOf,
         },
         new HandCodedKind<ReportProjections>(LogFormat.ProjectionsKind, EventKinds.ReadProjections) { Format = LogFormat.CheckedOutcomes },
+        new HandCodedKind<Publish>(LogFormat.ExtendedPublishKind, block => PublishCoding.Decode(block))
+        {
+            Format = LogFormat.CheckedOutcomes,
+            Cost = CostOf,
+        },
+        new HandCodedKind<PauseGroup>(LogFormat.PauseKind, ChangeCoding.DecodePause) { Format = LogFormat.CheckedOutcomes },
+        new HandCodedKind<StreamOperation>(LogFormat.StreamKind, ChangeCoding.DecodeStream)
+        {
+            Format = LogFormat.CheckedOutcomes,
+            Cost = operation => new() { NeedsHeap = operation is SaveStreamSnapshot },
+        },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
@@ -65,6 +77,8 @@ internal sealed class EventModule : IFeatureModule
     private static ReceiveEvents ShortScan(Proto.TopicChange wire) => TopicChangeTranslation.ToCore(wire) is ReceiveEvents receive
         ? receive with { IsScanShort = true }
         : throw new FormatException($"a change of kind {wire.KindCase} is not a receive");
+
+    private static OperationCost CostOf(Publish publish) => new() { NeedsHeap = true, Topic = publish.Topic };
 
     private static OperationCost CostOf(TopicChange change) => change switch
     {

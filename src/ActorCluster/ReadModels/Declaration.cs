@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorCluster.Core;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;

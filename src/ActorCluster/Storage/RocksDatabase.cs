@@ -114,13 +114,22 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     }
 
     /// <summary>Rewrites a family's files without the deleted rows, and waits for that. Any thread may call it.</summary>
-    public void Compact(int family)
+    public void Compact(int family) => Compact(family, [], []);
+
+    /// <summary>The same for the tables from one through another.</summary>
+    public void Compact(Table first, Table last) => Compact(Others, [first.Number], EndOf(last, []));
+
+    private void Compact(int family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
         const byte alsoLastLevel = 3;
         using var use = Hold();
         var options = Rocks.CreateCompactOptions();
         Rocks.SetLastLevel(options, alsoLastLevel);
-        Rocks.Compact(use.Pointer, Families[family], options, null, 0, null, 0);
+        fixed (byte* begin = from, end = to)
+        {
+            Rocks.Compact(use.Pointer, Families[family], options, begin, from.Length, end, to.Length);
+        }
+
         Rocks.DestroyCompactOptions(options);
     }
 

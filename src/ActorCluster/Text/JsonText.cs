@@ -1,7 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Unicode;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster;
@@ -13,7 +12,7 @@ namespace ActorCluster;
 public static class JsonText
 {
     /// <summary>The maximum nesting depth of JSON that is passed through. Readers allow this depth plus a few enclosing levels.</summary>
-    public const int MaxDepth = 1000;
+    public const int MaxDepth = Client.JsonSyntax.MaxDepth;
 
     private static readonly string[] s_messageSuffixes = [" Path: ", " LineNumber: ", " Change the reader options."];
 
@@ -24,15 +23,7 @@ public static class JsonText
     /// Returns the JSON on one line: removes the white space between tokens and changes nothing else. Returns null if the bytes are not
     /// valid JSON in UTF-8.
     /// </summary>
-    public static ReadOnlyMemory<byte>? OneLine(ReadOnlyMemory<byte> json)
-    {
-        if (!Utf8.IsValid(json.Span) || !IsJson(json.Span))
-        {
-            return null;
-        }
-
-        return json.Span.ContainsAny(" \t\r\n"u8) ? WithoutWhiteSpace(json.Span) : json;
-    }
+    public static ReadOnlyMemory<byte>? OneLine(ReadOnlyMemory<byte> json) => Client.JsonSyntax.OneLine(json);
 
     /// <summary>Describes a JSON syntax error and its location. Lines and bytes count from 1.</summary>
     /// <param name="cause">The exception that a JSON reader threw.</param>
@@ -66,47 +57,5 @@ public static class JsonText
     /// <inheritdoc cref="Client.JsonSurrogates.EscapeHalves"/>
     internal static ReadOnlyMemory<byte> EscapeHalves(ReadOnlyMemory<byte> json) => Client.JsonSurrogates.EscapeHalves(json);
 
-    internal static bool IsJson(ReadOnlySpan<byte> json, int maxDepth = MaxDepth)
-    {
-        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = maxDepth });
-        try
-        {
-            while (reader.Read())
-            {
-            }
-
-            return true;
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
-    }
-
-    private static byte[] WithoutWhiteSpace(ReadOnlySpan<byte> json)
-    {
-        var kept = new byte[json.Length];
-        var length = 0;
-        var isInString = false;
-        for (var i = 0; i < json.Length; i++)
-        {
-            var octet = json[i];
-            if (!isInString && octet is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n')
-            {
-                continue;
-            }
-
-            kept[length++] = octet;
-            if (octet == '"')
-            {
-                isInString = !isInString;
-            }
-            else if (isInString && octet == '\\')
-            {
-                kept[length++] = json[++i];
-            }
-        }
-
-        return kept[..length];
-    }
+    internal static bool IsJson(ReadOnlySpan<byte> json, int maxDepth = MaxDepth) => Client.JsonSyntax.IsValid(json, maxDepth);
 }

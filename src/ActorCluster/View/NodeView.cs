@@ -121,6 +121,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Whether the next snapshot also drops the log's tail, which holds deleted data.</summary>
     public bool DropsTail { get; set; }
 
+    /// <summary>Snapshots drop the log through this entry, because it holds erased events.</summary>
+    public LogIndex DropsThrough { get; set; }
+
     /// <summary>The heap for recently used keys.</summary>
     public long KeyCacheBytes { get; init; } = Settings.StoreSettings.InMemory.HeapBytes;
 

@@ -30,7 +30,7 @@ internal sealed class RestartingReplica(EventBug? bug)
     {
         if (movesToFiles)
         {
-            var file = new MemoryFile();
+            var file = new MemoryEventFile();
             Store.Archive.Moved(Store.Archive.Plan(atLeastBytes: 0).ToDictionary(chunk => chunk, file.Append));
         }
 
@@ -57,23 +57,5 @@ internal sealed class RestartingReplica(EventBug? bug)
 
         bug?.AfterLoad?.Invoke(Store.TopicOf("t"));
         _log.ForEach(entry => Apply(Store, entry.Operation, entry.Now, bug));
-    }
-
-    private sealed class MemoryFile : IEventFile
-    {
-        private readonly List<byte> _bytes = [];
-
-        public long Length => _bytes.Count;
-
-        public ChunkPlace Append(EventChunk chunk)
-        {
-            var position = _bytes.Count;
-            _bytes.AddRange(chunk.Content().Span);
-            return new ChunkPlace(this, position, _bytes.Count - position);
-        }
-
-        public ReadOnlyMemory<byte> Read(long position, int length) => _bytes.GetRange((int)position, length).ToArray();
-
-        public IDisposable Hold() => Stream.Null;
     }
 }

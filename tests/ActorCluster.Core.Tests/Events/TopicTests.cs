@@ -38,8 +38,8 @@ public sealed class TopicTests
         var store = new EventStore();
         store.Apply(new Publish("t", [EventOf("old", "a")]), 1);
         var publish = new Publish("t", [EventOf("new", "b"), EventOf("again", "a"), EventOf("twice", "b"), EventOf("plain")]);
-        var stored = store.WithoutDuplicates(publish, (Published)store.Apply(publish, 2));
-        Assert.Equal(["new", "plain"], stored.Events.Select(each => each.Key));
+        store.Apply(publish, 2);
+        Assert.Equal(["new", "plain"], Assert.Single(store.Appended).Events.Select(each => each.Key));
     }
 
     [Fact]

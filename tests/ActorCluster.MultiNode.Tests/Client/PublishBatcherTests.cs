@@ -1,8 +1,8 @@
-using System.Text.Json;
 using System.Threading.Channels;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using Xunit;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.MultiNode.Tests.Client;
 
@@ -106,21 +106,21 @@ public sealed class PublishBatcherTests
     private async Task<Request> NextAsync(string keys)
     {
         var request = await _requests.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(keys, string.Concat(request.Body.GetProperty("events").EnumerateArray().Select(each => each.GetProperty("key"))));
+        Assert.Equal(keys, string.Concat(request.Body.Events.Select(each => each.Key)));
         return request;
     }
 
-    private Task<JsonElement> Send(string topic, ReadOnlyMemory<byte> body, Repetition repetition, CancellationToken token)
+    private Task<P.PublishResponse> Send(P.PublishRequest body, Repetition repetition, CancellationToken token)
     {
-        var request = new Request(JsonElement.Parse(body.Span), repetition, token);
+        var request = new Request(body, repetition, token);
         _requests.Writer.TryWrite(request);
         return request.Reply.Task.WaitAsync(token);
     }
 
-    private sealed record Request(JsonElement Body, Repetition Repetition, CancellationToken Token)
+    private sealed record Request(P.PublishRequest Body, Repetition Repetition, CancellationToken Token)
     {
-        public TaskCompletionSource<JsonElement> Reply { get; } = new();
+        public TaskCompletionSource<P.PublishResponse> Reply { get; } = new();
 
-        public void Answer(string json) => Reply.SetResult(JsonElement.Parse(json));
+        public void Answer(string json) => Reply.SetResult(P.PublishResponse.Parser.ParseJson(json));
     }
 }

@@ -54,6 +54,35 @@ public sealed class EventBusSpec(SharedCluster shared) : IDisposable
         await shared.Cluster.WhenServingAsync();
     }
 
+    [Fact]
+    public async Task Of_the_appends_at_one_version_exactly_one_wins_although_the_leader_is_killed()
+    {
+        var leader = await shared.Cluster.LeaderAsync();
+        List<string> winners = [];
+        for (var version = 0; version < 12; version++)
+        {
+            var appends = Enumerable.Range(0, 8).Select(writer => TryAppendAsync(version, $"{version} of {writer}")).ToList();
+            await (version == 6 ? LocalCluster.KillAsync(leader) : Task.CompletedTask);
+            winners.Add(Assert.Single((await Task.WhenAll(appends)).OfType<string>()));
+        }
+
+        Assert.Equal(winners, await _client.Streams.ReadAsync("contested", "k").Select(each => each.Type).ToListAsync());
+        await shared.Cluster.WhenServingAsync();
+
+        async Task<string?> TryAppendAsync(int version, string type)
+        {
+            try
+            {
+                await _client.Streams.AppendAsync("contested", "k", version, [new NewEvent(type, "k", "1")]);
+                return type;
+            }
+            catch (ActorClusterException refusal) when (refusal.Code == ErrorCodes.Conflict)
+            {
+                return null;
+            }
+        }
+    }
+
     [Fact, Long]
     public async Task A_web_hook_that_was_away_opens_its_breaker_and_then_gets_everything()
     {

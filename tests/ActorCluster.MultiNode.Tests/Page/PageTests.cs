@@ -147,6 +147,23 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
     }
 
     [FactNeeding("chromium")]
+    public async Task A_group_is_paused_and_a_stream_is_shown_and_erased()
+    {
+        await host.Node.Topics.ConfigureGroupAsync("people", "mail", new() { Filter = new() { Types = ["joined*"] } });
+        await host.PostAsync("/v1/topics/people/events?envelope=true", """{"key":"ann & co","data":1,"expectedVersions":{"ann & co":0}}""");
+        var page = await browser.OpenAsync($"{host.Own}/#/topic?name=people");
+        await page.ShowsAsync("type joined*");
+        await page.PushAsync("Pause…");
+        await page.Locator("dialog .primary").ClickAsync();
+        await page.ShowsAsync("paused");
+        await page.FollowAsync("ann & co");
+        await page.PushAsync("Erase…");
+        await page.Locator("dialog .primary").ClickAsync();
+        await page.ShowsAsync("The events are erased", "#toast");
+        Assert.Contains("\"version\":0", await host.Http.GetStringAsync($"{host.Own}/v1/topics/people/stream?key=ann%20%26%20co"));
+    }
+
+    [FactNeeding("chromium")]
     public async Task Requests_of_clients_appear_in_the_lines()
     {
         var page = await browser.OpenAsync(host.Own);

@@ -92,6 +92,13 @@ internal sealed class ScriptedNode : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext context)
     {
+        if (context.Request.Path.StartsWithSegments($"/{ActorCluster.Client.Wire.TopicMethods.Service}"))
+        {
+            // As an earlier release does. The client then takes the HTTP routes.
+            await Refuse(12, "unknown service")(context);
+            return;
+        }
+
         var call = $"{context.Request.Method} {context.Request.Path}{context.Request.QueryString}";
         using var reader = new StreamReader(context.Request.Body);
         var body = await reader.ReadToEndAsync();

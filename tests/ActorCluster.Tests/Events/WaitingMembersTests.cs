@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Events;
+using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using Xunit;
 using Operation = ActorCluster.Machine.Wire.Operation;
@@ -60,7 +61,8 @@ public sealed class WaitingMembersTests
 
     private Task<Answer?> Wait() => _members.WaitAsync("t", new Operation { Fetch = new() }, _news.Task, default);
 
-    private void Publish(params string[] topics) => Array.ForEach(topics, topic => _members.PublishAsync(new() { Topic = topic }, default));
+    private void Publish(params string[] topics) => Array.ForEach(
+        topics, topic => _members.PublishAsync(topic, CommandBytes.Of(new Operation { Publish = new() { Topic = topic } }), default));
 
     private sealed class Log : IReplica
     {

@@ -42,7 +42,7 @@ internal sealed class SeededDamage(SeededCluster cluster)
             {
                 var data = new byte[300 << 10];
                 new Random(_random.Next()).NextBytes(data);
-                var publish = EventsTranslation.ToWire(new Publish(Topic, [new NewEvent("", "", data)]));
+                var publish = new Publish(Topic, [new NewEvent("", "", data)]);
                 var answer = await cluster.Loop.Within(node.TopicService.PublishAsync(publish, default), TimeSpan.FromSeconds(1));
                 published += answer is { Failure: null } ? 1 : 0;
             }

@@ -202,7 +202,7 @@ public sealed partial class Leader : Role
             }
         }
 
-        Member.Compact(taken.Snapshot, needed, taken.DropsTail);
+        Member.Compact(taken.Snapshot, needed, taken.DropsTail, taken.DropsThrough);
         return this;
     }
 

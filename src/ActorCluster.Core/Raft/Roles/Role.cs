@@ -118,7 +118,7 @@ public abstract partial class Role
     /// <summary>Compacts the log entries that the snapshot covers.</summary>
     private protected virtual Role SnapshotTaken(Input.SnapshotTaken taken)
     {
-        Member.Compact(taken.Snapshot, dropsTail: taken.DropsTail);
+        Member.Compact(taken.Snapshot, dropsTail: taken.DropsTail, dropsThrough: taken.DropsThrough);
         return this;
     }
 

@@ -120,34 +120,14 @@ internal static class EventCoding
             to.Number(put.Lease);
         });
         writer.List(commit.Deletes, static (to, delete) => to.Bytes(delete.Keys.Key.Span));
-        writer.List(commit.Batches, static (to, batch) =>
-        {
-            to.Text(batch.Topic);
-            to.List(batch.Events, WriteNewEvent);
-            to.Number(batch.ExpectedLast?.Value + 1 ?? 0);
-        });
+        writer.List(commit.Batches, static (to, batch) => to.Bytes(PublishCoding.Encode(batch).Span));
     }
 
+    /// <summary>Copies the events, because a topic keeps its latest ones in memory.</summary>
     private static WorkflowCommit ReadCommit(ref CompactReader reader) => new(
         reader.List(static (ref from) => new KeyCompare(
             KeyRange.Single(from.Bytes()), (CompareTarget)from.Number(), (CompareResult)from.Number(), from.Number(), from.Bytes())),
         reader.List(static (ref from) => new Put(from.Bytes(), from.Bytes(), from.Number())),
         reader.List(static (ref from) => new DeleteRange(KeyRange.Single(from.Bytes()))),
-        reader.List(static (ref from) => new Publish(from.Text(), from.List(ReadNewEvent))
-        {
-            ExpectedLast = from.Number() is not 0 and var next ? new Offset(next - 1) : null,
-        }));
-
-    private static void WriteNewEvent(RecordWriter writer, NewEvent added)
-    {
-        writer.Text(added.Type);
-        writer.Text(added.Key);
-        writer.Bytes(added.Data.Span);
-        writer.Text(added.MessageId);
-        writer.Map(added.Headers);
-    }
-
-    /// <summary>Copies the data, because a topic keeps its latest events in memory.</summary>
-    private static NewEvent ReadNewEvent(ref CompactReader reader) =>
-        new(reader.Text(), reader.Text(), reader.Bytes().ToArray()) { MessageId = reader.Text(), Headers = reader.Map() };
+        reader.List(static (ref from) => PublishCoding.Decode(from.Bytes().ToArray())));
 }

@@ -50,11 +50,12 @@ internal static class EventAnswers
         Tables.Print(table);
     }
 
-    /// <summary>A line for each of these fields, and for each option.</summary>
+    /// <summary>A line for each of these fields that is there, and for each option.</summary>
     public static void PrintFields(JsonElement json, params string[] fields)
     {
+        var given = fields.Where(field => json.TryGetProperty(field, out _)).Select(field => (field, json.GetProperty(field)));
         var options = json.GetProperty("options").EnumerateObject().Select(option => (option.Name, option.Value));
-        foreach (var (name, value) in fields.Select(field => (field, json.GetProperty(field))).Concat(options))
+        foreach (var (name, value) in given.Concat(options))
         {
             Stdio.Out.WriteLine($"{name,-18} {TextOf(value)}");
         }

@@ -2,14 +2,15 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
 using CloudEventJson = ActorCluster.Events.CloudEventJson;
+using EventRules = ActorCluster.Core.Events.EventRules;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary>The input of <c>publish --envelope</c>: events with their own keys and types, as <c>subscribe</c> prints them.</summary>
 internal static class EventEnvelopes
 {
-    private static readonly string[] Fields = ["data", "key", "type", "messageId", "headers"];
-    private static readonly string[] OfStoredEvents = ["offset", "at", "delivery", "traceparent", "tracestate"];
+    private static readonly string[] Fields = ["data", "key", "type", "messageId", "headers", "encoding", "expiresAfterMs"];
+    private static readonly string[] OfStoredEvents = ["offset", "at", "delivery", "version", "traceparent", "tracestate"];
 
     /// <param name="text">The envelope.</param>
     /// <param name="number">Which event of the input it is, from 1.</param>
@@ -47,19 +48,32 @@ internal static class EventEnvelopes
             throw new FormatException($"\"{PlainText.OneLine(unknown)}\" is not known; there are {string.Join(", ", Fields)}");
         }
 
-        var read = new NewEvent(TextAt(json, "type") ?? defaults.Type, TextAt(json, "key") ?? defaults.Key, data.GetRawText())
+        var encoding = TextAt(json, "encoding");
+        var bytes = encoding switch
         {
+            null => (Bytes)data.GetRawText(),
+            "base64" => data.GetBytesFromBase64(),
+            _ => throw new FormatException("\"encoding\" can only be \"base64\""),
+        };
+        var read = new NewEvent(TextAt(json, "type") ?? defaults.Type, TextAt(json, "key") ?? defaults.Key, bytes)
+        {
+            IsBinary = encoding is not null,
+            ExpiresAfter = TextAt(json, "expiresAfterMs") is { } ms ? Expiry(ms) : defaults.ExpiresAfter,
             MessageId = TextAt(json, "messageId") ?? defaults.MessageId,
             Headers = json.TryGetProperty("headers", out var headers) && headers.ValueKind != JsonValueKind.Null
                 ? HeadersOf(headers, defaults.Headers)
                 : defaults.Headers,
         };
 
-        // Its data was printed as base64, and the copy would take that text for the content.
-        return CloudEventJson.IsJson(read.Headers?.GetValueOrDefault(CloudEventJson.ContentTypeHeader))
+        // An earlier release printed its data as base64 without saying so, and the copy would take that text for the content.
+        return read.IsBinary || CloudEventJson.IsJson(read.Headers?.GetValueOrDefault(CloudEventJson.ContentTypeHeader))
             ? read
             : throw new FormatException("it is a CloudEvent whose data is not JSON: read and post it as a CloudEvent over HTTP");
     }
+
+    private static TimeSpan Expiry(string text) => long.TryParse(text, out var ms) && ms is > 0 and <= EventRules.CenturyMs
+        ? TimeSpan.FromMilliseconds(ms)
+        : throw new FormatException("\"expiresAfterMs\" must be a whole number from 1 to a century");
 
     private static Dictionary<string, string> HeadersOf(JsonElement json, IReadOnlyDictionary<string, string>? defaults)
     {

@@ -8,7 +8,7 @@ using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster group create|update|list|show|seek|redrive|delete</c>.</summary>
+/// <summary><c>actorcluster group create|update|list|show|seek|pause|resume|redrive|delete</c>.</summary>
 internal static class GroupCommand
 {
     private const string SecretVariable = "ACTORCLUSTER_WEBHOOK_SECRET";
@@ -29,6 +29,10 @@ internal static class GroupCommand
             parsed => $"{PathOf(parsed)}/seek",
             parsed => new { to = Start(To.Name, parsed.GetValue(To)) },
             answer => Stdio.Out.WriteLine($"the next offset is {answer.GetProperty("position").GetInt64() + 1}")),
+        new Command("pause", "Stops a group's deliveries") { Topic, Group }
+            .Calling(HttpMethod.Post, parsed => $"{PathOf(parsed)}/pause", null, _ => Stdio.Out.WriteLine("paused")),
+        new Command("resume", "Resumes a group's deliveries") { Topic, Group }
+            .Calling(HttpMethod.Post, parsed => $"{PathOf(parsed)}/resume", null, _ => Stdio.Out.WriteLine("resumed")),
         Redrive(),
         new Command("delete", "Deletes a group") { Topic, Group }
             .Calling(HttpMethod.Delete, PathOf, null, _ => Stdio.Out.WriteLine("deleted")),
@@ -51,6 +55,7 @@ internal static class GroupCommand
         {
             Topic, Group, from, hold, session, attempts.AtLeast(0), backoff, longest, dead, block, url, secret, cloud,
         };
+        var filter = new FilterOptions(command);
         return command.Calling(
             method,
             parsed => $"{PathOf(parsed)}?from={Uri.EscapeDataString(Start(from.Name, parsed.GetValue(from)))}",
@@ -64,6 +69,7 @@ internal static class GroupCommand
                 DeadLetterTopic = parsed.GetValue(dead),
                 BlockKey = parsed.GetValue(block),
                 Webhook = WebhookOf(parsed.GetValue(url), parsed.GetValue(secret), parsed.GetValue(cloud)),
+                Filter = filter.Read(parsed),
             },
             print);
     }
@@ -138,6 +144,11 @@ internal static class GroupCommand
         PrintTable(answer.GetProperty("groups"), ["topic", .. Fields, "members"]);
         foreach (var group in answer.GetProperty("groups").EnumerateArray())
         {
+            if (group.TryGetProperty("paused", out _))
+            {
+                Stdio.Error.WriteLine($"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' is paused");
+            }
+
             if (group.TryGetProperty("failing", out var failing))
             {
                 Stdio.Error.WriteLine(PlainText.OneLine(
@@ -149,7 +160,7 @@ internal static class GroupCommand
 
     private static void Print(JsonElement group)
     {
-        PrintFields(group, Fields);
+        PrintFields(group, [.. Fields, "expired", "paused"]);
         if (group.TryGetProperty("failing", out var failing))
         {
             Stdio.Out.WriteLine("\nThe next event has failed:");

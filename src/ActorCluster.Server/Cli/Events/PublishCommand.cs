@@ -36,17 +36,27 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
     private static readonly Option<long?> IfVersion =
         new Option<long?>("--if-version") { Description = "With --put: only if the key has this version; 0: if it is new" }.AtLeast(0);
 
+    private static readonly Option<long?> ExpectedVersion = new Option<long?>("--expected-version")
+    {
+        Description = "With --key: publish only if the key has so many events; 0: if it is new",
+    }.AtLeast(0);
+
+    private static readonly Option<string?> Delay = Text("--delay", "The events enter the topic after this time, like 15m");
+    private static readonly Option<string?> At = Text("--deliver-at", "The events enter the topic at a time like 2030-01-31T12:00:00Z");
+    private static readonly Option<string?> Expiry = Text("--expires-after", "Groups pass over the events once they are so old");
+
     private readonly string _path = $"{parsed.TopicPath()}/events?envelope=true";
     private readonly Dictionary<string, string> _headers = [];
     private readonly StrayText _stray = new();
     private long? _expected = parsed.GetValue(Expected);
+    private long? _version = parsed.GetValue(ExpectedVersion);
     private long _count;
 
     public static Command Create()
     {
         var command = new Command("publish", "Publishes events to a topic, which begins with its first event")
         {
-            Topic, Data, Type, Key, Id, Header, Envelope, Expected, Put, IfVersion, Output,
+            Topic, Data, Type, Key, Id, Header, Envelope, Expected, ExpectedVersion, Delay, At, Expiry, Put, IfVersion, Output,
         };
         command.OnCluster(CommandRun.EndpointsOption(), (to, line, stop) => new PublishCommand(to, line, stop).RunAsync());
         return command;
@@ -61,6 +71,11 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
         foreach (var (name, value) in (parsed.GetValue(Header) ?? []).Select(text => Pair(Header, text)))
         {
             _headers[name] = value;
+        }
+
+        if (_version is not null && string.IsNullOrEmpty(parsed.GetValue(Key)))
+        {
+            throw new FormatException("--expected-version needs --key");
         }
 
         if (parsed.GetValue(Put) is { } put)
@@ -139,19 +154,25 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
     {
         MessageId = parsed.GetValue(Id) is not { Length: > 0 } id ? null : _count == 1 ? id : $"{id}#{_count}",
         Headers = _headers.Count > 0 ? _headers : null,
+        ExpiresAfter = parsed.Milliseconds(Expiry) is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
+    };
+
+    private EventBatch BatchOf(IReadOnlyList<NewEvent> events) => new(parsed.GetValue(Topic)!, events, _expected)
+    {
+        ExpectedVersions = _version is { } version ? new Dictionary<string, long> { [parsed.GetValue(Key)!] = version } : null,
+        Delay = parsed.Milliseconds(Delay) is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
+        DeliverAt = parsed.GetValue(At) is not { } at ? null : Core.TimeText.ParseArgument(at)
+            ?? throw new FormatException($"{At.Name}: give a time like 2030-01-31T12:00:00Z, not '{PlainText.OneLine(at)}'"),
     };
 
     private async Task PublishAsync(IReadOnlyList<NewEvent> events)
     {
-        // The data go out as they are: the node says what is wrong with them.
-        var objects = string.Join(',', events.Select(each =>
-            $"{EventOptions.Json(new { each.Type, each.Key, each.MessageId, each.Headers })[..^1]},\"data\":{each.Data}}}"));
-        var path = _expected is null ? _path : $"{_path}&expectedLastOffset={_expected}";
         var haveIds = events.All(each => each.MessageId is not null);
         try
         {
-            Print(await PostAsync(path, events.Count == 1 ? objects : $"{{\"events\":[{objects}]}}", haveIds));
+            Print(await PostAsync(PublishBodies.Of(EventWire.RequestOf(BatchOf(events))), haveIds), events.Count);
             _expected += events.Count;
+            _version += events.Count(each => each.Key == parsed.GetValue(Key));
         }
         catch (Exception e) when (events.Count > 1 && MayPassOneByOne(e, haveIds))
         {
@@ -167,15 +188,15 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
     private bool MayPassOneByOne(Exception refusal, bool haveIds) => refusal switch
     {
         ActorClusterException { Code: ErrorCodes.Invalid or ErrorCodes.TooLarge } => true,
-        ActorClusterException { Code: ErrorCodes.Conflict } => _expected is not null && haveIds,
+        ActorClusterException { Code: ErrorCodes.Conflict } => (_expected ?? _version) is not null && haveIds,
         _ => false,
     };
 
     /// <summary>Events with IDs are stored once however often they are sent, so those can go to another node after any failure.</summary>
-    private async Task<JsonElement> PostAsync(string path, string json, bool haveIds)
+    private async Task<JsonElement> PostAsync(ReadOnlyMemory<byte> body, bool haveIds)
     {
         var calls = haveIds ? client.WithRetries() with { IsFatalAtStart = failure => failure.IsUnreachable } : client;
-        var request = new ApiRequest(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json));
+        var request = new ApiRequest(HttpMethod.Post, _path, body);
         try
         {
             return await calls.SendAsync(request, haveIds ? Repetition.Idempotent : Repetition.OnlyIfNotDone, cancellation);
@@ -199,7 +220,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
         }
 
         var version = parsed.GetValue(IfVersion);
-        var command = PublishBodies.Transaction(put.Key, put.Value, version, [new(parsed.GetValue(Topic)!, events, _expected)]);
+        var command = PublishBodies.Transaction(put.Key, put.Value, version, [BatchOf(events)]);
         var answer = await client.CallAsync(HttpMethod.Post, "/v1/commands", EventOptions.Json(command), cancellation);
         if (!PublishBodies.HasSucceeded(answer))
         {
@@ -207,7 +228,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
         }
 
         var published = answer.GetProperty("results")[1].GetProperty("published");
-        Print(published);
+        Print(published, events.Count);
         if (published.TryGetProperty("duplicates", out var duplicates))
         {
             await Stdio.Error.WriteLineAsync($"warning: the key is written, but {duplicates} of the events had a known ID; "
@@ -215,10 +236,11 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
         }
     }
 
-    private void Print(JsonElement published)
+    /// <summary>A delayed event has no offset yet, and prints 0.</summary>
+    private void Print(JsonElement published, int count)
     {
-        var offsets = published.TryGetProperty("offsets", out var listed)
-            ? listed.EnumerateArray().Select(Number)
+        var offsets = published.TryGetProperty("offsets", out var listed) ? listed.EnumerateArray().Select(Number)
+            : Number(published.GetProperty("lastOffset")) == 0 ? Enumerable.Repeat(0L, count)
             : Enumerable.Sequence(Number(published.GetProperty("firstOffset")), Number(published.GetProperty("lastOffset")), 1);
         var isJson = parsed.GetValue(Output) == "json";
         foreach (var offset in offsets)

@@ -157,9 +157,10 @@ internal static class SubscribeCommand
     private static async Task FollowAsync(ClusterCalls nodes, string topic, long from, EventPrinter printer, CancellationToken cancellation)
     {
         var path = $"/v1/topics/{topic}";
-        var events = TopicStream<string>.FollowAsync(
-            nodes, path, from, (_, json) => Encoding.UTF8.GetString(json), item => long.Parse(item.EventId!), cancellation);
-        await foreach (var json in events)
+        Task<TopicStream<string>> OpenAsync(NodeCalls node, long first) => TopicStream<string>.OpenAsync(
+            node, path, first, (_, json) => Encoding.UTF8.GetString(json), item => long.Parse(item.EventId!), cancellation);
+
+        await foreach (var json in TopicStream<string>.FollowAsync(nodes, from, OpenAsync, cancellation))
         {
             await printer.PrintAsync(json, cancellation);
             if (printer.IsDone)

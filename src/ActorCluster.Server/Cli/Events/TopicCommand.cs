@@ -22,7 +22,7 @@ internal static class TopicCommand
             (get, parsed) => get($"/v1/topics?prefix={Uri.EscapeDataString(parsed.GetValue(Prefix) ?? "")}"),
             answer => PrintTable(answer.GetProperty("topics"), Fields)),
         new Command("show", "Shows a topic and its options") { Topic }
-            .Reading((get, parsed) => get(parsed.TopicPath()), answer => PrintFields(answer, Fields)),
+            .Reading((get, parsed) => get(parsed.TopicPath()), answer => PrintFields(answer, [.. Fields, "delayed"])),
         new Command("delete", "Deletes a topic with its events and groups") { Topic }
             .Calling(HttpMethod.Delete, EventOptions.TopicPath, null, _ => Stdio.Out.WriteLine("deleted")),
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
@@ -36,7 +36,8 @@ internal static class TopicCommand
         var events = new Option<long?>("--max-events") { Description = "Remove the oldest events while there are more" }.AtLeast(0);
         var consumed = new Option<bool?>("--remove-consumed") { Description = "Remove events once groups and read models have them" };
         var window = Text("--duplicate-window", "How long a message ID is remembered; default: 2m");
-        var command = new Command(name, description) { Topic, age, bytes, events, consumed, window };
+        var index = new Option<bool?>("--index-by-key") { Description = "Make each key's events a stream; excludes retention" };
+        var command = new Command(name, description) { Topic, age, bytes, events, consumed, window, index };
         return command.Calling(method, EventOptions.TopicPath, SettingsOf, print);
 
         TopicSettings SettingsOf(ParseResult parsed) => new()
@@ -46,6 +47,7 @@ internal static class TopicCommand
             MaxEvents = parsed.GetValue(events),
             RemoveConsumed = parsed.GetValue(consumed),
             DuplicateWindowMs = parsed.Milliseconds(window),
+            IndexByKey = parsed.GetValue(index),
         };
     }
 

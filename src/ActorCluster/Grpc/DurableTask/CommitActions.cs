@@ -30,7 +30,7 @@ internal sealed class CommitActions(ClusterNode node, CommitReader read)
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
             await node.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations));
-            if (ProblemOfRoom(operations) is { } problem)
+            if (ProblemOfRoom([operations[0], .. batches.Select(TopicService.OperationOf)]) is { } problem)
             {
                 return action with { Failure = new("no_space", problem) };
             }

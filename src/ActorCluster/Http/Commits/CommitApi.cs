@@ -34,8 +34,7 @@ internal sealed class CommitApi(ClusterNode node)
             new() { Txn = new() { Success = { writes } } },
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
-            .. new EventsApi(node).WithIds(context.Request, batches)
-                .Select(batch => new Operation { Publish = EventsTranslation.ToWire(batch) }),
+            .. new EventsApi(node).WithIds(context.Request, batches).Select(TopicService.OperationOf),
         ];
         var answer = (await node.SagaService.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
         var published = answer.Results.TakeLast(batches.Count).Select(each => PublishedReply.Of(EventsTranslation.ToCore(each.Published)));

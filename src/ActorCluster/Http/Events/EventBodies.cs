@@ -6,9 +6,9 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http;
 
 /// <summary>
-/// Events as they are published. A body is {"events": [event, …], "expectedLastOffset"?}, or one event. An event is
-/// {"data", "type"?, "key"?, "messageId"?, "headers"?}, or any other JSON value, which is then its data.
-/// Users' own data often have a "messageId" or "headers", so these and "expectedLastOffset" count only if the request asks for that.
+/// Events as they are published. A body is a <see cref="PublishBody"/>, or one event with the options of one. An event is a
+/// <see cref="NewEventBody"/>, or any other JSON value, which is then its data.
+/// Users' own data often have a "messageId" or "headers", so fields beyond "type", "key" and "data" count only if the request asks.
 /// Such a request means its envelopes: a field that is not known is refused there, because it would cost the event its key and its ID.
 /// </summary>
 internal static class EventBodies
@@ -18,9 +18,9 @@ internal static class EventBodies
 
     private static readonly string[] PlainFields = ["type", "key", "data"];
     private static readonly string[] PlainListFields = ["events"];
-    private static readonly string[] EventFields = [.. PlainFields, "messageId", "headers"];
-    private static readonly string[] SingleFields = [.. EventFields, Expected];
-    private static readonly string[] ListFields = ["events", Expected];
+    private static readonly string[] EventFields = [.. PlainFields, "messageId", "headers", "encoding", "expiresAfterMs"];
+    private static readonly string[] SingleFields = [.. EventFields, .. PublishOptions.Fields];
+    private static readonly string[] ListFields = ["events", .. PublishOptions.Fields];
     private static readonly string[] BatchFields = [.. ListFields, "topic"];
 
     /// <summary>The events of a body, each with its data as it came.</summary>
@@ -28,7 +28,7 @@ internal static class EventBodies
     public static Publish Read(string topic, JsonElement body, bool isEnvelope) =>
         Is(body, "events", isEnvelope ? ListFields : PlainListFields, isEnvelope) ? List(topic, body, isEnvelope)
         : Is(body, "data", isEnvelope ? SingleFields : PlainFields, isEnvelope)
-            ? new Publish(topic, [Described(body)]) { ExpectedLast = ExpectedOf(body) }
+            ? PublishOptions.Read(body, new Publish(topic, [Described(body)]))
         : new Publish(topic, [new NewEvent("", "", Raw(body))]);
 
     public static bool IsEnvelope(HttpRequest request) => QueryParameters.Flag(request, Envelope) ?? false;
@@ -52,7 +52,7 @@ internal static class EventBodies
         // The search spares nearly all requests a second walk through their JSON.
         var mayHaveOne = read.Any(each => each.Data.Span.IndexOf("\"data\""u8) >= 0 || each.Data.Span.IndexOf("\"events\""u8) >= 0);
         return mayHaveOne && QueryParameters.Flag(request, Envelope) is null && HasEnvelope(body)
-            ? [$"an object with messageId, headers or {Expected} was stored whole, without a key or an ID: "
+            ? [$"an object with messageId, headers, {Expected} or another option was stored whole, without a key or an ID: "
                 + "add ?envelope=true to have its fields read, or ?envelope=false if it is your own data"]
             : [];
     }
@@ -87,25 +87,26 @@ internal static class EventBodies
         var names = batch.ValueKind == JsonValueKind.Object ? batch.EnumerateObject().Select(JsonBodies.NameOf) : [];
         var problem = names.Except(BatchFields).FirstOrDefault() is { } unknown ? $"has '{PlainText.OneLine(unknown)}'" : "is wrong";
         throw new BadRequestException(
-            $"batch {index + 1} {problem}: a batch must be an object with \"topic\", \"events\" and nothing else but \"{Expected}\"");
+            $"batch {index + 1} {problem}: a batch must be an object with \"topic\", \"events\" and nothing else but "
+            + string.Join(", ", PublishOptions.Fields.Select(field => $"\"{field}\"")));
     }
 
     private static Publish List(string topic, JsonElement body, bool isEnvelope) =>
         body.GetProperty("events") is { ValueKind: JsonValueKind.Array } events && events.GetArrayLength() > 0
-            ? new Publish(topic, [.. events.EnumerateArray().Select(each => One(each, isEnvelope))]) { ExpectedLast = ExpectedOf(body) }
+            ? PublishOptions.Read(body, new Publish(topic, [.. events.EnumerateArray().Select(each => One(each, isEnvelope))]))
             : throw new BadRequestException("\"events\" must be an array with at least one event");
-
-    private static Offset? ExpectedOf(JsonElement body) =>
-        JsonBodies.Optional(body, Expected) is null ? null : new Offset(JsonBodies.Number(body, Expected, null));
 
     private static NewEvent One(JsonElement json, bool isEnvelope) =>
         Is(json, "data", isEnvelope ? EventFields : PlainFields, isEnvelope) ? Described(json) : new NewEvent("", "", Raw(json));
 
     private static NewEvent Described(JsonElement json)
     {
-        var described = new NewEvent(TextAt(json, "type"), TextAt(json, "key"), Raw(json.GetProperty("data")))
+        var (data, encoding) = (json.GetProperty("data"), TextAt(json, "encoding"));
+        var described = new NewEvent(TextAt(json, "type"), TextAt(json, "key"), encoding == "" ? Raw(data) : Decoded(data, encoding))
         {
             MessageId = TextAt(json, "messageId"),
+            IsBinary = encoding != "",
+            ExpiresAfterMs = JsonBodies.Number(json, "expiresAfterMs", 0),
         };
         if (JsonBodies.Optional(json, "headers") is not { } given)
         {
@@ -125,6 +126,11 @@ internal static class EventBodies
 
         return described with { Headers = headers };
     }
+
+    private static byte[] Decoded(JsonElement data, string encoding) =>
+        encoding != "base64" ? throw new BadRequestException("an event's \"encoding\" can only be \"base64\"")
+        : data.ValueKind == JsonValueKind.String && data.TryGetBytesFromBase64(out var bytes) ? bytes
+        : throw new BadRequestException("with \"encoding\", an event's \"data\" must be a string in base64");
 
     private static byte[] Raw(JsonElement json) => JsonMarshal.GetRawUtf8Value(json).ToArray();
 

@@ -6,14 +6,19 @@ using ActorCluster.Events;
 namespace ActorCluster.Http;
 
 // The bodies of the routes of topics and groups. The OpenAPI document is made from them.
-internal sealed record PublishBody(IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null);
+internal sealed record PublishBody(
+    IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null, Dictionary<string, long>? ExpectedVersions = null,
+    DateTimeOffset? DeliverAt = null, long? DelayMs = null);
 
 internal sealed record NewEventBody(
-    JsonElement Data, string Type = "", string Key = "", string? MessageId = null, Dictionary<string, string>? Headers = null);
+    JsonElement Data, string Type = "", string Key = "", string? MessageId = null, Dictionary<string, string>? Headers = null,
+    string? Encoding = null, long? ExpiresAfterMs = null);
 
 internal sealed record BatchesBody(IReadOnlyList<BatchBody> Batches);
 
-internal sealed record BatchBody(string Topic, IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null);
+internal sealed record BatchBody(
+    string Topic, IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null, Dictionary<string, long>? ExpectedVersions = null,
+    DateTimeOffset? DeliverAt = null, long? DelayMs = null);
 
 internal sealed record FetchBody(string Member, int Max = EventRequests.DefaultPage, long WaitMs = 0, long? RedeliverAfterMs = null);
 
@@ -85,18 +90,21 @@ internal sealed record DeliveryReply(string Member, long LastOffset, DateTimeOff
 internal sealed record GroupReply(
     long Position, long LastOffset, DeliveryReply? Delivery, string Group, bool Exists, long Lag, int DeadLetters, long Missed,
     IReadOnlyList<GroupMemberStatus> Members, GroupOptions? Options,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] FailingEvent? Failing = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] FailingEvent? Failing = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Paused = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Expired = 0)
 {
     public static GroupReply Of(GroupStatus group, Offset last) => new(
         group.Position,
         last.Value,
         group.Delivery is { } held ? new(held.Member, held.Last.Value, DateTimeOffset.FromUnixTimeMilliseconds(held.UntilUnixMs)) : null,
-        group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options, group.Failing);
+        group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options, group.Failing,
+        group.IsPaused, group.Expired);
 }
 
 /// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>
 [JsonConverter(typeof(Converter))]
-internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEventOf = null)
+internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEventOf = null, long Version = 0)
 {
     public void WriteTo(Utf8JsonWriter writer)
     {
@@ -106,7 +114,7 @@ internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEv
         }
         else
         {
-            EventJson.Write(writer, Event, Delivery);
+            EventJson.Write(writer, Event, Delivery, Version);
         }
     }
 

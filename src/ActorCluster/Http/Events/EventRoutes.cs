@@ -55,6 +55,7 @@ internal static class EventRoutes
     {
         MapTopics(web, new EventsApi(node));
         MapGroups(web, new GroupsApi(node));
+        new StreamsApi(node).Map(web);
         web.Strict("POST", "/v1/commit", new CommitApi(node).CommitAsync, Request(CheckCommitAsync),
             new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
             {
@@ -150,6 +151,10 @@ internal static class EventRoutes
             new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
         web.Strict("POST", Group + "/seek", api.SeekAsync, OfGroup,
             new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
+        web.Strict("POST", Group + "/pause", context => api.PauseAsync(context, isPaused: true), OfGroup,
+            new("pauseGroup", "Stops a group's deliveries", typeof(PositionReply)));
+        web.Strict("POST", Group + "/resume", context => api.PauseAsync(context, isPaused: false), OfGroup,
+            new("resumeGroup", "Resumes a group's deliveries", typeof(PositionReply)));
         web.Strict("POST", Group + "/redrive", api.RedriveAsync, OfGroup,
             new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody))
             {

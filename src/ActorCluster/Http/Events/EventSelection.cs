@@ -18,13 +18,15 @@ internal sealed class EventSelection(HttpContext context)
 
     public bool IsFiltered => _types.Count + _keys.Count > 0;
 
+    public string? OnlyKey => _keys.Count == 1 ? _keys.First() : null;
+
     /// <summary>A generated client cannot be told to send <c>Accept</c>, so the query can ask for a page too.</summary>
     public static bool IsStream(HttpRequest request) =>
         QueryParameters.Flag(request, "stream")
         ?? !request.Headers.Accept.ToString().Contains("application/json", StringComparison.Ordinal);
 
     public bool Includes(Event each) =>
-        (_types.Count == 0 || _types.Contains(each.Type)) && (_keys.Count == 0 || _keys.Contains(each.Key));
+        !each.IsErased && (_types.Count == 0 || _types.Contains(each.Type)) && (_keys.Count == 0 || _keys.Contains(each.Key));
 
     public IEnumerable<EventReply> Of(IEnumerable<Event> events) =>
         events.Where(Includes).Select(each => new EventReply(each, CloudEventOf: _cloudEventsOf));

@@ -50,12 +50,13 @@ internal sealed class EventsApi(ClusterNode node)
         var (read, doubts) = CloudEventBodies.Takes(context.Request)
             ? (new Publish(context.Topic(), await CloudEventBodies.ReadAsync(context)), [])
             : EventBodies.Read(context.Topic(), await JsonBodies.ReadAsync(context), context.Request);
-        var publish = EventsTranslation.ToWire(WithIds(context.Request, [read])[0]);
+        var publish = WithIds(context.Request, [read])[0];
         if (context.Request.QueryString.HasValue && context.Request.Query.ContainsKey(EventBodies.Expected))
         {
             // An unset variable of a script must not make a publish without its condition.
-            publish.ExpectedLastOffset = context.QueryNumber(EventBodies.Expected)
+            var expected = context.QueryNumber(EventBodies.Expected)
                 ?? throw new BadRequestException($"the query parameter {EventBodies.Expected} is empty; give an offset, or leave it out");
+            publish = publish with { ExpectedLast = new Offset(expected) };
         }
 
         var answer = (await node.TopicService.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
@@ -191,6 +192,11 @@ internal sealed class EventsApi(ClusterNode node)
     private async Task PageAsync(HttpContext context, Offset from, bool isExact, EventSelection view)
     {
         var max = (int)Math.Clamp(context.QueryNumber("max") ?? EventRequests.DefaultPage, 1, node.Settings.Events.MaxFetchEvents);
+        if (view.OnlyKey is { } key && await TryIndexAsync(context, key, from, max, view))
+        {
+            return;
+        }
+
         var scanned = view.IsFiltered ? node.Settings.Events.MaxFetchEvents : max;
         var query = new EventsQuery(context.Topic(), from, scanned, node.Settings.Events.MaxFetchBytes) { SkipsRemoved = true };
         var answer = await node.ReadAsync(context, query);
@@ -206,5 +212,28 @@ internal sealed class EventsApi(ClusterNode node)
             : Math.Max(from.Value, page.First.Value);
         var reply = new PageReply(events, page.Last.Value, page.First.Value, next, IgnoredNames.InDescribedQuery(context));
         await HttpReads.WriteAsync(context, answer, reply);
+    }
+
+    /// <summary>Answers from the topic's index if it has one. Events that were removed before it was indexed are left to a scan.</summary>
+    private async Task<bool> TryIndexAsync(HttpContext context, string key, Offset from, int max, EventSelection view)
+    {
+        if (node.View.Counts?.IsIndexed(context.Topic()) != true)
+        {
+            return false;
+        }
+
+        var query = new StreamQuery(context.Topic(), key, max, node.Settings.Events.MaxFetchBytes) { FromOffset = from.Value };
+        var answer = await node.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
+        if (answer.Result is not StreamPage page || from.Value < page.FirstOffset)
+        {
+            return false;
+        }
+
+        var next = page.NextVersion is null ? Math.Max(from.Value, page.LastOffset + 1) : page.Events[^1].Event.Offset.Next.Value;
+        var events = view.Of(page.Events.Select(each => each.Event));
+        ReadHeaders.Prove(context.Response.Headers, answer);
+        await HttpReads.WriteAsync(
+            context, answer, new PageReply(events, page.LastOffset, page.FirstOffset, next, IgnoredNames.InDescribedQuery(context)));
+        return true;
     }
 }

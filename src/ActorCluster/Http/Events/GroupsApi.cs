@@ -95,6 +95,12 @@ internal sealed class GroupsApi(ClusterNode node)
         await HttpReplies.WriteAsync(context, new PositionReply(moved.Position.Value));
     }
 
+    public async Task PauseAsync(HttpContext context, bool isPaused)
+    {
+        var changed = await ChangeAsync(context, new PauseGroup(context.Topic(), context.Group(), isPaused));
+        await HttpReplies.WriteAsync(context, new PositionReply(changed.Position.Value));
+    }
+
     public async Task RedriveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<RedriveBody>();

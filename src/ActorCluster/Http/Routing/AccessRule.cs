@@ -17,7 +17,7 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
     public bool NeedsLogin { get; private init; } = true;
 
     /// <summary>Reads the single message of a gRPC call; null if the check does not need it.</summary>
-    public MessageParser? Parser { get; private init; }
+    public MessageParser? Parser { get; init; }
 
     /// <summary>Whether a node answers it without a leader, so that the check must not wait for one.</summary>
     public bool IsLocal { get; init; }

@@ -181,6 +181,10 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         return View.Member.Snapshot.Value >= index;
     }
 
+    /// <inheritdoc cref="PurgeJournal"/>
+    public Task<bool> PurgeJournalAsync(LogIndex through, TimeSpan timeout) =>
+        System.ActorSelection($"{_member.Path}/journal*").Ask<bool>(new PurgeJournal(through), timeout);
+
     public async Task<TransferAnswer> TransferLeadershipAsync(NodeId? to)
     {
         var request = new TransferRequest(to);

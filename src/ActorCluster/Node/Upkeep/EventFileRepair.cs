@@ -83,7 +83,7 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
     {
         try
         {
-            return chunk.Content().ToArray();
+            return chunk.Stored().ToArray();
         }
         catch (IOException)
         {

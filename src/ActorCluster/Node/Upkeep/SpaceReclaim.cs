@@ -26,7 +26,7 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
 
     public async Task RunOnceAsync()
     {
-        var before = await MeasureAsync();
+        var before = await FlushAndMeasureAsync();
         var applied = node.View.Machine.Applied.Index.Value;
         (var isIdle, _applied) = (applied - _applied < IdleEntries, applied);
         if (before.Store is { } store && !node.View.KeySpace.IsCompactionWaiting)
@@ -93,7 +93,7 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
 
     private async Task<(long Used, long Unused)> UnusedAsync()
     {
-        var (store, eventBytes, _) = await MeasureAsync();
+        var (store, eventBytes, _) = await FlushAndMeasureAsync();
         var folder = new DirectoryInfo(node.Log.Snapshots.Path);
         var files = folder.Exists ? folder.GetFiles().Where(file => file.Exists && file.Extension != Snapshots.PartFile.Suffix) : [];
         var newest = files.Where(file => file.Extension == ".snapshot").MaxBy(file => file.LastWriteTimeUtc)?.Length ?? 0;
@@ -101,7 +101,7 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
         return (used, Math.Max(0, files.Sum(file => file.Length) - used));
     }
 
-    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> MeasureAsync() => node.InspectAsync(state =>
+    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> FlushAndMeasureAsync() => node.InspectAsync(state =>
     {
         var store = state.Store as RocksStore;
         store?.WritePending();

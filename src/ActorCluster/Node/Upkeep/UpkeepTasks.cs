@@ -11,11 +11,13 @@ internal sealed class UpkeepTasks(ClusterNode node)
     public async Task RunAsync()
     {
         var disk = node.Log.Disk!;
+        var (reclaim, erasure) = (new SpaceReclaim(node, disk), new Erasure(node));
         using var stop = new CancellationTokenSource();
         var all = Task.WhenAll(
             RepeatAsync("Measuring the disk", TimeSpan.FromSeconds(1), () => ShareDiskLevelAsync(disk), stop.Token),
             RepairAsync(stop.Token),
-            RepeatAsync("Freeing disk space", TimeSpan.FromSeconds(5), new SpaceReclaim(node, disk).RunOnceAsync, stop.Token),
+            RepeatAsync("Freeing disk space", TimeSpan.FromSeconds(5), reclaim.RunOnceAsync, stop.Token),
+            RepeatAsync("Removing erased events", TimeSpan.FromSeconds(3), erasure.RunOnceAsync, stop.Token),
             RepeatAsync("Comparing states", node.Settings.Repair.CompareEvery, () => StateHash.CompareAsync(node), stop.Token));
         await node.System.WhenTerminated;
         await stop.CancelAsync();

@@ -17,12 +17,12 @@ import { query } from './query.js';
 import { saga } from './saga.js';
 import { sagas } from './sagas.js';
 import { schedule, schedules } from './schedules.js';
-import { topic, topics } from './topics.js';
+import { stream, topic, topics } from './topics.js';
 import { workflow } from './workflow.js';
 import { workers, workflows } from './workflows.js';
 
 const views = new Map(Object.entries({
-  '': overview, keys, key, topics, topic, sagas, saga, workflows, workflow, workers, schedules, schedule, breakers, models, query,
+  '': overview, keys, key, topics, topic, stream, sagas, saga, workflows, workflow, workers, schedules, schedule, breakers, models, query,
 }));
 const tabs = ['', 'keys', 'topics', 'sagas', 'workflows', 'schedules', 'breakers', 'models', 'query'];
 const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Settings;
 

@@ -15,8 +15,9 @@ internal sealed class TopicSource(string topic, ReadModelParts parts) : ChangeSo
         var at = table.Record.At;
         var found = await ReadAsync(at.Position + 1, maxChanges);
         var removed = found.First.Value - 1;
-        List<Change> changes = [.. found.Events.Select(Change.Of)];
-        var after = changes.LastOrDefault()?.After ?? (removed > at.Position ? new Checkpoint(removed) : at);
+        List<Change> changes = [.. found.Events.Where(each => !each.IsErased).Select(Change.Of)];
+        var after = found.Events is [.., { IsErased: true } erased] ? new Checkpoint(erased.Offset.Value)
+            : changes.LastOrDefault()?.After ?? (removed > at.Position ? new Checkpoint(removed) : at);
         return new ChangeBatch(changes, after, HasMore: after.Position < found.Last.Value)
         {
             Missed = removed > at.Position
@@ -30,7 +31,7 @@ internal sealed class TopicSource(string topic, ReadModelParts parts) : ChangeSo
         var found = await ReadAsync(at.Position, 1);
         return found.Last.Value < at.Position
             ? null
-            : at.Mark == 0 || found.First.Value > at.Position || Change.Of(found.Events[0]).Stamp == at.Mark;
+            : at.Mark == 0 || found.First.Value > at.Position || found.Events[0].IsErased || Change.Of(found.Events[0]).Stamp == at.Mark;
     }
 
     private async Task<EventsResult> ReadAsync(long from, int maxEvents) =>

@@ -37,7 +37,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
     {
         var counting = CompactWriter.Counting();
         Write(ref counting, obj);
-        var bytes = new byte[counting.Length];
+        var bytes = GC.AllocateUninitializedArray<byte>(counting.Length);
         var writing = CompactWriter.Into(bytes);
         Write(ref writing, obj);
         return bytes;

@@ -111,6 +111,15 @@ internal sealed class JournalActor(
                 _bootstrap = ActorRefs.Nobody;
                 Write(begun.Events, () => TellRecovered(isNew: _recovered!.Log.Last != EntryId.Zero));
                 break;
+            case PurgeJournal(var through) when _isDeleting || _rows.HasEntriesThrough(through):
+                Sender.Tell(false);
+                break;
+            case PurgeJournal when settings.Journal.IsBuiltIn:
+                Journal.Forward(new ActorCluster.Journal.SqliteJournal.Purge());
+                break;
+            case PurgeJournal:
+                Sender.Tell(true);
+                break;
             case DeleteMessagesSuccess:
                 _isDeleting = false;
                 DeleteNext();

@@ -50,6 +50,9 @@ internal sealed class JournalRows(int maxStep, long maxStepBytes)
         return through;
     }
 
+    /// <summary>Whether an event that is not being deleted ends with this entry or an earlier one.</summary>
+    public bool HasEntriesThrough(LogIndex index) => _rows.Any(row => row.Last > LogIndex.Zero && row.Last <= index);
+
     private long? FirstAbove(LogIndex index)
     {
         foreach (var (sequenceNr, last, _) in _rows)

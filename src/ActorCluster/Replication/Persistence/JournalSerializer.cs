@@ -45,7 +45,7 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
     {
         var counting = CompactWriter.Counting();
         Write(ref counting, obj);
-        var bytes = new byte[RowFrame.HeaderSize + counting.Length];
+        var bytes = GC.AllocateUninitializedArray<byte>(RowFrame.HeaderSize + counting.Length);
         var writing = CompactWriter.Into(bytes.AsSpan(RowFrame.HeaderSize));
         Write(ref writing, obj);
         return RowFrame.Seal(bytes);

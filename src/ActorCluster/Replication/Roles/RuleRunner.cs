@@ -265,7 +265,7 @@ internal sealed class RuleRunner(RoleParts parts)
     {
         while (Role is not null && _ledger.TryTell(Role.Committed, out var info))
         {
-            _inputs.Enqueue(new Input.SnapshotTaken(info) { DropsTail = parts.View.DropsTail });
+            _inputs.Enqueue(new Input.SnapshotTaken(info) { DropsTail = parts.View.DropsTail, DropsThrough = parts.View.DropsThrough });
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed class TopicSearch(IReplica replica)
 
             await foreach (var each in ReadAsync(wanted.Topic, from, next, token))
             {
-                if ((each.Type, each.Key) == (wanted.Name, wanted.Key) && skip-- == 0)
+                if ((each.Type, each.Key) == (wanted.Name, wanted.Key) && !each.IsErased && skip-- == 0)
                 {
                     return each;
                 }

@@ -43,7 +43,8 @@ internal sealed class SeededPublisher(SeededCluster cluster, SeededTopic topic, 
                 var answer = _loop.Random.Next(3) == 0
                     ? await WriteAndPublishAsync(node, new CommandKey(FirstWriter + number, sequence), key, text)
                     : await _loop.Within(node.Running!.TopicService.PublishAsync(
-                        ActorCluster.Events.EventsTranslation.ToWire(new ActorCluster.Core.Events.Publish(SeededTopic.Name, [new NewEvent(SeededTopic.PublishedType, key, Encoding.UTF8.GetBytes(text))])), CancellationToken.None), Patience);
+                        new ActorCluster.Core.Events.Publish(SeededTopic.Name, [new(SeededTopic.PublishedType, key, Encoding.UTF8.GetBytes(text))]),
+                        CancellationToken.None), Patience);
                 Answered(node, text, answer);
                 IsBusy = false;
             }

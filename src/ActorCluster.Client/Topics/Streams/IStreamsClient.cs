@@ -1,0 +1,54 @@
+namespace ActorCluster.Client;
+
+/// <summary>
+/// A stream is the events of one key in a topic that is indexed by key. Its version is their number. The first append to an empty topic
+/// indexes it; groups and read models still see the whole topic in one order.
+/// </summary>
+/// <remarks>
+/// An aggregate is a class with a method <c>Apply</c> for each class of event. The method changes the object, or returns a new one.
+/// </remarks>
+public interface IStreamsClient
+{
+    /// <summary>Appends events to a stream: all or none. After a lost response it is retried, and takes effect once.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="expectedVersion">The version that the stream must have; 0: it must be new; null: any.</param>
+    /// <param name="events">Objects, whose class names become their types, or <see cref="NewEvent"/>s.</param>
+    /// <param name="cancellationToken">Gives up. The events may be appended nevertheless.</param>
+    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: the stream has another version.</exception>
+    Task<PublishedBatch> AppendAsync(
+        string topic, string key, long? expectedVersion, IEnumerable<object> events, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads the events that a stream has when the enumeration begins.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="key">The key. One without events has an empty stream.</param>
+    /// <param name="fromVersion">The first version to read; null: the oldest, or backwards the newest.</param>
+    /// <param name="backwards">Whether to read from newer to older events.</param>
+    /// <param name="level">How fresh the first page must be; null: linearizable.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    IAsyncEnumerable<StreamEvent> ReadAsync(
+        string topic, string key, long? fromVersion = null, bool backwards = false, ReadLevel? level = null,
+        CancellationToken cancellationToken = default);
+
+    /// <summary>Folds a stream into an aggregate. An empty stream gives a new object and version 0.</summary>
+    /// <exception cref="InvalidOperationException">The aggregate has no <c>Apply</c> for the type of an event.</exception>
+    Task<LoadedStream<T>> LoadAsync<T>(string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
+        where T : class, new();
+
+    /// <summary>
+    /// Loads an aggregate, and appends the events that <paramref name="decide"/> returns. If another writer came first, it loads and
+    /// decides again, up to 100 times. An exception of <paramref name="decide"/> ends the call, and nothing is appended.
+    /// </summary>
+    /// <returns>The aggregate with the new events applied.</returns>
+    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>
+    Task<LoadedStream<T>> UpdateAsync<T>(
+        string topic, string key, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
+        where T : class, new();
+
+    /// <summary>
+    /// Erases a key's events, with its snapshots, delayed events and dead letters. No reader gets them afterwards, and each node then
+    /// removes them from its files. The key begins again at version 0.
+    /// </summary>
+    /// <returns>How many events were erased.</returns>
+    Task<long> EraseAsync(string topic, string key, CancellationToken cancellationToken = default);
+}

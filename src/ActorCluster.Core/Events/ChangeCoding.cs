@@ -1,0 +1,87 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>
+/// The log's form of the changes that events.proto lacks. Each reader throws a <see cref="FormatException"/> for other bytes.
+/// <code>
+/// later-options := index-by-key | filter
+/// pause         := topic group is-paused
+/// stream        := topic key (0 | 1 offset name version tag data)    an erasure, or a snapshot
+/// </code>
+/// </summary>
+internal static class ChangeCoding
+{
+    /// <summary>Null if the change has no option that events.proto lacks.</summary>
+    public static byte[]? LaterOptionsOf(TopicChange change)
+    {
+        var writer = new RecordWriter();
+        switch (change)
+        {
+            case ConfigureTopic { Options.IndexByKey: true }:
+                writer.Number(1);
+                break;
+            case ConfigureGroup { Options.Filter: { } filter }:
+                filter.Write(writer);
+                break;
+        }
+
+        return writer.Length > 0 ? writer.Written.ToArray() : null;
+    }
+
+    public static TopicChange WithLaterOptions(TopicChange change, ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        return Whole(change switch
+        {
+            _ when bytes.IsEmpty => change,
+            ConfigureTopic topic => topic with { Options = topic.Options with { IndexByKey = reader.Flag() } },
+            ConfigureGroup group => group with { Options = group.Options with { Filter = GroupFilter.Read(ref reader) } },
+            _ => change,
+        }, reader);
+    }
+
+    public static ReadOnlyMemory<byte> Encode(PauseGroup pause)
+    {
+        var writer = new RecordWriter();
+        Array.ForEach([pause.Topic, pause.Group], writer.Text);
+        writer.Number(pause.IsPaused ? 1 : 0);
+        return writer.Written;
+    }
+
+    public static PauseGroup DecodePause(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        return Whole(new PauseGroup(reader.Text(), reader.Text(), reader.Flag()), reader);
+    }
+
+    public static ReadOnlyMemory<byte> Encode(StreamOperation operation)
+    {
+        var writer = new RecordWriter();
+        Array.ForEach([operation.Topic, operation.Key], writer.Text);
+        writer.Number(operation is SaveStreamSnapshot ? 1 : 0);
+        if (operation is SaveStreamSnapshot(_, _, var offset, var (name, version, tag, data)))
+        {
+            writer.Number(offset);
+            writer.Text(name);
+            writer.Number(version);
+            writer.Text(tag);
+            writer.Bytes(data.Span);
+        }
+
+        return writer.Written;
+    }
+
+    public static StreamOperation DecodeStream(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        var (topic, key) = (reader.Text(), reader.Text());
+        return Whole<StreamOperation>(reader.Number() switch
+        {
+            0 => new EraseStream(topic, key),
+            1 => new SaveStreamSnapshot(topic, key, reader.Number(), new(reader.Text(), reader.Number(), reader.Text(), reader.Bytes())),
+            var verb => throw new FormatException($"a change of a stream has no verb {verb}"),
+        }, reader);
+    }
+
+    private static T Whole<T>(T decoded, CompactReader rest) =>
+        rest.IsAtEnd ? decoded : throw new FormatException($"a {typeof(T).Name} has an unknown part");
+}

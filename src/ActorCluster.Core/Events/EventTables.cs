@@ -1,0 +1,25 @@
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Events;
+
+/// <summary>The tables that can hold a key's events. A node compacts them after an erasure.</summary>
+internal static class EventTables
+{
+    /// <summary>Topic, key → version.</summary>
+    public static readonly Table Versions = new(128);
+
+    /// <summary>Topic, key, version → offset, and the event itself if it is small.</summary>
+    public static readonly Table Entries = new(129);
+
+    /// <summary>Topic, key, name → version, tag, data.</summary>
+    public static readonly Table Snapshots = new(130);
+
+    /// <summary>Topic, key, dead-letter topic, offset → nothing.</summary>
+    public static readonly Table Copies = new(131);
+
+    /// <summary>Topic, due time, number → a publish of one event.</summary>
+    public static readonly Table Delayed = new(132);
+
+    /// <summary>One row: the index of the last entry that erased a key.</summary>
+    public static readonly Table LastErasure = new(133);
+}

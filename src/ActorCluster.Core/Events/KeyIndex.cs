@@ -1,0 +1,205 @@
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Events;
+
+/// <summary>
+/// Numbers the events of each key of a topic with <see cref="TopicOptions.IndexByKey"/>: the key's stream. A small event is copied into its
+/// row, so that a stream is read with one scan instead of one chunk for each event.
+/// </summary>
+internal sealed class KeyIndex(Topic topic)
+{
+    private const int MaxCopiedBytes = 1024;
+    private const int MaxIndexedAtOnce = 10_000;
+    private const int MaxIndexedBytesAtOnce = 16 << 20;
+    private const int MaxKeyShown = 200;
+
+    private static readonly Table[] Tables = [EventTables.Versions, EventTables.Entries, EventTables.Snapshots, EventTables.Copies];
+
+    /// <summary>An index that is added to a long topic is built over several entries.</summary>
+    public long IndexedThrough { get; set; }
+
+    public bool IsBehind => topic.Options.IndexByKey && IndexedThrough < topic.Log.Last;
+
+    private IStore Store => topic.Store.Rows;
+
+    /// <summary>Why the topic's streams cannot be used. An empty topic is indexed by its first append.</summary>
+    public Rejection? Check() =>
+        IsBehind ? new(RejectionReason.NotReady, $"topic '{topic.Name}' is being indexed: at offset {IndexedThrough} of {topic.Log.Last}")
+        : topic.Options.IndexByKey || (topic.Log.First > topic.Log.Last && !topic.Options.HasRetention) ? null
+        : new(RejectionReason.Invalid,
+            $"topic '{topic.Name}' is not indexed by key: set indexByKey, as with 'actorcluster topic update {topic.Name} --index-by-key'");
+
+    /// <summary>How many events a key has.</summary>
+    public long VersionOf(string key) => Store.Get(EventTables.Versions, KeyOf(key)) is { } row ? new CompactReader(row).Number() : 0;
+
+    /// <summary>Describes the first key that has another version; null if there is none.</summary>
+    public string? Mismatch(IReadOnlyList<KeyVersionCheck> checks)
+    {
+        for (var i = 0; i < checks.Count; i++)
+        {
+            var (key, expected) = checks[i];
+            if (expected != KeyVersionCheck.Any && VersionOf(key) is var version && version != expected)
+            {
+                var shown = string.Concat(key.EnumerateRunes().Take(MaxKeyShown));
+                return $"the version of key '{shown}' in topic '{topic.Name}' is {version}, not {expected}";
+            }
+        }
+
+        return null;
+    }
+
+    public void Appended(Event added)
+    {
+        if (topic.Options.IndexByKey && IndexedThrough == added.Offset.Value - 1)
+        {
+            Add(added);
+        }
+    }
+
+    /// <summary>Indexes the next events that the topic had before its index.</summary>
+    public void CatchUp()
+    {
+        if (IsBehind)
+        {
+            IndexedThrough = Math.Max(IndexedThrough, topic.Log.First - 1);
+            topic.Log.Slice(IndexedThrough + 1, MaxIndexedAtOnce, MaxIndexedBytesAtOnce, countsTexts: true).ForEach(Add);
+        }
+    }
+
+    /// <summary>Remembers a dead letter, so that it is erased with its key.</summary>
+    public void NoteCopy(string key, string deadLetterTopic, long offset)
+    {
+        if (topic.Options.IndexByKey && key.Length > 0)
+        {
+            Store.Put(EventTables.Copies, KeyOf(key).Text(deadLetterTopic).Number(offset), []);
+        }
+    }
+
+    /// <summary>The events from one version through another, forwards or backwards.</summary>
+    public IEnumerable<VersionedEvent> Read(string key, long lowest, long highest, bool isBackwards)
+    {
+        var (from, to) = (KeyOf(key).Number(lowest).Span.ToArray(), KeyOf(key).Number(highest + 1).Span.ToArray());
+        foreach (var row in lowest <= highest ? Store.Rows(EventTables.Entries, from, to, isBackwards) : [])
+        {
+            var reader = new CompactReader(row.Value);
+            var (version, offset) = (new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number(), reader.Number());
+
+            // An indexed dead-letter topic keeps the row of a copy that was erased with its original.
+            var each = reader.IsAtEnd ? topic.Log[offset] : EventChunk.Read(ref reader, new(offset));
+            if (!each.IsErased)
+            {
+                yield return new(version, each);
+            }
+        }
+    }
+
+    /// <summary>The offset of a key's event; 0 if it has no such version.</summary>
+    public long OffsetOf(string key, long version) =>
+        Store.Get(EventTables.Entries, KeyOf(key).Number(version)) is { } row ? new CompactReader(row).Number() : 0;
+
+    /// <summary>The lowest version of a key at an offset or later; one after its last if there is none.</summary>
+    public long FirstVersionFrom(string key, long offset)
+    {
+        var (low, high) = (1L, VersionOf(key) + 1);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = OffsetOf(key, middle) < offset ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    public StreamSnapshot? FindSnapshot(string key, string name)
+    {
+        if (Store.Get(EventTables.Snapshots, KeyOf(key).Text(name)) is not { } row)
+        {
+            return null;
+        }
+
+        var reader = new CompactReader(row);
+        return new(name, reader.Number(), reader.Text(), reader.Bytes());
+    }
+
+    public void Save(string key, StreamSnapshot snapshot)
+    {
+        var row = new RecordWriter();
+        row.Number(snapshot.Version);
+        row.Text(snapshot.Tag);
+        row.Bytes(snapshot.Data.Span);
+        Store.Put(EventTables.Snapshots, KeyOf(key).Text(snapshot.Name), row.Written.Span);
+    }
+
+    /// <summary>Erases a key's events, snapshots and dead letters. Its next event has version 1.</summary>
+    /// <returns>How many events the key had.</returns>
+    public long Erase(string key)
+    {
+        var version = VersionOf(key);
+        topic.Log.Erase(Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)).Select(row => new CompactReader(row.Value).Number()));
+        foreach (var copies in Store.RowsWithPrefix(EventTables.Copies, KeyOf(key)).Select(CopyOf).GroupBy(copy => copy.Topic).ToList())
+        {
+            topic.Store.TopicOf(copies.Key).Keys.EraseCopies(key, [.. copies.Select(copy => copy.Offset)]);
+        }
+
+        Array.ForEach(Tables, table => Store.DeletePrefix(table, KeyOf(key)));
+        return version;
+    }
+
+    public void Clear()
+    {
+        if (topic.Options.IndexByKey)
+        {
+            Array.ForEach(Tables, table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
+            IndexedThrough = 0;
+        }
+    }
+
+    private static (string Topic, long Offset) CopyOf(StoreRow row)
+    {
+        var parts = new StoreKeyReader(row.Key);
+        _ = (parts.Text(), parts.Text());
+        return (parts.Text(), parts.Number());
+    }
+
+    /// <summary>A dead-letter topic that is indexed has the copies in its rows too.</summary>
+    private void EraseCopies(string key, HashSet<long> offsets)
+    {
+        topic.Log.Erase(offsets);
+        foreach (var row in topic.Options.IndexByKey ? Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)) : [])
+        {
+            if (new CompactReader(row.Value).Number() is var offset && offsets.Contains(offset))
+            {
+                Store.Put(EventTables.Entries, row.Key, RowOf(offset).Written.Span);
+            }
+        }
+    }
+
+    private void Add(Event added)
+    {
+        IndexedThrough = added.Offset.Value;
+        if (added.Key.Length == 0)
+        {
+            return;
+        }
+
+        var (version, row) = (VersionOf(added.Key) + 1, RowOf(added.Offset.Value));
+        if (EventChunk.SizeOf(added) <= MaxCopiedBytes)
+        {
+            row.Expect((int)EventChunk.SizeOf(added) + 64);
+            EventChunk.Write(row, added);
+        }
+
+        var key = KeyOf(added.Key);
+        Store.Put(EventTables.Versions, key, RowOf(version).Written.Span);
+        Store.Put(EventTables.Entries, key.Number(version), row.Written.Span);
+    }
+
+    private static RecordWriter RowOf(long number)
+    {
+        var row = new RecordWriter();
+        row.Number(number);
+        return row;
+    }
+
+    private StoreKey KeyOf(string key) => new StoreKey().Text(topic.Name).Text(key);
+}

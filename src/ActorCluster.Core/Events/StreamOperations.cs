@@ -1,0 +1,121 @@
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Events;
+
+/// <summary>An event, and its place in its key's stream, from 1.</summary>
+internal readonly record struct VersionedEvent(long Version, Event Event);
+
+/// <summary>An application's state after a version of a stream.</summary>
+/// <param name="Name">Tells apart the states that are folded from one stream.</param>
+/// <param name="Version">The last event that it includes.</param>
+/// <param name="Tag">Names the code that made it. A reader with another tag does not get it.</param>
+/// <param name="Data">JSON.</param>
+internal sealed record StreamSnapshot(string Name, long Version, string Tag, ReadOnlyMemory<byte> Data);
+
+/// <summary>An operation on the stream of one key.</summary>
+internal abstract record StreamOperation(string Topic, string Key) : RuleOperation
+{
+    public static Rejection? Check(RuleContext context, string topic, string key) =>
+        Names.Check("topic", topic)
+        ?? (key.Length == 0 ? new Rejection(RejectionReason.Invalid, "the key is empty: only events with a key form streams") : null)
+        ?? context.Get<EventStore>().TopicOf(topic).Keys.Check();
+
+    protected Topic TopicIn(RuleContext context) => context.Get<EventStore>().TopicOf(Topic);
+}
+
+/// <summary>Erases a key's events. Each node then removes their bytes from its files.</summary>
+internal sealed record EraseStream(string Topic, string Key) : StreamOperation(Topic, Key)
+{
+    /// <summary>The index of the last entry that erased something; 0 if there is none.</summary>
+    public static long LastIndex(IStoreReader store) => store.Get(EventTables.LastErasure, []) is { } row ? BitConverter.ToInt64(row) : 0;
+
+    public override Rejection? Check(RuleContext context) => Check(context, Topic, Key)
+        ?? (TopicIn(context).Exists ? null : new(RejectionReason.NotFound, $"there is no topic '{Topic}'"));
+
+    public override OperationResult Apply(RuleContext context)
+    {
+        var count = TopicIn(context).Keys.Erase(Key) + TopicIn(context).Delayed.Erase(Key);
+        if (count > 0)
+        {
+            context.Store.Put(EventTables.LastErasure, [], BitConverter.GetBytes(context.Entry.Index.Value));
+        }
+
+        return new StreamChanged(count);
+    }
+}
+
+/// <param name="Topic">The topic.</param>
+/// <param name="Key">The key.</param>
+/// <param name="Offset">Of the snapshot's last event. It differs if the key was erased since, and has new events.</param>
+/// <param name="Snapshot">Replaces the one with its name.</param>
+internal sealed record SaveStreamSnapshot(string Topic, string Key, long Offset, StreamSnapshot Snapshot) : StreamOperation(Topic, Key)
+{
+    private const int MaxNameLength = 1000;
+
+    public override Rejection? Check(RuleContext context) => Check(context, Topic, Key)
+        ?? TopicChangeRules.Range("the length of the snapshot's name", Snapshot.Name.Length, 1, MaxNameLength)
+        ?? (Offset > 0 && TopicIn(context).Keys.OffsetOf(Key, Snapshot.Version) == Offset
+            ? null
+            : new(RejectionReason.Conflict, $"the key has no version {Snapshot.Version} at offset {Offset} of topic '{Topic}'"));
+
+    public override OperationResult Apply(RuleContext context)
+    {
+        TopicIn(context).Keys.Save(Key, Snapshot);
+        return new StreamChanged(0);
+    }
+}
+
+internal sealed record StreamChanged(long ErasedEvents) : LocalResult;
+
+/// <summary>Reads a page of one key's events. The first event comes whatever its size.</summary>
+internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long MaxBytes) : RuleQuery
+{
+    /// <summary>The first version to read; null: the first, or backwards the last.</summary>
+    public long? FromVersion { get; init; }
+
+    /// <summary>Begins at this offset of the topic instead.</summary>
+    public long? FromOffset { get; init; }
+
+    public bool IsBackwards { get; init; }
+
+    /// <summary>If this snapshot exists, the page has it and begins after it.</summary>
+    public (string Name, string Tag)? Snapshot { get; init; }
+
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
+    {
+        if (StreamOperation.Check(context, Topic, Key) is { } rejection)
+        {
+            return (null, rejection);
+        }
+
+        var topic = context.Get<EventStore>().TopicOf(Topic);
+        var version = topic.Keys.VersionOf(Key);
+        var snapshot = Snapshot is var (name, tag) && topic.Keys.FindSnapshot(Key, name) is { } found && found.Tag == tag ? found : null;
+        var from = (snapshot?.Version + 1) ?? (FromOffset is { } offset ? topic.Keys.FirstVersionFrom(Key, offset) : FromVersion);
+        var (lowest, highest) = IsBackwards ? (1, Math.Min(from ?? version, version)) : (from ?? 1, version);
+        var (events, bytes, next) = (new List<VersionedEvent>(), 0L, (long?)null);
+        foreach (var each in topic.Keys.Read(Key, lowest, highest, IsBackwards))
+        {
+            bytes += EventChunk.SizeOf(each.Event);
+            if (events.Count == MaxEvents || (bytes > MaxBytes && events.Count > 0))
+            {
+                next = each.Version;
+                break;
+            }
+
+            events.Add(each);
+        }
+
+        return (new StreamPage(version, events, next, snapshot, topic.Log.First, topic.Log.Last), null);
+    }
+}
+
+/// <param name="Version">The key's version.</param>
+/// <param name="Events">The page.</param>
+/// <param name="NextVersion">Where the next page begins; null if this is the last.</param>
+/// <param name="Snapshot">The snapshot before the page, if one was asked for and exists.</param>
+/// <param name="FirstOffset">The topic's first offset.</param>
+/// <param name="LastOffset">The topic's last offset.</param>
+internal sealed record StreamPage(
+    long Version, IReadOnlyList<VersionedEvent> Events, long? NextVersion, StreamSnapshot? Snapshot, long FirstOffset, long LastOffset)
+    : QueryResult;

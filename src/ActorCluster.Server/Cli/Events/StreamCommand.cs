@@ -1,0 +1,51 @@
+using System.CommandLine;
+using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
+using static ActorCluster.Server.Cli.EventOptions;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster stream read|version|erase</c>. <c>publish --expected-version</c> appends.</summary>
+internal static class StreamCommand
+{
+    private static readonly Argument<string> Key = new("key") { Description = "The key" };
+    private static readonly Option<long?> From = new Option<long?>("--from") { Description = "The first version to print" }.AtLeast(1);
+    private static readonly Option<bool> Backwards = new("--backwards") { Description = "From newer to older events" };
+    private static readonly Option<long> Count = new Option<long>("--count") { Description = "Events to print; 0: all" }.AtLeast(0);
+
+    public static Command Create()
+    {
+        var read = new Command("read", "Prints a key's events, a line of JSON each") { Topic, Key, From, Backwards, Count };
+        read.OnCluster(CommandRun.EndpointsOption(), ReadAsync);
+        return new("stream", "Reads and erases the events of one key, in a topic that is indexed by key")
+        {
+            read,
+            new Command("version", "Prints how many events a key has") { Topic, Key }
+                .Reading((get, parsed) => get($"{PathOf(parsed)}&max=0"), answer => Stdio.Out.WriteLine(answer.GetProperty("version"))),
+            new Command("erase", "Erases a key's events for good; prints how many") { Topic, Key }
+                .Calling(HttpMethod.Delete, PathOf, null, answer => Stdio.Out.WriteLine(answer.GetProperty("erased"))),
+        };
+    }
+
+    private static string PathOf(ParseResult parsed) => $"{parsed.TopicPath()}/stream?key={Uri.EscapeDataString(parsed.GetValue(Key)!)}";
+
+    private static async Task<int> ReadAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
+    {
+        using var output = new OutputPipe();
+        var printer = new EventPrinter(output, parsed.GetValue(Count)) { AwaitsReader = false };
+        var (path, from) = ($"{PathOf(parsed)}&backwards={parsed.GetValue(Backwards)}", parsed.GetValue(From));
+        do
+        {
+            var page = await client.CallAsync(HttpMethod.Get, $"{path}&from={from}", null, cancellation);
+            foreach (var each in page.GetProperty("events").EnumerateArray().TakeWhile(_ => !printer.IsDone))
+            {
+                await printer.PrintAsync(each.GetRawText(), cancellation);
+            }
+
+            from = page.TryGetProperty("nextVersion", out var next) ? next.GetInt64() : null;
+        }
+        while (from is not null && !printer.IsDone);
+
+        return ExitCodes.Ok;
+    }
+}

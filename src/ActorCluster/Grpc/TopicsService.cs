@@ -1,0 +1,193 @@
+using System.Buffers;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Events;
+using ActorCluster.Events;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.Hosting;
+using Event = ActorCluster.Core.Events.Event;
+using P = ActorCluster.Client.Wire.Topics;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>
+/// Serves the client's topics.proto. Its messages are the client's own classes, so the methods are bound by hand. The binder finds only
+/// virtual methods.
+/// </summary>
+[BindServiceMethod(typeof(TopicsService), nameof(Bind))]
+internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplicationLifetime lifetime)
+{
+    private const long LongestWaitMs = 60_000;
+
+    /// <summary>Publish is missing here: <see cref="GrpcEndpoint"/> serves it without parsing it into a message.</summary>
+    public static void Bind(ServiceBinderBase binder, TopicsService? service)
+    {
+        binder.AddMethod(
+            MethodOf<P.SubscribeRequest, P.EventPage>(nameof(Subscribe), MethodType.ServerStreaming),
+            service is null ? null : new ServerStreamingServerMethod<P.SubscribeRequest, P.EventPage>(service.Subscribe));
+        binder.AddMethod(
+            MethodOf<P.ReceiveRequest, P.ReceiveResponse>(nameof(Receive), MethodType.Unary),
+            service is null ? null : new UnaryServerMethod<P.ReceiveRequest, P.ReceiveResponse>(service.Receive));
+        binder.AddMethod(
+            MethodOf<P.AcknowledgeRequest, P.AcknowledgeResponse>(nameof(Acknowledge), MethodType.Unary),
+            service is null ? null : new UnaryServerMethod<P.AcknowledgeRequest, P.AcknowledgeResponse>(service.Acknowledge));
+    }
+
+    public static async ValueTask<IMessage> PublishAsync(ClusterNode node, ReadOnlySequence<byte> block, CancellationToken cancellation)
+    {
+        Task<Machine.Wire.Answer> publishing;
+        try
+        {
+            publishing = node.TopicService.PublishAsync(block, cancellation);
+        }
+        catch (FormatException cause)
+        {
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"the request is not a valid PublishRequest: {cause.Message}");
+        }
+
+        // The log's result has the same fields as PublishResponse.
+        var answer = await publishing;
+        return answer.Failure is { } failure ? throw GrpcErrors.Of(failure) : answer.Results[0].Published;
+    }
+
+    public virtual async Task Subscribe(P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context)
+    {
+        if (node.FoundedClusterId is not 0 and var cluster)
+        {
+            await context.WriteResponseHeadersAsync([new(FollowedCluster.Header, $"{cluster:x16}")]);
+        }
+
+        try
+        {
+            await longCalls.RunAsync(context, cancellation => SendAsync(request, pages, context, cancellation));
+        }
+        catch (EventsRemovedException removed)
+        {
+            throw new GrpcException(GrpcStatusCode.OutOfRange, GrpcException.CompactedText) { Detail = removed.Message };
+        }
+    }
+
+    public virtual async Task<P.ReceiveResponse> Receive(P.ReceiveRequest request, ServerCallContext context)
+    {
+        var receive = new ReceiveEvents(request.Topic, request.Group, request.Member, request.Credit)
+        {
+            OnePerKey = request.OnePerKey,
+            Rejoin = request.Rejoin,
+            CreateAt = request.Create ? StartAt.First : null,
+        };
+
+        // Such calls are many and mostly short, so the caller's permissions are watched only once any have changed.
+        var authChanged = context.GetHttpContext().Features.Get<Auth.Caller>()?.WhenOutdated ?? node.View.Auth.Current.WhenReplaced;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.WaitMs, 0, LongestWaitMs));
+        var receiving = node.TopicService.Calls.ReceiveAsync(receive, wait, ended.Token);
+        if (await Task.WhenAny(receiving, authChanged) != receiving)
+        {
+            await Task.WhenAny(node.Gate.GuardStreamAsync(context.GetHttpContext(), ended.Token), receiving);
+            await ended.CancelAsync();
+        }
+
+        try
+        {
+            return ResponseOf(await receiving);
+        }
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            var reason = lifetime.ApplicationStopping.IsCancellationRequested ? "this node stops" : "the caller's permissions changed";
+            throw GrpcErrors.Of(new() { Code = Machine.Wire.Failure.Types.Code.OutcomeUnknown, Message = $"{reason}: ask again" });
+        }
+    }
+
+    public virtual async Task<P.AcknowledgeResponse> Acknowledge(P.AcknowledgeRequest request, ServerCallContext context)
+    {
+        var settle = new SettleEvents(
+            request.Topic, request.Group, request.Member, request.Generation, Settlement.Acknowledge, request.Offsets);
+        return new() { NotHeld = { (await node.TopicService.Calls.ChangeAsync(settle, context.CancellationToken)).NotHeld } };
+    }
+
+    private static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(string name, MethodType type)
+        where TRequest : IMessage<TRequest>, new()
+        where TResponse : IMessage<TResponse>, new() =>
+        new(type, TopicMethods.Service, name, MarshallerOf<TRequest>(), MarshallerOf<TResponse>());
+
+    private static Marshaller<T> MarshallerOf<T>()
+        where T : IMessage<T>, new()
+    {
+        var parser = new MessageParser<T>(() => new T());
+        return Marshallers.Create<T>(
+            (message, to) =>
+            {
+                to.SetPayloadLength(message.CalculateSize());
+                message.WriteTo(to.GetBufferWriter());
+                to.Complete();
+            },
+            from => parser.ParseFrom(from.PayloadAsReadOnlySequence()));
+    }
+
+    private static P.Event WireOf(Event each, int delivery)
+    {
+        var wire = new P.Event
+        {
+            Offset = each.Offset.Value,
+            AtUnixMs = each.AtUnixMs,
+            Type = each.Type,
+            Key = each.Key,
+            Data = UnsafeByteOperations.UnsafeWrap(each.Data),
+            Traceparent = each.Trace?.Parent ?? "",
+            Tracestate = each.Trace?.State ?? "",
+            MessageId = each.MessageId,
+            IsBinary = EventJson.IsBinary(each),
+            Delivery = delivery,
+        };
+        if (each.Headers.Count > 0)
+        {
+            wire.Headers.Add(each.Headers.Select(header => new P.Header { Name = header.Key, Value = header.Value }));
+        }
+
+        return wire;
+    }
+
+    private P.ReceiveResponse ResponseOf(Received received) => new()
+    {
+        Generation = received.Generation,
+        RedeliverAfterMs = received.RedeliverAfterMs,
+        Events = { received.Events.Select(each => WireOf(each.Event, each.Delivery)) },
+        NoLeader = received.Events.Count == 0 && node.View.Member.Leader is null,
+    };
+
+    private async Task SendAsync(
+        P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context, CancellationToken cancellation)
+    {
+        var from = new Offset(request.FromOffset == 0 ? 1 : request.FromOffset);
+        var (calls, first) = (node.TopicService.Calls, new EventsQuery(request.Topic, from, 1, 0) { SkipsRemoved = true });
+        var kept = await calls.AskAsync<EventsResult>(first, Consistency.Local, cancellation);
+        if (request.FromOffset > 0 && from < kept.First)
+        {
+            throw new EventsRemovedException(request.Topic, from, kept.First);
+        }
+
+        await pages.WriteAsync(new(), cancellation);
+        using var memory = new SubscriberMemory(node.Subscribers, context.GetHttpContext().Abort);
+        await foreach (var page in node.TopicService.PagesAsync(request.Topic, from, request.FromOffset == 0, cancellation, memory))
+        {
+            // In pieces, so that a slow client is not taken for one that stands still.
+            var (piece, bytes) = (new P.EventPage(), 0);
+            foreach (var each in page)
+            {
+                if (!each.IsErased)
+                {
+                    piece.Events.Add(WireOf(each, delivery: 0));
+                }
+
+                if ((bytes += each.Data.Length) >= MemoryBudget.SmallBytes || ReferenceEquals(each, page[^1]))
+                {
+                    await pages.WriteAsync(piece, cancellation);
+                    (piece, bytes) = (new(), 0);
+                    memory.Moved();
+                }
+            }
+
+            memory.Release();
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using System.Text.Json.Serialization;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Events;
+using ActorCluster.Http.Routing;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.Routing.RouteChecks;
+
+namespace ActorCluster.Http;
+
+/// <summary>The streams of a topic's keys over HTTP. The key is a query parameter, because it can be any text.</summary>
+internal sealed class StreamsApi(ClusterNode node)
+{
+    private const string Path = "/v1/topics/{topic}/stream";
+
+    private static readonly QueryParameter Key = QueryParameter.Required("key");
+
+    private static readonly QueryParameter[] Reading =
+    [
+        Key,
+        new("from", typeof(long)) { Description = "The first version to read" },
+        new("backwards", typeof(bool)),
+        new("max", typeof(int)),
+        new("snapshot", typeof(string)) { Description = "Returns the snapshot with this name and tag, and the events after it" },
+        "tag",
+    ];
+
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.Strict("GET", Path, ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+            new("readStream", "Reads one key's events and version", typeof(StreamReply)) { Query = Reading, IsRead = true });
+        web.Strict("DELETE", Path, EraseAsync, Needs(KeyAccess.Write, "+erasures/{topic}"),
+            new("eraseStream", "Erases one key's events, also from the disks", typeof(ErasedReply)) { Query = [Key] });
+        web.Strict("PUT", Path + "/snapshot", SaveAsync, Needs(KeyAccess.ReadWrite, "+topics/{topic}"),
+            new("saveStreamSnapshot", "Stores the state after a key's event", typeof(SavedReply), typeof(SnapshotBody)) { Query = [Key] });
+    }
+
+    private static string KeyOf(HttpContext context) => context.Request.Query["key"] is [{ Length: > 0 } key]
+        ? key
+        : throw new BadRequestException("give the query parameter key, once");
+
+    private async Task ReadAsync(HttpContext context)
+    {
+        var (limits, name) = (node.Settings.Events, context.Request.Query["snapshot"].ToString());
+        var max = (int)Math.Min(context.QueryNumber("max") ?? limits.MaxFetchEvents, limits.MaxFetchEvents);
+        var query = new StreamQuery(context.Topic(), KeyOf(context), max, limits.MaxFetchBytes)
+        {
+            FromVersion = context.QueryNumber("from"),
+            IsBackwards = QueryParameters.Flag(context.Request, "backwards") ?? false,
+            Snapshot = name.Length > 0 ? (name, context.Request.Query["tag"].ToString()) : null,
+        };
+        if (query is { Snapshot: not null } and ({ IsBackwards: true } or { FromVersion: not null }))
+        {
+            throw new BadRequestException("a read with a snapshot goes forwards from it: leave out from and backwards");
+        }
+
+        var answer = await node.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
+        var page = answer.Rejection is { } refused ? throw new CommandFailedException(Failures.Of(refused)) : (StreamPage)answer.Result!;
+        var events = page.Events.Select(each => new EventReply(each.Event, Version: each.Version));
+        var snapshot = page.Snapshot is { } found ? new SnapshotReply(found.Version, found.Data.ToArray()) : null;
+        ReadHeaders.Prove(context.Response.Headers, answer);
+        await HttpReads.WriteAsync(context, answer, new StreamReply(page.Version, events, page.NextVersion, snapshot));
+    }
+
+    private async Task EraseAsync(HttpContext context)
+    {
+        var erased = await node.TopicService.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new ErasedReply(erased));
+    }
+
+    private async Task SaveAsync(HttpContext context)
+    {
+        var body = await context.BodyAsync<SnapshotBody>();
+        var snapshot = new StreamSnapshot(body.Name, body.Version, body.Tag, body.Data);
+        var save = new SaveStreamSnapshot(context.Topic(), KeyOf(context), body.Offset, snapshot);
+        await node.TopicService.ChangeAsync(save, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new SavedReply(body.Version));
+    }
+}
+
+/// <param name="Name">Tells apart the states that are folded from one stream.</param>
+/// <param name="Version">Of the last event that the state includes.</param>
+/// <param name="Offset">Of the same event.</param>
+/// <param name="Data">The state, in base64.</param>
+/// <param name="Tag">Names the code that made the state.</param>
+internal sealed record SnapshotBody(string Name, long Version, long Offset, byte[] Data, string Tag = "");
+
+internal sealed record SnapshotReply(long Version, byte[] Data);
+
+internal sealed record StreamReply(
+    long Version, IEnumerable<EventReply> Events,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? NextVersion = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] SnapshotReply? Snapshot = null);
+
+internal sealed record ErasedReply(long Erased);
+
+internal sealed record SavedReply(long Version);

@@ -1,0 +1,48 @@
+using ActorCluster.Client;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Upkeep;
+
+public sealed class ErasureTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Erased_events_leave_every_file_of_every_node(int count)
+    {
+        await using var cluster = await FilledCluster.StartAsync(count);
+        await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
+
+        // Random text, because the store compresses its files.
+        string[] secrets = [FilledCluster.Value(100)[1..60], FilledCluster.Value(101)[1..60]];
+        NewEvent[] filed = [NewEvent.Of("small", "", secrets[0]), new("large", "", FilledCluster.Value(100))];
+        await client.Streams.AppendAsync("people", "ann", 0, [.. filed, .. Enumerable.Repeat(filed[1], 8)]);
+        await client.Streams.AppendAsync("people", "bob", 0, [NewEvent.Of("kept", "", 1)]);
+        await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Log.SnapshotAsync()));
+        await client.Streams.AppendAsync("people", "ann", null, [NewEvent.Of("recent", "", secrets[1])]);
+        Assert.Contains(FilesWith(secrets[0]), file => file.EndsWith(".events", StringComparison.Ordinal));
+        Assert.NotEmpty(FilesWith(secrets[1]));
+
+        Assert.Equal(11, await client.Streams.EraseAsync("people", "ann"));
+        await Eventually.HoldsAsync("every node has finished", () => Task.FromResult(
+            cluster.Nodes.All(node => File.Exists(Path.Combine(node.Node.Settings.DataDirectory, "erased")))));
+        await cluster.StopAsync();
+        Assert.Empty(secrets.SelectMany(FilesWith));
+
+        await cluster.StartAsync();
+        await cluster.AssertHealsAsync();
+        Assert.Equal("kept", (await client.Topics.ReadAsync("people").SingleAsync()).Type);
+
+        List<string> FilesWith(string text) =>
+        [
+            .. cluster.Nodes.SelectMany(node => Directory.GetFiles(node.Folder, "*", SearchOption.AllDirectories))
+                .Where(file => new FileInfo(file) is { Exists: true, Length: > 0 } && Has(file, text)),
+        ];
+    }
+
+    private static bool Has(string file, string text)
+    {
+        using var reader = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        return reader.ReadToEnd().Contains(text, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,78 @@
+using ActorCluster.Client;
+using Xunit;
+
+namespace ActorCluster.Tests.Client.Contract;
+
+public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuite(fixture)
+{
+    [Theory, BothTransports]
+    public async Task Concurrent_updates_decide_on_the_newest_state(Transport transport)
+    {
+        var streams = Over(transport).Streams;
+        await streams.AppendAsync(Name, "a/1 é&", 0, [new Deposited(5)]);
+        await AssertRefusedAsync(ErrorCodes.Conflict, () => streams.AppendAsync(Name, "a/1 é&", 0, [new Deposited(5)]));
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(_ =>
+            streams.UpdateAsync<Account>(Name, "a/1 é&", account => account.Balance > 0 ? [new Withdrawn(1)] : [])));
+
+        Assert.True(await streams.LoadAsync<Account>(Name, "a/1 é&") is { Version: 6, State.Balance: 0 });
+        Assert.Equal([3, 2, 1], await streams.ReadAsync(Name, "a/1 é&", 3, backwards: true).Select(each => each.Version).ToListAsync());
+        Assert.Equal("account.withdrawn", (await Over(transport).Topics.ReadAsync(Name, key: "a/1 é&").LastAsync()).Type);
+    }
+
+    [Theory, BothTransports]
+    public async Task A_commit_appends_to_several_streams_or_to_none(Transport transport)
+    {
+        var cluster = Over(transport);
+        await cluster.Streams.AppendAsync(Name, "from", null, [new Deposited(9)]);
+        var (from, to) = (await cluster.Streams.LoadAsync<Account>(Name, "from"), await cluster.Streams.LoadAsync<Account>(Name, "to"));
+        await cluster.CommitAsync(new AtomicCommit().Append(from, new Withdrawn(4)).Append(to, new Deposited(4)));
+        var late = new AtomicCommit().Append(Name, "third", 0, new Withdrawn(1)).Append(to, new Deposited(1));
+        await AssertRefusedAsync(ErrorCodes.Conflict, () => cluster.CommitAsync(late));
+        Assert.Equal(["from", "from", "to"], await cluster.Topics.ReadAsync(Name).Select(each => each.Key).ToListAsync());
+    }
+
+    [Theory, BothTransports]
+    public async Task A_long_stream_is_loaded_from_its_snapshot_until_it_is_erased(Transport transport)
+    {
+        var streams = Over(transport).Streams;
+        await streams.AppendAsync(Name, "k", 0, Enumerable.Repeat(new Deposited(1), 1200));
+        await streams.UpdateAsync<Account>(Name, "k", _ => [new Deposited(1)]);
+        Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 1201, State: { Balance: 1201, Folded: 1 } });
+
+        Assert.Equal(1201, await streams.EraseAsync(Name, "k"));
+        Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 0, State.Balance: 0 });
+        await streams.AppendAsync(Name, "k", 0, [new Deposited(1)]);
+        Assert.Equal(1202, (await Over(transport).Topics.ReadAsync(Name).SingleAsync()).Offset);
+        Assert.Equal(1202, (await Over(transport).Topics.SubscribeAsync(Name).FirstAsync()).Offset);
+    }
+
+    [Theory, BothTransports]
+    public async Task An_event_without_an_Apply_is_neither_appended_nor_passed_over(Transport transport)
+    {
+        var streams = Over(transport).Streams;
+        await Assert.ThrowsAsync<InvalidOperationException>(() => streams.UpdateAsync<Account>(Name, "k", _ => [new Closed()]));
+        await streams.AppendAsync(Name, "k", 0, [new Closed()]);
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => streams.LoadAsync<Account>(Name, "k"));
+        Assert.Contains("'Closed'", failure.Message);
+    }
+
+    private sealed record Deposited(int Amount);
+
+    [EventType("account.withdrawn")]
+    private sealed record Withdrawn(int Amount);
+
+    private sealed record Closed;
+
+    [Aggregate(SnapshotEvery = 1000)]
+    private sealed class Account
+    {
+        public int Balance { get; set; }
+
+        [System.Text.Json.Serialization.JsonIgnore]
+        public int Folded { get; private set; }
+
+        public void Apply(Deposited deposited) => (Balance, Folded) = (Balance + deposited.Amount, Folded + 1);
+
+        public void Apply(Withdrawn withdrawn) => Balance -= withdrawn.Amount;
+    }
+}
