@@ -8,6 +8,7 @@ var commands = new RootCommand("Measures ActorCluster.")
 {
     LoadCommand.Create(),
     EventsCommand.Create(),
+    StreamsCommand.Create(),
     ReadModelsCommand.Create(),
     BesideEtcdCommand.Create(),
     SimulateCommand.Create(),

@@ -23,7 +23,7 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
         var size = new Option<int>("--size") { Description = "Bytes of an event", DefaultValueFactory = _ => 256 };
         var waiting = new Option<int>("--waiting") { Description = "Events in the backlog", DefaultValueFactory = _ => 1_000_000 };
         var only = new Option<string?>("--only") { Description = "One part" };
-        only.AcceptOnlyFromAmong("publish", "deliver", "backlog");
+        only.AcceptOnlyFromAmong("publish", "batches", "deliver", "backlog");
         var command = new Command("events", "Measures topics and groups") { nats, rabbit, http1, http2, seconds, size, waiting, only };
         command.SetAction(async (parsed, _) =>
         {
@@ -37,7 +37,7 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
         return command;
     }
 
-    private static string Percentiles(List<double> ms)
+    public static string Percentiles(List<double> ms)
     {
         ms.Sort();
         return $"p50 {ms[ms.Count / 2]:F2} ms, p99 {ms[ms.Count * 99 / 100]:F1} ms";
@@ -69,18 +69,24 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
         if (only is null or "publish")
         {
             await MeasureAsync("warm-up", topic => PublishAsync(topic, 64, 1, 3 * duration));
-            foreach (var (publishers, batch) in new[] { (64, 1), (256, 1), (4, Batch) })
+            foreach (var publishers in new[] { 64, 256 })
             {
-                await MeasureAsync(
-                    $"{publishers} publishers, batches of {batch}", topic => PublishAsync(topic, publishers, batch, duration));
+                await MeasureAsync($"{publishers} publishers, batches of 1", topic => PublishAsync(topic, publishers, 1, duration));
             }
+        }
+
+        if (only is null or "publish" or "batches")
+        {
+            await MeasureAsync("warm-up of batches", topic => PublishAsync(topic, 4, Batch, 3 * duration));
+            await MeasureAsync($"4 publishers, batches of {Batch}", topic => PublishAsync(topic, 4, Batch, duration));
+            await (broker is OwnBroker own ? MeasureAsync("puts beside batches", topic => PutAsync(own, topic)) : Task.CompletedTask);
         }
 
         if (only is null or "deliver")
         {
-            foreach (var members in new[] { 1, 4, 16 })
+            foreach (var (what, members) in new[] { ("warm-up of a group", 1), ("group", 1), ("group", 4), ("group", 16) })
             {
-                await MeasureAsync($"group of {members}", async topic =>
+                await MeasureAsync($"{what} of {members}", async topic =>
                 {
                     await FillAsync(topic, EventsOfGroup);
                     return await ReadAllAsync(EventsOfGroup, members, (got, end) => broker.ConsumeAsync(topic, got, end));
@@ -122,6 +128,20 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
         var events = times.Sum(ms => ms.Count) * batch;
         var cost = broker is OwnBroker own ? $", servers {(own.ProcessorSeconds - processor) * 1e6 / events:F0} us an event" : "";
         return $"{events / clock.Elapsed.TotalSeconds:N0}/s, {Percentiles([.. times.SelectMany(ms => ms)])}{cost}";
+    }
+
+    private async Task<string> PutAsync(OwnBroker own, string topic)
+    {
+        List<double> ms = [];
+        var publishing = PublishAsync(topic, 4, Batch, duration);
+        for (; !publishing.IsCompleted; await Task.Delay(5))
+        {
+            var began = Stopwatch.GetTimestamp();
+            await own.Client.Keys.PutAsync("benchmark", "1");
+            ms.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        }
+
+        return $"{Percentiles(ms)}; batches {await publishing}";
     }
 
     /// <summary>One event at a time, with a pause in which its acknowledgement ends.</summary>

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
-using System.Net.ServerSentEvents;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
@@ -9,10 +8,13 @@ using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.Benchmarks.Events;
 
-/// <summary>Three processes of ActorCluster, asked at their leader.</summary>
+/// <summary>Processes of ActorCluster, asked at their leader.</summary>
 internal sealed class OwnBroker : IBroker
 {
     private const int Keys = 1000;
+
+    /// <summary>The consumer of NATS may have ten times as many unacknowledged.</summary>
+    private const int HeldEvents = 1000;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-events-").FullName;
     private readonly ClusterLayout _layout;
@@ -22,17 +24,20 @@ internal sealed class OwnBroker : IBroker
     private ClusterProcesses? _cluster;
     private string _topics = "";
 
-    /// <param name="version">Of plain requests, one for each publish; null: publish with <see cref="ActorClusterClient"/>.</param>
-    public OwnBroker(Version? version)
+    /// <param name="version">Of plain requests, one for each publish; null: use <see cref="ActorClusterClient"/>.</param>
+    /// <param name="nodes">How many processes.</param>
+    public OwnBroker(Version? version, int nodes = 3)
     {
         _usesLibrary = version is null;
-        _layout = ClusterLayout.OnFreePorts(3, Path.Combine(_folder, "data"), null);
+        _layout = ClusterLayout.OnFreePorts(nodes, Path.Combine(_folder, "data"), null);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
         {
             DefaultRequestVersion = version ?? HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
     }
+
+    public ActorClusterClient Client => _client!;
 
     public double ProcessorSeconds => OfProcesses(process => process.TotalProcessorTime.TotalSeconds).Sum();
 
@@ -81,6 +86,15 @@ internal sealed class OwnBroker : IBroker
 
     public async Task ConsumeAsync(string topic, Action<int> got, CancellationToken cancellation)
     {
+        if (_usesLibrary)
+        {
+            await foreach (var each in _client!.Topics.ReceiveAsync(topic, "g", HeldEvents, cancellationToken: cancellation))
+            {
+                got(1);
+                each.Acknowledge();
+            }
+        }
+
         var member = $"\"member\":\"{Guid.NewGuid():N}\"";
         while (true)
         {
@@ -94,8 +108,7 @@ internal sealed class OwnBroker : IBroker
 
     public async Task StreamAsync(string topic, Action<int> got, CancellationToken cancellation)
     {
-        await using var stream = await _http.GetStreamAsync($"{_topics}/{topic}/events", cancellation);
-        await foreach (var _ in SseParser.Create(stream, (_, data) => data.Length).EnumerateAsync(cancellation))
+        await foreach (var _ in _client!.Topics.SubscribeAsync(topic, cancellationToken: cancellation))
         {
             got(1);
         }
