@@ -21,6 +21,11 @@ public static class ClusterModelFactory
         return stored;
     }
 
+    /// <summary>An event as a reader of its stream gets it.</summary>
+    public static StreamEvent StreamEvent(
+        NewEvent published, long version = 1, long offset = 1, DateTimeOffset at = default, JsonSerializerOptions? json = null) =>
+        new(EventWire.EventOf(JsonOf(published, offset, at, delivery: 1, json)), version) { Values = ValueSerializer.For(json) };
+
     /// <summary>An event as <c>ReceiveAsync</c> gives it. The calls that settle or extend it go to <paramref name="settled"/>.</summary>
     public static ReceivedEvent ReceivedEvent(
         NewEvent published, Action<EventSettlement>? settled = null, long offset = 1, int delivery = 1, DateTimeOffset at = default,

@@ -15,6 +15,15 @@ internal static class PublishBodies
 
     public static ReadOnlyMemory<byte> Of(P.PublishRequest request) => Json.Write(writer => Write(writer, request));
 
+    /// <summary>Without the list around a single event, which would count as two levels of its data's depth.</summary>
+    public static ReadOnlyMemory<byte> Shallow(P.PublishRequest request) => request.Events.Count != 1
+        ? Of(request)
+        : Json.Write(writer =>
+        {
+            WriteOptions(writer, request);
+            WriteFields(writer, request.Events[0]);
+        });
+
     public static ReadOnlyMemory<byte> Of(IEnumerable<EventBatch> batches) => Json.Write(writer =>
     {
         writer.WriteStartArray("batches");
@@ -67,8 +76,22 @@ internal static class PublishBodies
     private static IEnumerable<KeyValuePair<string, string>>? HeadersOf(NewEvent each) =>
         each.Headers?.Where(header => header.Value is not null);
 
-    /// <summary>Leaves out what is not set, because a node of an earlier release refuses fields that it does not know.</summary>
     public static void Write(Utf8JsonWriter writer, P.PublishRequest request)
+    {
+        WriteOptions(writer, request);
+        writer.WriteStartArray("events");
+        foreach (var each in request.Events)
+        {
+            writer.WriteStartObject();
+            WriteFields(writer, each);
+            writer.WriteEndObject();
+        }
+
+        writer.WriteEndArray();
+    }
+
+    /// <summary>Leaves out what is not set, because a node of an earlier release refuses fields that it does not know.</summary>
+    private static void WriteOptions(Utf8JsonWriter writer, P.PublishRequest request)
     {
         if (request.HasExpectedLastOffset)
         {
@@ -92,31 +115,12 @@ internal static class PublishBodies
         }
 
         WriteUnlessZero(writer, "delayMs", request.DelayMs);
-        writer.WriteStartArray("events");
-        foreach (var each in request.Events)
-        {
-            Write(writer, each);
-        }
-
-        writer.WriteEndArray();
     }
 
-    private static void Write(Utf8JsonWriter writer, P.NewEvent each)
+    private static void WriteFields(Utf8JsonWriter writer, P.NewEvent each)
     {
-        writer.WriteStartObject();
         writer.WriteString("type", each.Type);
         writer.WriteString("key", each.Key);
-        writer.WritePropertyName("data");
-        if (each.IsBinary)
-        {
-            writer.WriteBase64StringValue(each.Data.Span);
-            writer.WriteString("encoding", "base64");
-        }
-        else
-        {
-            writer.WriteRawValue(each.Data.Span, skipInputValidation: true);
-        }
-
         if (each.MessageId.Length > 0)
         {
             writer.WriteString("messageId", each.MessageId);
@@ -134,7 +138,16 @@ internal static class PublishBodies
         }
 
         WriteUnlessZero(writer, "expiresAfterMs", each.ExpiresAfterMs);
-        writer.WriteEndObject();
+        writer.WritePropertyName("data");
+        if (each.IsBinary)
+        {
+            writer.WriteBase64StringValue(each.Data.Span);
+            writer.WriteString("encoding", "base64");
+        }
+        else
+        {
+            writer.WriteRawValue(each.Data.Span, skipInputValidation: true);
+        }
     }
 
     private static void WriteUnlessZero(Utf8JsonWriter writer, string name, long number)

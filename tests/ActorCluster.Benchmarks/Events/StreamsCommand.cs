@@ -22,6 +22,7 @@ internal static class StreamsCommand
 {
     private const string Topic = "wallets";
     private const int EventsEach = 20;
+    private const int Loaded = 10_000;
     private const int Updated = 2000;
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);
@@ -48,13 +49,15 @@ internal static class StreamsCommand
 
     private static async Task LoadAsync(OwnBroker node, int entities)
     {
-        foreach (var (from, to) in new[] { (0, 10_000), (10_000, entities) })
+        await FillAsync(node.Client, 0, Loaded, EventsEach);
+        foreach (var count in new[] { Loaded, entities })
         {
-            await FillAsync(node.Client, from, to);
+            // Keys sort as text, so the others lie between the loaded ones.
+            await FillAsync(node.Client, Loaded, count, eventsEach: 2);
             await node.StartAsync();
-            await MeasureAsync($"load among {to:N0}", 1, async _ =>
+            await MeasureAsync($"load among {count:N0}", 1, async _ =>
             {
-                var loaded = await node.Client.Streams.LoadAsync<Wallet>(Topic, $"{Random.Shared.Next(to)}");
+                var loaded = await node.Client.Streams.LoadAsync<Wallet>(Topic, $"{Random.Shared.Next(Loaded)}");
                 ArgumentOutOfRangeException.ThrowIfNotEqual(loaded.State.Balance, EventsEach);
             });
             Console.WriteLine($"memory: {node.Megabytes} MB");
@@ -63,7 +66,7 @@ internal static class StreamsCommand
 
     private static async Task UpdateAsync(ActorClusterClient client)
     {
-        await FillAsync(client, 0, Updated);
+        await FillAsync(client, 0, Updated, EventsEach);
         await MeasureUpdatesAsync(key => client.Streams.UpdateAsync<Wallet>(Topic, key, _ => [new Credited(1)]));
     }
 
@@ -92,11 +95,11 @@ internal static class StreamsCommand
     }
 
     /// <summary>The events of a key are a thousand offsets apart.</summary>
-    private static async Task FillAsync(ActorClusterClient client, int from, int to)
+    private static async Task FillAsync(ActorClusterClient client, int from, int to, int eventsEach)
     {
         await client.Topics.UpdateAsync(Topic, new() { IndexByKey = true });
         await Parallel.ForEachAsync(
-            Enumerable.Range(from, to - from).Chunk(1000).SelectMany(keys => Enumerable.Repeat(keys, EventsEach)),
+            Enumerable.Range(from, to - from).Chunk(1000).SelectMany(keys => Enumerable.Repeat(keys, eventsEach)),
             async (keys, end) => await client.Topics.PublishAsync(
                 Topic, [.. keys.Select(key => new NewEvent(nameof(Credited), $"{key}", """{"amount":1}"""))], end));
     }

@@ -18,7 +18,7 @@ public sealed class StreamCommandTests
 
         await RunAsync("group", "create", "t", "g", "--type", "remind*", "--where", "$ > 4");
         await RunAsync("group", "pause", "t", "g");
-        Assert.Contains("paused", await RunAsync("group", "list", "t"));
+        Assert.Contains("is paused", (await node.RunAsync("group", "list", "t")).Error);
         await RunAsync("group", "resume", "t", "g");
         await RunAsync("publish", "t", "5", "--type", "reminder", "--delay", "100ms", "--expires-after", "1h");
         Assert.Equal("reminder", TypeOf(await RunAsync("subscribe", "t", "--group", "g", "--shared", "--count", "1")));

@@ -16,14 +16,14 @@ public sealed class ErasureTests
         // Random text, because the store compresses its files.
         string[] secrets = [FilledCluster.Value(100)[1..60], FilledCluster.Value(101)[1..60]];
         NewEvent[] filed = [NewEvent.Of("small", "", secrets[0]), new("large", "", FilledCluster.Value(100))];
-        await client.Streams.AppendAsync("people", "ann", 0, [.. filed, .. Enumerable.Repeat(filed[1], 8)]);
+        await client.Streams.AppendAsync("people", "ann", 0, [.. filed, .. Enumerable.Repeat(filed[1], 5)]);
         await client.Streams.AppendAsync("people", "bob", 0, [NewEvent.Of("kept", "", 1)]);
         await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Log.SnapshotAsync()));
         await client.Streams.AppendAsync("people", "ann", null, [NewEvent.Of("recent", "", secrets[1])]);
         Assert.Contains(FilesWith(secrets[0]), file => file.EndsWith(".events", StringComparison.Ordinal));
         Assert.NotEmpty(FilesWith(secrets[1]));
 
-        Assert.Equal(11, await client.Streams.EraseAsync("people", "ann"));
+        Assert.Equal(8, await client.Streams.EraseAsync("people", "ann"));
         await Eventually.HoldsAsync("every node has finished", () => Task.FromResult(
             cluster.Nodes.All(node => File.Exists(Path.Combine(node.Node.Settings.DataDirectory, "erased")))));
         await cluster.StopAsync();

@@ -101,7 +101,7 @@ public sealed class TracesSpec : IAsyncLifetime, IDisposable
         await cluster.Topics.PublishAsync("t", NewEvent.Of("", "", 3));
         var published = Of("publish t");
         Assert.Equal(2, published.Count);
-        Assert.Equal(Span("POST /v1/topics/{topic}/events").SpanId, published[0].ParentSpanId);
+        Assert.Equal(Span("actorcluster.topics.Topics/Publish").SpanId, published[0].ParentSpanId);
         List<ActivitySpanId> expected = [.. published.Select(each => each.SpanId), default];
 
         var (step, guarded) = await _seen.Task.WaitAsync(LocalCluster.Patience);

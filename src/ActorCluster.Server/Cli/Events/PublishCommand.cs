@@ -38,7 +38,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
 
     private static readonly Option<long?> ExpectedVersion = new Option<long?>("--expected-version")
     {
-        Description = "With --key: publish only if the key has so many events; 0: if it is new",
+        Description = "With --key: publish only if the key has this version; 0: if it is new",
     }.AtLeast(0);
 
     private static readonly Option<string?> Delay = Text("--delay", "The events enter the topic after this time, like 15m");
@@ -170,7 +170,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
         var haveIds = events.All(each => each.MessageId is not null);
         try
         {
-            Print(await PostAsync(PublishBodies.Of(EventWire.RequestOf(BatchOf(events))), haveIds), events.Count);
+            Print(await PostAsync(PublishBodies.Shallow(EventWire.RequestOf(BatchOf(events))), haveIds), events.Count);
             _expected += events.Count;
             _version += events.Count(each => each.Key == parsed.GetValue(Key));
         }

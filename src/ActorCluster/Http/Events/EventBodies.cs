@@ -52,7 +52,8 @@ internal static class EventBodies
         // The search spares nearly all requests a second walk through their JSON.
         var mayHaveOne = read.Any(each => each.Data.Span.IndexOf("\"data\""u8) >= 0 || each.Data.Span.IndexOf("\"events\""u8) >= 0);
         return mayHaveOne && QueryParameters.Flag(request, Envelope) is null && HasEnvelope(body)
-            ? [$"an object with messageId, headers, {Expected} or another option was stored whole, without a key or an ID: "
+            ? [$"an object with messageId, headers, {Expected}, expectedVersions, delayMs or another option was stored whole, "
+                + "without a key or an ID: "
                 + "add ?envelope=true to have its fields read, or ?envelope=false if it is your own data"]
             : [];
     }
