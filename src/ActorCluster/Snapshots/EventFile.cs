@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using ActorCluster.Core.Events;
 
 namespace ActorCluster.Snapshots;
@@ -13,7 +12,7 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
     public const string Suffix = ".events";
     public const string TableSuffix = ".table";
 
-    /// <summary>So many bytes of the content's SHA-256 are its name.</summary>
+    /// <summary>So many bytes of a <see cref="ContentHash"/> are its name.</summary>
     public const int HashSize = 16;
 
     private readonly Lock _gate = new();
@@ -47,7 +46,19 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
     public bool Matches(Stream content)
     {
         content.Position = 0;
-        return content.Length == length && SHA256.HashData(content).AsSpan().StartsWith(hash);
+        if (content.Length != length)
+        {
+            return false;
+        }
+
+        using var actual = ContentHash.Like(this);
+        var buffer = new byte[64 << 10];
+        for (int read; (read = content.Read(buffer)) > 0;)
+        {
+            actual.Append(buffer.AsSpan(0, read));
+        }
+
+        return actual.Names(this);
     }
 
     public bool IsReadFailure(Exception cause) => cause is IOException or UnauthorizedAccessException;

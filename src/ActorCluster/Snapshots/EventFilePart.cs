@@ -1,13 +1,12 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 
 namespace ActorCluster.Snapshots;
 
 /// <summary>An <see cref="EventFile"/> while it is written. If it is disposed before it is complete, it is deleted.</summary>
-internal sealed class EventFilePart(ISnapshotFolder folder, string purpose) : IDisposable
+internal sealed class EventFilePart(ISnapshotFolder folder, string purpose, ContentHash? hash = null) : IDisposable
 {
     private readonly PartFile _file = new(folder, $"{purpose}{EventFile.Suffix}{PartFile.Suffix}");
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly ContentHash _hash = hash ?? new(isQuick: false);
 
     public long Length => _file.Length;
 
@@ -21,20 +20,20 @@ internal sealed class EventFilePart(ISnapshotFolder folder, string purpose) : ID
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        _hash.AppendData(bytes);
+        _hash.Append(bytes);
         _file.Write(bytes);
     }
 
     /// <summary>The file is on the disk under its name when this returns.</summary>
     public EventFile Complete(string? storeName = null)
     {
-        var file = new EventFile(folder, _hash.GetHashAndReset()[..EventFile.HashSize], Length, storeName);
+        var file = new EventFile(folder, _hash.Current(), Length, storeName);
         _file.Publish(file.Name);
         return file;
     }
 
     /// <summary>Replaces a damaged file, if exactly its content was written.</summary>
-    public bool TryCompleteAs(EventFile file) => _hash.GetCurrentHash().AsSpan().StartsWith(file.Hash) && Complete().Name == file.Name;
+    public bool TryCompleteAs(EventFile file) => _hash.Names(file) && Complete().Name == file.Name;
 
     public void Dispose()
     {

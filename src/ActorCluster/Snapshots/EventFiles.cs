@@ -10,12 +10,12 @@ internal sealed class EventFiles(ISnapshotFolder folder)
     private readonly HashSet<string> _inUse = [];
 
     /// <summary>Writes chunks, and adds the places of those that are on the disk. If it throws, the others stay where they are.</summary>
-    public void Write(IReadOnlyList<EventChunk> chunks, Dictionary<EventChunk, ChunkPlace> places)
+    public void Write(IReadOnlyList<EventChunk> chunks, Dictionary<EventChunk, ChunkPlace> places, bool isQuick = false)
     {
         IOException? unreadable = null;
         for (var next = 0; next < chunks.Count;)
         {
-            using var part = new EventFilePart(folder, "new");
+            using var part = new EventFilePart(folder, "new", new(isQuick));
             List<(EventChunk Chunk, long Position, int Length)> written = [];
             for (; next < chunks.Count && part.Length < FullBytes; next++)
             {

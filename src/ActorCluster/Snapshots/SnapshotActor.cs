@@ -48,8 +48,8 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             case SnapshotMessage.Load load:
                 Sender.Tell(Load(load.Info));
                 break;
-            case SnapshotMessage.FileEvents(var chunks):
-                Sender.Tell(new SnapshotMessage.EventsFiled(WriteEvents(chunks)));
+            case SnapshotMessage.FileEvents(var chunks, var isFormatAgreed):
+                Sender.Tell(new SnapshotMessage.EventsFiled(WriteEvents(chunks, isQuick: isFormatAgreed)));
                 break;
             case SnapshotMessage.Begin begin:
                 Begin(begin);
@@ -137,10 +137,10 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
 
     private void Unload(EventArchive archive) => archive.Moved(WriteEvents(archive.InMemory()));
 
-    private Dictionary<EventChunk, ChunkPlace> WriteEvents(IReadOnlyList<EventChunk> chunks)
+    private Dictionary<EventChunk, ChunkPlace> WriteEvents(IReadOnlyList<EventChunk> chunks, bool isQuick = false)
     {
         Dictionary<EventChunk, ChunkPlace> places = [];
-        Try("events cannot be moved to a new file", () => _events.Write(chunks, places));
+        Try("events cannot be moved to a new file", () => _events.Write(chunks, places, isQuick));
         return places;
     }
 

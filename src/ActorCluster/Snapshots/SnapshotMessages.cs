@@ -47,7 +47,7 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     }
 
     /// <summary>Write these chunks into event files; answered with <see cref="EventsFiled"/>.</summary>
-    public sealed record FileEvents(IReadOnlyList<EventChunk> Chunks) : SnapshotMessage;
+    public sealed record FileEvents(IReadOnlyList<EventChunk> Chunks, bool IsFormatAgreed = false) : SnapshotMessage;
 
     /// <summary>Where the chunks are on the disk. Those that could not be written are missing.</summary>
     public sealed record EventsFiled(IReadOnlyDictionary<EventChunk, ChunkPlace> Places) : SnapshotMessage;

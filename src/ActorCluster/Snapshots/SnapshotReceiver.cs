@@ -115,7 +115,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
         while (!bytes.IsEmpty)
         {
             var expected = EventFiles[_completed];
-            _events ??= new EventFilePart(folder, purpose);
+            _events ??= new EventFilePart(folder, purpose, ContentHash.Like(expected));
             var taken = (int)Math.Min(bytes.Length, expected.Length - _events.Length);
             _events.Append(bytes[..taken]);
             bytes = bytes[taken..];

@@ -90,7 +90,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         if (chunks.Count > 0)
         {
             _filing = state;
-            files.Tell(new SnapshotMessage.FileEvents(chunks), self);
+            files.Tell(new SnapshotMessage.FileEvents(chunks, state.Counts.AgreedFormat > 0), self);
         }
         else
         {

@@ -49,7 +49,7 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
             where (chunk.Place?.File as EventFile)?.Name == file.Name
             orderby chunk.Place!.Value.Position
             select (topic.Name, Chunk: chunk)).ToList());
-        using var part = new EventFilePart(node.Log.Snapshots, "repaired");
+        using var part = new EventFilePart(node.Log.Snapshots, "repaired", ContentHash.Like(file));
         foreach (var (topic, chunk) in chunks)
         {
             if (!TryCopy(part, chunk.Place!.Value.Position) || await ContentAsync(topic, chunk) is not { } content)

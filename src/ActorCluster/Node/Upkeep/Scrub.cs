@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using ActorCluster.Core.Raft;
 using ActorCluster.Snapshots;
 
@@ -55,13 +54,13 @@ internal sealed class Scrub(ISnapshotFolder folder, Func<int, Task> pace)
         try
         {
             using var content = folder.Open(file.Name);
-            using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+            using var hash = ContentHash.Like(file);
             for (int read; (read = content.Read(_buffer)) > 0; await pace(read))
             {
-                hash.AppendData(_buffer, 0, read);
+                hash.Append(_buffer.AsSpan(0, read));
             }
 
-            return hash.GetCurrentHash().AsSpan().StartsWith(file.Hash);
+            return hash.Names(file);
         }
         catch (IOException cause) when (cause is FileNotFoundException or DirectoryNotFoundException or { HResult: unreadableSector })
         {
