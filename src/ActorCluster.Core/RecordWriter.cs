@@ -41,6 +41,9 @@ internal sealed class RecordWriter
         }
     }
 
+    /// <summary>Begins again in the same buffer.</summary>
+    public void Clear() => Length = 0;
+
     public void Octet(byte value) => Reserve(1)[0] = value;
 
     /// <summary>Writes bytes without a length prefix.</summary>

@@ -25,7 +25,7 @@ public readonly record struct ChunkPlace(IEventFile File, long Position, int Len
 /// <summary>
 /// Consecutive events of a topic as bytes, in memory or in a file. Each node cuts its own chunks: no rule may depend on their borders.
 /// <code>
-/// event := at type key data parts [message-id traceparent tracestate count (name value)…] [expires-after] [erased-bytes]
+/// event := at type key data parts [message-id traceparent tracestate count (name value)…] [expires-after] [erased-bytes] [form]
 /// </code>
 /// </summary>
 public sealed class EventChunk
@@ -47,6 +47,7 @@ public sealed class EventChunk
         Binary = 2,
         Expiring = 4,
         Erased = 8,
+        Form = 16,
     }
 
     internal long First { get; }
@@ -110,7 +111,8 @@ public sealed class EventChunk
 
     /// <summary>What an event counts for retention.</summary>
     internal static long SizeOf(Event each) =>
-        each.Data.Length + Utf8(each.Type) + Utf8(each.Key) + Utf8(each.MessageId) + SizeOfHeaders(each.Headers) + each.ErasedBytes;
+        each.Data.Length + Utf8(each.Type) + Utf8(each.Key) + Utf8(each.MessageId) + SizeOfHeaders(each.Headers) + each.ErasedBytes
+        + (each.Form?.Bytes ?? 0);
 
     internal static int SizeOfHeaders(IReadOnlyDictionary<string, string> headers) =>
         headers.Count == 0 ? 0 : headers.Sum(header => Utf8(header.Key) + Utf8(header.Value));
@@ -154,6 +156,8 @@ public sealed class EventChunk
         {
             writer.Number(each.ErasedBytes);
         }
+
+        each.Form?.Write(writer);
     }
 
     internal static Event ReadPlain(ref CompactReader reader, Offset offset) =>
@@ -171,6 +175,7 @@ public sealed class EventChunk
             IsBinary = parts.HasFlag(Parts.Binary),
             ExpiresAfterMs = parts.HasFlag(Parts.Expiring) ? reader.Number() : 0,
             ErasedBytes = parts.HasFlag(Parts.Erased) ? (int)reader.Number() : 0,
+            Form = parts.HasFlag(Parts.Form) ? RecordForm.Read(ref reader) : null,
         };
     }
 
@@ -189,7 +194,8 @@ public sealed class EventChunk
         (each is { MessageId: "", Trace: null, Headers.Count: 0 } ? Parts.None : Parts.Described)
         | (each.IsBinary ? Parts.Binary : Parts.None)
         | (each.ExpiresAfterMs > 0 ? Parts.Expiring : Parts.None)
-        | (each.IsErased ? Parts.Erased : Parts.None);
+        | (each.IsErased ? Parts.Erased : Parts.None)
+        | (each.Form is null ? Parts.None : Parts.Form);
 
     private static int Utf8(string text) => Encoding.UTF8.GetByteCount(text);
 }

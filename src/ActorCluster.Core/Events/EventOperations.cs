@@ -34,6 +34,9 @@ public sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : Eve
     /// <summary>The events enter the topic after this time, by the log's clock.</summary>
     internal long DelayMs { get; init; }
 
+    /// <summary>The partition of Kafka records, which have no message IDs and no delay; null for other events.</summary>
+    internal int? Partition { get; init; }
+
     internal bool HasCondition => ExpectedLast is not null || ExpectedVersions.Count > 0;
 
     /// <summary>The <see cref="EventDigest.Command"/> to store with its message IDs; 0 for none.</summary>
@@ -79,6 +82,9 @@ public sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data
 
     /// <inheritdoc cref="Event.ExpiresAfterMs"/>
     public long ExpiresAfterMs { get; init; }
+
+    /// <inheritdoc cref="Event.Form"/>
+    internal RecordForm? Form { get; init; }
 }
 
 /// <summary>Hands the next events to one member of a group; another member meanwhile is told that the group is busy.</summary>

@@ -34,6 +34,9 @@ public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key
     /// <summary>What an erased event counted for retention. It still does, so erasing needs to read no file.</summary>
     internal int ErasedBytes { get; init; }
 
+    /// <summary>Null unless a Kafka client has produced it.</summary>
+    internal RecordForm? Form { get; init; }
+
     /// <summary>The same as the parent of an <see cref="Activity"/> in which the event is processed; the default for none.</summary>
     public ActivityContext TraceContext => Trace?.ToActivityContext() ?? default;
 

@@ -59,6 +59,13 @@ public sealed partial class EventStore
             topic => topic.Groups.Values, (topic, group) =>
             new GroupPosition(topic.Name, group.Name, group.Position) { DeadLetters = group.DeadLetters.Count });
 
+    /// <summary>How many records each Kafka group has yet to read. Any thread may ask, while the store changes.</summary>
+    internal IEnumerable<(string Topic, string Group, long Lag)> KafkaLags() =>
+        from topic in _topics.Values
+        let commits = topic.CommitsIfAny
+        from each in commits?.Groups ?? []
+        select (topic.Name, commits.ShownName(each), commits.ProgressOf(each).Lag);
+
     /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
     internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) => _topics.Values
         .Where(topic => topic.Log.Last > earlier.LastOf(topic.Name).Value || topic.Generation > 0
@@ -80,9 +87,9 @@ public sealed partial class EventStore
         TopicStatusQuery all => new TopicStatuses(
             [.. Named(Existing, topic => topic.Name, all.Prefix, all.From).Take(all.Limit).Select(topic => topic.Status())]),
         GroupStatusQuery(var name, { } wanted) =>
-            new GroupStatuses(TopicOf(name).Groups.TryGetValue(wanted, out var group) ? [group.Status()] : [], LastOf(name)),
+            new GroupStatuses(TopicOf(name).StatusOf(wanted) is { } group ? [group] : [], LastOf(name)),
         GroupStatusQuery(var name, _) all => new GroupStatuses(
-            [.. Named(TopicOf(name).Groups.Values, each => each.Name, all.Prefix, all.From).Take(all.Limit).Select(each => each.Status())],
+            [.. Named(TopicOf(name).GroupNames(), each => each, all.Prefix, all.From).Take(all.Limit).Select(TopicOf(name).StatusOf)!],
             LastOf(name)),
         OffsetQuery(var name, var start) => new OffsetResult(new(TopicOf(name).Log.OffsetOf(start)), new(TopicOf(name).Log.First)),
         ReceiveDueQuery(var name, var group, var member) => GroupOf(name, group).DueFor(member),

@@ -28,6 +28,9 @@ public sealed partial class EventStore
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format { get; set; }
 
+    /// <summary>Whether no member runs an earlier release.</summary>
+    internal bool HasAgreedFormat => Format > 0;
+
     internal IEnumerable<Topic> AllTopics => _topics.Values;
 
     internal ProjectionPositions Projections { get; } = new();
@@ -175,6 +178,8 @@ public sealed partial class EventStore
         {
             (ConfigureGroup configure, null) => topic.Check(configure.From),
             (ReceiveEvents { CreateAt: { } start }, null) => topic.Check(start),
+            (_, null) when topic.StatusOf(name) is not null =>
+                new(RejectionReason.NotFound, $"'{name}' is a group of Kafka consumers: change it with a Kafka client"),
             (_, null) => new(RejectionReason.NotFound, $"topic '{topic.Name}' has no group '{name}'"),
             (SeekGroup seek, _) => topic.Check(seek.To),
             (ReceiveEvents receive, var group) => group.CheckMember(receive.Member),

@@ -11,6 +11,7 @@ internal sealed class Topic(string name, EventStore store)
     /// <summary>Groups that had not passed the first event when all were last compared.</summary>
     private Stack<ConsumerGroup>? _slowest;
     private ConsumerGroup[]? _filtered;
+    private TopicPartitions? _partitions;
 
     public string Name => name;
 
@@ -23,6 +24,11 @@ internal sealed class Topic(string name, EventStore store)
     public KeyIndex Keys => field ??= new(this);
 
     public DelayedEvents Delayed => field ??= new(store.Rows, name);
+
+    public TopicPartitions Partitions => _partitions ??= new(this);
+
+    /// <summary>For other threads, which must not create <see cref="Partitions"/>.</summary>
+    public TopicCommits? CommitsIfAny => _partitions?.Commits;
 
     public TopicOptions Options { get; set; } = TopicOptions.Default;
 
@@ -114,6 +120,11 @@ internal sealed class Topic(string name, EventStore store)
             Configure(Options with { IndexByKey = true });
         }
 
+        if (publish.Partition is { } partition)
+        {
+            Partitions.Reserve(partition, publish.Events.Count);
+        }
+
         var windowBegin = nowUnixMs - Options.DuplicateWindowMs;
         Ids.Forget(windowBegin);
         var (duplicates, offsets) = (0, new long[publish.Events.Count]);
@@ -147,14 +158,18 @@ internal sealed class Topic(string name, EventStore store)
         Exists = true;
         var stored = new Event(new(Log.Last + 1), nowUnixMs, added.Type, added.Key, added.Data)
         {
-            Trace = trace,
+            Trace = added is { Form: not null, Headers: { Count: > 0 } headers }
+                ? TraceContext.Parse(headers.GetValueOrDefault("traceparent"), headers.GetValueOrDefault("tracestate"))
+                : trace,
             MessageId = added.MessageId,
             Headers = added.Headers,
             IsBinary = added.IsBinary,
             ExpiresAfterMs = added.ExpiresAfterMs,
+            Form = added.Form,
         };
         Log.Append(stored);
         Keys.Appended(stored);
+        Partitions.Appended(stored);
         var viewed = new FilteredEvent(stored);
         foreach (var group in _filtered ??= [.. _groups.Values.Where(group => group.Options.Filter is not null)])
         {
@@ -176,17 +191,28 @@ internal sealed class Topic(string name, EventStore store)
             through = Math.Max(through, Log.FirstSince(nowUnixMs - Options.MaxAgeMs + 1) - 1);
         }
 
-        if (Options.RemoveConsumed && !_groups.IsEmpty && store.Projections.ThroughOf(name) is var projected && projected >= first)
+        if (Options.RemoveConsumed && !(_groups.IsEmpty && Partitions.Commits.IsEmpty)
+            && store.Projections.ThroughOf(name) is var projected && projected >= first)
         {
-            through = Math.Max(through, Math.Min(projected, ConsumedThrough()));
+            var commits = Partitions.Commits;
+            var committed = commits.Groups.Select(group => commits.ProgressOf(group).Position).Append(projected).Min();
+            through = Math.Max(through, _groups.IsEmpty ? committed : Math.Min(committed, ConsumedThrough()));
         }
 
+        Remove(through);
+    }
+
+    /// <summary>Removes the events through an offset, and more while the topic is too large.</summary>
+    public void Remove(long through)
+    {
+        var first = Log.First;
         Log.Trim(through, Options.MaxBytes > 0 ? Options.MaxBytes : long.MaxValue);
         if (Log.First == first)
         {
             return;
         }
 
+        Partitions.Trimmed(first);
         foreach (var group in _groups.Values)
         {
             group.PassRemoved();
@@ -216,10 +242,33 @@ internal sealed class Topic(string name, EventStore store)
         Ids.Forget(long.MaxValue);
         Keys.Clear();
         Delayed.Clear();
+        Partitions.Clear();
         (Exists, Options, Groups, _slowest) = (false, TopicOptions.Default, _groups.Clear(), null);
     }
 
-    public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. _groups.Keys], Options) { Delayed = Delayed.Totals.Count };
+    public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. GroupNames()], Options)
+    {
+        Delayed = Delayed.Totals.Count,
+        Partitions = Partitions.Count > 1 ? Partitions.Count : null,
+    };
+
+    /// <summary>The names of its own groups and of Kafka's, in order.</summary>
+    public IEnumerable<string> GroupNames() => Partitions.Commits.IsEmpty
+        ? _groups.Keys
+        : _groups.Keys.Union(Partitions.Commits.Groups.Select(Partitions.Commits.ShownName)).Order(StringComparer.Ordinal);
+
+    /// <summary>Null if there is no such group.</summary>
+    public GroupStatus? StatusOf(string group)
+    {
+        if (_groups.TryGetValue(group, out var own))
+        {
+            return own.Status();
+        }
+
+        var kafka = Partitions.Commits.Groups.FirstOrDefault(each => Partitions.Commits.ShownName(each) == group);
+        var (position, lag) = kafka is null ? default : Partitions.Commits.ProgressOf(kafka);
+        return kafka is null ? null : new(group, position, lag, 0, 0, [], null, GroupOptions.Default) { KafkaGroup = kafka };
+    }
 
     /// <returns>The offset of an event that has none yet.</returns>
     private long Delay(Publish single, long dueUnixMs)

@@ -37,6 +37,10 @@ public sealed record TopicStatus(
     /// <summary>How many more events wait for their time.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Delayed { get; init; }
+
+    /// <summary>How many partitions Kafka clients see; null for one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int? Partitions { get; init; }
 }
 
 /// <summary>Asks for <see cref="GroupStatuses"/>: of the group with this name, if there is one, or of all of a topic.</summary>
@@ -76,6 +80,9 @@ public sealed record GroupStatus(
 
     /// <summary>How many events expired before the group had done them.</summary>
     public long Expired { get; init; }
+
+    /// <summary>The ID of a group of Kafka consumers, which has only a position and a lag here; null for the topic's own groups.</summary>
+    public string? KafkaGroup { get; init; }
 }
 
 /// <summary>An event that a group has tried in vain.</summary>

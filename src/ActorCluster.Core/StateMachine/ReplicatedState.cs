@@ -56,6 +56,7 @@ public sealed partial class ReplicatedState
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         events.Projections.SetMembers(Configuration);
         EventTimes.Restore(events, store);
+        TopicPartitions.Restore(events, store);
     }
 
     internal RuleContext Context { get; }

@@ -1,0 +1,29 @@
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Events;
+
+/// <summary>The tables behind Kafka's view of a topic. "Log offset" means an event's own offset in its topic.</summary>
+internal static class PartitionTables
+{
+    /// <summary>Topic → base, number of partitions, first marked log offset.</summary>
+    public static readonly Table Layouts = new(176);
+
+    /// <summary>Topic, partition → first offset.</summary>
+    public static readonly Table Starts = new(177);
+
+    /// <summary>Topic, partition, offset → log offset, count.</summary>
+    public static readonly Table Runs = new(178);
+
+    /// <summary>Topic, block → highest timestamp.</summary>
+    public static readonly Table TimeMarks = new(179);
+
+    /// <summary>Group, topic, partition → offset, log offset, metadata.</summary>
+    public static readonly Table Commits = new(180);
+
+    public static void PutNumbers(this IStore store, Table table, StoreKey key, params ReadOnlySpan<long> numbers)
+    {
+        var row = new RecordWriter();
+        row.Numbers(numbers);
+        store.Put(table, key, row.Written.Span);
+    }
+}

@@ -1,0 +1,79 @@
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Events;
+
+/// <summary>
+/// The highest timestamp in each block of a topic's log, from its first Kafka record on. Producers choose their timestamps, so those are in
+/// no order, unlike the times of the events before.
+/// </summary>
+internal sealed class TimeMarks(Topic topic)
+{
+    private const int BlockEvents = 1024;
+
+    /// <summary>A cache of the last row.</summary>
+    private (long Block, long UnixMs) _open = (-1, 0);
+
+    /// <summary>The log offset of the first Kafka record; 0 if there was none.</summary>
+    public long MarkedFrom { get; private set; }
+
+    private IStore Store => topic.Store.Rows;
+
+    public static long TimestampOf(Event each) => each.Form?.UnixMs ?? each.AtUnixMs;
+
+    public void Reset(long markedFrom) => (MarkedFrom, _open) = (markedFrom, (-1, 0));
+
+    public void Appended(Event added)
+    {
+        if (MarkedFrom == 0)
+        {
+            if (added.Form is null)
+            {
+                return;
+            }
+
+            MarkedFrom = added.Offset.Value;
+            topic.Partitions.Save();
+        }
+
+        var block = added.Offset.Value / BlockEvents;
+        if (block != _open.Block)
+        {
+            _open = (block, Store.Get(PartitionTables.TimeMarks, KeyOf(block)) is { } row ? new CompactReader(row).Number() : -1);
+        }
+
+        if (TimestampOf(added) > _open.UnixMs)
+        {
+            Store.PutNumbers(PartitionTables.TimeMarks, KeyOf(block), _open.UnixMs = TimestampOf(added));
+        }
+    }
+
+    /// <summary>The lowest log offset from a given one on that may have a timestamp of at least <paramref name="unixMs"/>.</summary>
+    public long NextCandidate(long from, long unixMs)
+    {
+        if (MarkedFrom == 0 || from < MarkedFrom)
+        {
+            var ordered = Math.Max(from, topic.Log.FirstSince(unixMs));
+            if (MarkedFrom == 0 || ordered < MarkedFrom)
+            {
+                return ordered;
+            }
+
+            from = MarkedFrom;
+        }
+
+        var marks = Store.Rows(PartitionTables.TimeMarks, KeyOf(from / BlockEvents).Span.ToArray(), KeyOf(long.MaxValue).Span.ToArray());
+        return marks.Where(row => new CompactReader(row.Value).Number() >= unixMs)
+            .Select(row => Math.Max(from, BlockEvents * new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number()))
+            .FirstOrDefault(topic.Log.Last + 1);
+    }
+
+    public void Trimmed(long firstBefore)
+    {
+        for (var block = Math.Max(firstBefore, MarkedFrom) / BlockEvents; MarkedFrom > 0 && block < topic.Log.First / BlockEvents; block++)
+        {
+            Store.Delete(PartitionTables.TimeMarks, KeyOf(block));
+        }
+    }
+
+    private StoreKey KeyOf(long block) => new StoreKey().Text(topic.Name).Number(block);
+}

@@ -1,0 +1,187 @@
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.Core.Kafka;
+
+/// <summary>
+/// The log's form of Kafka's operations. Each reader throws a <see cref="FormatException"/> for other bytes.
+/// <code>
+/// produce   := (topic partition producer epoch sequence base-timestamp count records)…    see <see cref="KafkaRecords"/>
+/// operation := verb, and then the parameters of its record in their order. A list begins with its length, an optional part with a flag.
+/// </code>
+/// </summary>
+internal static class KafkaCoding
+{
+    private delegate T Reading<out T>(ref CompactReader reader);
+
+    private enum Verb : byte
+    {
+        NewProducer = 0,
+        Shape = 1,
+        DeleteRecords = 2,
+        Join = 3,
+        Hear = 4,
+        Remove = 5,
+        DeleteGroup = 6,
+        Commit = 7,
+    }
+
+    /// <summary>What stands before a batch's records, which are not copied for that.</summary>
+    public static ReadOnlyMemory<byte> HeadOfBatch(
+        string topic, int partition, BatchSequence sequence, long baseUnixMs, int count, int recordsLength)
+    {
+        var writer = new RecordWriter();
+        writer.Text(topic);
+        writer.Numbers(partition, sequence.Producer, sequence.Epoch, sequence.First, baseUnixMs, count, recordsLength);
+        return writer.Written;
+    }
+
+    public static ProduceBatches DecodeProduce(ReadOnlyMemory<byte> bytes)
+    {
+        List<ProducedBatch> batches = [];
+        for (var reader = new CompactReader(bytes); !reader.IsAtEnd;)
+        {
+            var (topic, partition) = (reader.Text(), (int)reader.Number());
+            var sequence = new BatchSequence(reader.Number(), (int)reader.Number(), (int)reader.Number());
+            var (baseUnixMs, count) = (reader.Number(), (int)reader.Number());
+            batches.Add(new(topic, partition, sequence, KafkaRecords.Decode(reader.Bytes(), count, baseUnixMs)));
+        }
+
+        return new(batches);
+    }
+
+    public static ReadOnlyMemory<byte> Encode(KafkaOperation operation)
+    {
+        var writer = new RecordWriter();
+        switch (operation)
+        {
+            case NewProducer:
+                Begin(Verb.NewProducer);
+                break;
+            case ShapeTopic shape:
+                Begin(Verb.Shape, shape.Topic);
+                writer.Number(shape.IsNew ? 1 : 0);
+                long?[] optional = [shape.Partitions, shape.MaxAgeMs, shape.PartitionBytes];
+                Array.ForEach(optional, each => writer.Numbers(each is { } number ? [1, number] : [0]));
+                break;
+            case DeleteRecords delete:
+                Begin(Verb.DeleteRecords, delete.Topic);
+                writer.Numbers(delete.Partition, delete.Offset);
+                break;
+            case JoinMember join:
+                Begin(Verb.Join, join.Group, join.ProtocolType);
+                Write(writer, join.Member);
+                writer.Number(join.MayBeNew ? 1 : 0);
+                break;
+            case HearMember hear:
+                Begin(Verb.Hear, hear.Group);
+                Write(writer, hear.Sender);
+                writer.Number(hear.Assignments is null ? 0 : 1);
+                WriteList(writer, hear.Assignments ?? [], each => WriteNamed(writer, each.Member, each.Assignment));
+                break;
+            case RemoveMembers remove:
+                Begin(Verb.Remove, remove.Group);
+                WriteList(writer, remove.Members, each => Write(writer, each));
+                break;
+            case DeleteKafkaGroup delete:
+                Begin(Verb.DeleteGroup, delete.Group);
+                break;
+            case CommitOffsets commit:
+                Begin(Verb.Commit, commit.Group);
+                Write(writer, commit.Sender);
+                writer.Number(commit.SeenIndex);
+                WriteList(writer, commit.Commits, each => Write(writer, each));
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(operation), operation, "it has another kind");
+        }
+
+        return writer.Written;
+
+        void Begin(Verb verb, params string[] texts)
+        {
+            writer.Octet((byte)verb);
+            Array.ForEach(texts, writer.Text);
+        }
+    }
+
+    public static KafkaOperation Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        KafkaOperation operation = (Verb)reader.Octet() switch
+        {
+            Verb.NewProducer => new NewProducer(),
+            Verb.Shape => new ShapeTopic(reader.Text(), reader.Flag(), Optional(ref reader), Optional(ref reader), Optional(ref reader)),
+            Verb.DeleteRecords => new DeleteRecords(reader.Text(), (int)reader.Number(), reader.Number()),
+            Verb.Join => new JoinMember(reader.Text(), reader.Text(), ReadMember(ref reader), reader.Flag()),
+            Verb.Hear => new HearMember(
+                reader.Text(), ReadName(ref reader), (reader.Flag(), ReadList(ref reader, ReadNamed)) is (true, var all) ? all : null),
+            Verb.Remove => new RemoveMembers(reader.Text(), ReadList(ref reader, ReadName)),
+            Verb.DeleteGroup => new DeleteKafkaGroup(reader.Text()),
+            Verb.Commit => new CommitOffsets(reader.Text(), ReadName(ref reader), reader.Number(), ReadList(ref reader, ReadCommit)),
+            var verb => throw new FormatException($"an operation for Kafka has no verb {verb}"),
+        };
+        return reader.IsAtEnd ? operation : throw new FormatException($"a {operation.GetType().Name} has an unknown part");
+    }
+
+    public static void Write(RecordWriter writer, KafkaMember member)
+    {
+        Write(writer, new MemberName(member.Id, member.Instance, 0));
+        Array.ForEach([member.ClientId, member.Host], writer.Text);
+        writer.Numbers(member.SessionMs, member.RebalanceMs);
+        WriteList(writer, member.Protocols, each => WriteNamed(writer, each.Name, each.Metadata));
+    }
+
+    public static KafkaMember ReadMember(ref CompactReader reader)
+    {
+        var (id, instance, _) = ReadName(ref reader);
+        return new(
+            id, instance, reader.Text(), reader.Text(), (int)reader.Number(), (int)reader.Number(),
+            Array.ConvertAll(ReadList(ref reader, ReadNamed), each => new MemberProtocol(each.Name, each.Bytes)));
+    }
+
+    private static void Write(RecordWriter writer, MemberName name)
+    {
+        Array.ForEach([name.Id, name.Instance ?? ""], writer.Text);
+        writer.Number(name.Generation);
+    }
+
+    private static MemberName ReadName(ref CompactReader reader) =>
+        new(reader.Text(), reader.Text() is { Length: > 0 } instance ? instance : null, (int)reader.Number());
+
+    private static void Write(RecordWriter writer, PartitionCommit commit)
+    {
+        writer.Text(commit.Topic);
+        writer.Numbers(commit.Partition, commit.Offset);
+        writer.Text(commit.Metadata);
+    }
+
+    private static PartitionCommit ReadCommit(ref CompactReader reader) =>
+        new(reader.Text(), (int)reader.Number(), reader.Number(), reader.Text());
+
+    private static void WriteNamed(RecordWriter writer, string name, byte[] bytes)
+    {
+        writer.Text(name);
+        writer.Bytes(bytes);
+    }
+
+    private static (string Name, byte[] Bytes) ReadNamed(ref CompactReader reader) => (reader.Text(), reader.Bytes().ToArray());
+
+    private static long? Optional(ref CompactReader reader) => reader.Flag() ? reader.Number() : null;
+
+    private static void WriteList<T>(RecordWriter writer, IReadOnlyList<T> list, Action<T> write)
+    {
+        writer.Number(list.Count);
+        list.ToList().ForEach(write);
+    }
+
+    private static T[] ReadList<T>(ref CompactReader reader, Reading<T> read)
+    {
+        var list = new T[reader.Count()];
+        for (var i = 0; i < list.Length; i++)
+        {
+            list[i] = read(ref reader);
+        }
+
+        return list;
+    }
+}

@@ -1,0 +1,46 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Kafka;
+
+/// <summary>Names a batch of an idempotent producer. Other producers have a negative ID.</summary>
+internal readonly record struct BatchSequence(long Producer, int Epoch, int First);
+
+internal sealed record ProducedBatch(string Topic, int Partition, BatchSequence Sequence, IReadOnlyList<NewEvent> Events);
+
+/// <summary>Appends batches in order, each whole or not at all. The result is <see cref="Outcomes"/>.</summary>
+internal sealed record ProduceBatches(IReadOnlyList<ProducedBatch> Batches) : KafkaOperation
+{
+    public override OperationResult Apply(RuleContext context) => new Outcomes([.. Batches.Select(batch => Append(context, batch))]);
+
+    private static Outcome Append(RuleContext context, ProducedBatch batch)
+    {
+        var (partitions, producers) = (context.Topic(batch.Topic).Partitions, new Producers(context));
+        if (!partitions.Has(batch.Partition))
+        {
+            return Outcome.Missing(batch.Topic, batch.Partition);
+        }
+
+        var outcome = producers.Check(batch);
+        if (outcome is null)
+        {
+            var offset = partitions.NextOf(batch.Partition);
+            if (Nested(context, new Publish(batch.Topic, batch.Events) { Partition = batch.Partition }) is { } rejection)
+            {
+                // Only the size of headers is left to be refused.
+                return new(KafkaError.MessageTooLarge, rejection.Message);
+            }
+
+            producers.Stored(batch, offset);
+            outcome = new() { Number = offset };
+        }
+
+        return outcome with { Start = partitions.StartOf(batch.Partition) };
+    }
+}
+
+/// <summary>Gives an idempotent producer its ID, as the number of an <see cref="Outcome"/>.</summary>
+internal sealed record NewProducer : KafkaOperation
+{
+    public override OperationResult Apply(RuleContext context) => new Outcome { Number = new Producers(context).Add() };
+}

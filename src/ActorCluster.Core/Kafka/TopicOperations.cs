@@ -1,0 +1,86 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Kafka;
+
+/// <summary>Creates a topic, or changes its partitions or retention. The result is an <see cref="Outcome"/>.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="IsNew">Whether it must not exist. Otherwise it must.</param>
+/// <param name="Partitions">Null: unchanged.</param>
+/// <param name="MaxAgeMs">Null: unchanged; 0: no limit.</param>
+/// <param name="PartitionBytes">The same. Kafka limits each partition, so the topic's limit is this times their number.</param>
+internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = null, long? MaxAgeMs = null, long? PartitionBytes = null)
+    : KafkaOperation
+{
+    public override OperationResult Apply(RuleContext context)
+    {
+        var (problem, configure) = Plan(context);
+        if (problem.Error == KafkaError.None)
+        {
+            Nested(context, configure);
+            context.Topic(Topic).Partitions.Grow((int)(Partitions ?? 1));
+        }
+
+        return problem;
+    }
+
+    public (Outcome Problem, ConfigureTopic Configure) Plan(RuleContext context)
+    {
+        var topic = context.Topic(Topic);
+        var (before, options) = (topic.Partitions.Count, topic.Options);
+        var (lowest, count) = (IsNew ? 1 : before + 1, Math.Clamp(Partitions ?? before, 1, TopicPartitions.MaxCount));
+        var bytes = PartitionBytes is { } each ? (Int128)each * count : (Int128)options.MaxBytes * count / before;
+        options = options with { MaxAgeMs = MaxAgeMs ?? options.MaxAgeMs, MaxBytes = long.CreateSaturating(bytes) };
+        var configure = new ConfigureTopic(Topic, options);
+        Outcome problem = Names.Check("topic", Topic) is { } name ? new(KafkaError.InvalidTopic, name.Message)
+            : IsNew && topic.Exists ? new(KafkaError.TopicAlreadyExists, $"topic '{Topic}' already exists")
+            : !IsNew && !topic.Exists ? Outcome.Missing(Topic, 0)
+            : Partitions < lowest || Partitions > TopicPartitions.MaxCount
+                ? new(KafkaError.InvalidPartitions, $"topic '{Topic}' can get {lowest} to {TopicPartitions.MaxCount} partitions")
+            : TopicChangeRules.Check(configure) is { } wrong ? new(KafkaError.InvalidConfig, wrong.Message)
+            : new();
+        return (problem, configure);
+    }
+}
+
+/// <summary>Asks what an operation would answer.</summary>
+internal sealed record ShapeQuery(ShapeTopic Shape) : KafkaQuery<Outcome>
+{
+    public override Outcome Find(RuleContext context) => Shape.Plan(context).Problem;
+}
+
+/// <summary>Deletes a partition's records before an offset; -1: all. The result is an <see cref="Outcome"/>.</summary>
+internal sealed record DeleteRecords(string Topic, int Partition, long Offset) : KafkaOperation
+{
+    public override OperationResult Apply(RuleContext context)
+    {
+        var topic = context.Topic(Topic);
+        if (!topic.Partitions.Has(Partition))
+        {
+            return Outcome.Missing(Topic, Partition);
+        }
+
+        var next = topic.Partitions.NextOf(Partition);
+        if (topic.Options.IndexByKey || Offset < -1 || Offset > next)
+        {
+            return new Outcome(topic.Options.IndexByKey ? KafkaError.PolicyViolation : KafkaError.OffsetOutOfRange);
+        }
+
+        topic.Remove(topic.Partitions.DeleteBefore(Partition, Offset < 0 ? next : Offset));
+        Nested(context, new MaintainTopic(Topic));
+        return new Outcome { Start = topic.Partitions.StartOf(Partition) };
+    }
+}
+
+/// <summary>A topic as Kafka's clients see it. A missing one has no partitions.</summary>
+internal sealed record TopicShape(string Topic, int Partitions, TopicOptions Options);
+
+/// <param name="Topics">Null: all that exist.</param>
+internal sealed record ShapesQuery(IReadOnlyList<string>? Topics) : KafkaQuery<TopicShape[]>
+{
+    public override TopicShape[] Find(RuleContext context) =>
+    [
+        .. from topic in Topics?.Select(context.Topic) ?? context.Get<EventStore>().AllTopics.Where(topic => topic.Exists)
+           select new TopicShape(topic.Name, topic.Exists ? topic.Partitions.Count : 0, topic.Options),
+    ];
+}
