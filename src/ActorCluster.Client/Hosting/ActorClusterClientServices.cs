@@ -69,7 +69,13 @@ public static class ActorClusterClientServices
     /// <summary>The parts come from the registered root, so a test that replaces the root replaces them too.</summary>
     internal static void AddClusterApi(this IServiceCollection services, Func<IServiceProvider, IActorCluster> create)
     {
-        services.AddSingleton(create);
+        services.AddSingleton(provider =>
+        {
+            var (cluster, log) = (create(provider), provider.GetService<ILogger<ActorClusterClient>>());
+            (cluster.Streams as StreamsClient)?.Warn =
+                (type, cause) => log?.LogWarning("No snapshot of {Type} is stored: {Cause}", type, cause);
+            return cluster;
+        });
         foreach (var part in typeof(IActorCluster).GetProperties())
         {
             services.TryAddSingleton(part.PropertyType, provider => part.GetValue(provider.GetRequiredService<IActorCluster>())!);

@@ -8,7 +8,7 @@ namespace ActorCluster.Client;
 /// <param name="ExpectedLastOffset">Nothing is published unless this is the topic's last offset; null: any.</param>
 public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Events, long? ExpectedLastOffset = null)
 {
-    /// <summary>Nothing is published unless each of these keys has exactly so many events. See <see cref="IStreamsClient"/>.</summary>
+    /// <summary>Nothing is published unless each of these keys has this version. See <see cref="IStreamsClient"/>.</summary>
     public IReadOnlyDictionary<string, long>? ExpectedVersions { get; init; }
 
     /// <summary>The events enter the topic at this time, and get their offsets then; null: at once.</summary>

@@ -40,6 +40,21 @@ internal sealed partial class ConsumerGroup
         EndExclusiveIfPassed();
     }
 
+    /// <summary>Erased events must not block their key, and the reasons of their failures may quote them.</summary>
+    public void Forget(IEnumerable<long> erased)
+    {
+        foreach (var offset in erased)
+        {
+            DeadLetters.Remove(offset);
+            if (Backlog.Find(offset) is { } open)
+            {
+                Backlog.Remove(open);
+            }
+        }
+
+        EndExclusiveIfPassed();
+    }
+
     private bool Matches(Event each) => !each.IsErased && _filter?.Matches(each) != false;
 
     private bool IsWanted(Event each, long nowUnixMs) => !IsExpired(each, nowUnixMs) && Matches(each);

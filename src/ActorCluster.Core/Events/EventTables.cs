@@ -22,4 +22,7 @@ internal static class EventTables
 
     /// <summary>One row: the index of the last entry that erased a key.</summary>
     public static readonly Table LastErasure = new(133);
+
+    /// <summary>Topic, hash of an erased key → its version after the erasure.</summary>
+    public static readonly Table ErasedVersions = new(134);
 }

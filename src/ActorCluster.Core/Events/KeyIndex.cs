@@ -29,16 +29,20 @@ internal sealed class KeyIndex(Topic topic)
         : new(RejectionReason.Invalid,
             $"topic '{topic.Name}' is not indexed by key: set indexByKey, as with 'actorcluster topic update {topic.Name} --index-by-key'");
 
-    /// <summary>How many events a key has.</summary>
-    public long VersionOf(string key) => Store.Get(EventTables.Versions, KeyOf(key)) is { } row ? new CompactReader(row).Number() : 0;
+    /// <summary>Counts a key's events and erasures. No version is used twice, so a writer cannot miss an erasure.</summary>
+    public long VersionOf(string key) =>
+        (Store.Get(EventTables.Versions, KeyOf(key)) ?? Store.Get(EventTables.ErasedVersions, HashOf(key))) is { } row
+            ? new CompactReader(row).Number()
+            : 0;
 
-    /// <summary>Describes the first key that has another version; null if there is none.</summary>
+    /// <summary>Describes the first key that has another version; null if there is none. 0 also fits an erased key.</summary>
     public string? Mismatch(IReadOnlyList<KeyVersionCheck> checks)
     {
         for (var i = 0; i < checks.Count; i++)
         {
             var (key, expected) = checks[i];
-            if (expected != KeyVersionCheck.Any && VersionOf(key) is var version && version != expected)
+            if (expected != KeyVersionCheck.Any && VersionOf(key) is var version && version != expected
+                && (expected > 0 || Store.Get(EventTables.Versions, KeyOf(key)) is not null))
             {
                 var shown = string.Concat(key.EnumerateRunes().Take(MaxKeyShown));
                 return $"the version of key '{shown}' in topic '{topic.Name}' is {version}, not {expected}";
@@ -130,26 +134,31 @@ internal sealed class KeyIndex(Topic topic)
         Store.Put(EventTables.Snapshots, KeyOf(key).Text(snapshot.Name), row.Written.Span);
     }
 
-    /// <summary>Erases a key's events, snapshots and dead letters. Its next event has version 1.</summary>
+    /// <summary>Erases a key's events, snapshots and dead letters.</summary>
     /// <returns>How many events the key had.</returns>
     public long Erase(string key)
     {
-        var version = VersionOf(key);
-        topic.Log.Erase(Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)).Select(row => new CompactReader(row.Value).Number()));
+        long[] offsets = [.. Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)).Select(row => new CompactReader(row.Value).Number())];
+        if (offsets.Length > 0)
+        {
+            Store.Put(EventTables.ErasedVersions, HashOf(key), RowOf(VersionOf(key) + 1).Written.Span);
+        }
+
+        topic.Erase(offsets);
         foreach (var copies in Store.RowsWithPrefix(EventTables.Copies, KeyOf(key)).Select(CopyOf).GroupBy(copy => copy.Topic).ToList())
         {
             topic.Store.TopicOf(copies.Key).Keys.EraseCopies(key, [.. copies.Select(copy => copy.Offset)]);
         }
 
         Array.ForEach(Tables, table => Store.DeletePrefix(table, KeyOf(key)));
-        return version;
+        return offsets.Length;
     }
 
     public void Clear()
     {
         if (topic.Options.IndexByKey)
         {
-            Array.ForEach(Tables, table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
+            Array.ForEach([.. Tables, EventTables.ErasedVersions], table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
             IndexedThrough = 0;
         }
     }
@@ -164,7 +173,7 @@ internal sealed class KeyIndex(Topic topic)
     /// <summary>A dead-letter topic that is indexed has the copies in its rows too.</summary>
     private void EraseCopies(string key, HashSet<long> offsets)
     {
-        topic.Log.Erase(offsets);
+        topic.Erase(offsets);
         foreach (var row in topic.Options.IndexByKey ? Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)) : [])
         {
             if (new CompactReader(row.Value).Number() is var offset && offsets.Contains(offset))
@@ -200,6 +209,8 @@ internal sealed class KeyIndex(Topic topic)
         row.Number(number);
         return row;
     }
+
+    private StoreKey HashOf(string key) => new StoreKey().Text(topic.Name).Number((long)GroupMembers.HashOf(key));
 
     private StoreKey KeyOf(string key) => new StoreKey().Text(topic.Name).Text(key);
 }

@@ -219,6 +219,16 @@ internal sealed class Topic(string name, EventStore store)
         }
     }
 
+    /// <summary>Hides events, and has the groups forget them.</summary>
+    public void Erase(IReadOnlyCollection<long> offsets)
+    {
+        Log.Erase(offsets);
+        foreach (var group in _groups.Values)
+        {
+            group.Forget(offsets);
+        }
+    }
+
     public void Maintain(long nowUnixMs)
     {
         Ids.Forget(nowUnixMs - Options.DuplicateWindowMs);

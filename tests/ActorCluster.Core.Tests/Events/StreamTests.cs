@@ -17,7 +17,7 @@ public sealed class StreamTests
         {
             var (random, bus) = (new Random(seed), new EventBus());
             List<string>[] model = [[], [], []];
-            var seen = new long[5, model.Length];
+            var (seen, versions) = (new long[5, model.Length], new long[model.Length]);
             bus.Do(new ConfigureTopic("t", new() { IndexByKey = true }));
             for (var step = 0; step < 200; step++)
             {
@@ -31,15 +31,17 @@ public sealed class StreamTests
                 else if (choice < 94)
                 {
                     int[] keys = choice % 2 == 0 ? [key] : [key, (key + 1) % model.Length];
-                    var wins = keys.All(each => seen[writer, each] == model[each].Count);
+                    var wins = keys.All(each => seen[writer, each] == versions[each] || seen[writer, each] + model[each].Count == 0);
                     var size = random.Next(2) * 5000;
                     var result = bus.Try([.. keys.Select(each => Append($"{each}", seen[writer, each], $"{step}", size))]);
                     Assert.Equal((seed, wins ? null : RejectionReason.Conflict), (seed, result.Rejection?.Reason));
                     Array.ForEach(wins ? keys : [], each => model[each].Add($"{step}"));
+                    Array.ForEach(wins ? keys : [], each => versions[each]++);
                 }
                 else if (choice < 97)
                 {
                     Assert.Equal(new StreamChanged(model[key].Count), bus.Do(new EraseStream("t", $"{key}")));
+                    versions[key] += Math.Sign(model[key].Count);
                     model[key].Clear();
                 }
                 else
@@ -102,6 +104,22 @@ public sealed class StreamTests
         {
             Assert.DoesNotContain("SECRET", Encoding.Latin1.GetString(block.Span));
         }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(9)]
+    public void An_erased_event_that_had_failed_leaves_no_reason_and_does_not_block_its_key(int attempts)
+    {
+        _bus.Configure(new() { MaxAttempts = attempts, BlockKey = true });
+        _bus.Do(Append("k", 0, "a"));
+        _bus.Take("a");
+        _bus.Refuse("a", 1, delayMs: 60_000);
+        _bus.Do(new EraseStream("t", "k"));
+        Assert.True(_bus.Group is { Position: 1, Failing: null, DeadLetters: 0 });
+        _bus.Do(Append("k", 0, "b"));
+        Assert.Equal("2", _bus.Receive("a"));
+        Assert.Equal(RejectionReason.Conflict, _bus.Try(Append("k", 1, "stale")).Rejection?.Reason);
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 namespace ActorCluster.Client;
 
 /// <summary>
-/// A stream is the events of one key in a topic that is indexed by key. Its version is their number. The first append to an empty topic
+/// A stream is the events of one key in a topic that is indexed by key. Its version counts them. The first append to an empty topic
 /// indexes it; groups and read models still see the whole topic in one order.
 /// </summary>
 /// <remarks>
@@ -30,7 +30,7 @@ public interface IStreamsClient
         string topic, string key, long? fromVersion = null, bool backwards = false, ReadLevel? level = null,
         CancellationToken cancellationToken = default);
 
-    /// <summary>Folds a stream into an aggregate. An empty stream gives a new object and version 0.</summary>
+    /// <summary>Folds a stream into an aggregate. An empty stream gives a new object.</summary>
     /// <exception cref="InvalidOperationException">The aggregate has no <c>Apply</c> for the type of an event.</exception>
     Task<LoadedStream<T>> LoadAsync<T>(string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
         where T : class, new();
@@ -47,7 +47,7 @@ public interface IStreamsClient
 
     /// <summary>
     /// Erases a key's events, with its snapshots, delayed events and dead letters. No reader gets them afterwards, and each node then
-    /// removes them from its files. The key begins again at version 0.
+    /// removes them from its files. The erasure counts as a version, so a writer that loaded the stream before gets a conflict.
     /// </summary>
     /// <returns>How many events were erased.</returns>
     Task<long> EraseAsync(string topic, string key, CancellationToken cancellationToken = default);

@@ -10,6 +10,9 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
     private const int MaxDecisions = 100;
     private const int LongestPauseMs = 200;
 
+    /// <summary>Receives the aggregate's class and the cause when a snapshot cannot be stored.</summary>
+    public Action<string, string>? Warn { get; set; }
+
     public async Task<PublishedBatch> AppendAsync(
         string topic, string key, long? expectedVersion, IEnumerable<object> events, CancellationToken cancellationToken = default)
     {
@@ -95,12 +98,13 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         {
             var path = $"{PathOf(batch.Topic, "", key)}&from={version + 1}&max=1";
             var winner = (await PageAsync(path, level: null, cancellation).ConfigureAwait(false)).Events.FirstOrDefault();
-            if (winner?.MessageId != batch.Events.First().MessageId && (isLast || winner is null))
+            var isOwn = winner?.MessageId == batch.Events.First().MessageId;
+            if (isLast && !isOwn)
             {
                 throw;
             }
 
-            return winner!.MessageId == batch.Events.First().MessageId;
+            return isOwn;
         }
     }
 
@@ -122,14 +126,24 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         return (new(topic, key, version, state!), folded, lastOffset);
     }
 
-    private Task<JsonElement> SaveAsync<T>(LoadedStream<T> loaded, long offset, CancellationToken cancellation)
+    /// <summary>A snapshot only saves time, so a state that cannot be stored must not fail the updates of a long stream.</summary>
+    private async Task SaveAsync<T>(LoadedStream<T> loaded, long offset, CancellationToken cancellation)
         where T : class, new()
     {
-        var (type, data) = (AggregateType<T>.Instance, calls.Values.WriteReadable(loaded.State).Span.ToArray());
-        var body = new { name = type.SnapshotName, tag = type.SnapshotTag, loaded.Version, offset, data };
-        var json = JsonSerializer.SerializeToUtf8Bytes(body, TopicsClient.BodyOptions);
-        var path = PathOf(loaded.Topic, "/snapshot", loaded.Key);
-        return calls.SendAsync(new(HttpMethod.Put, path, json), Repetition.Idempotent, cancellation);
+        var type = AggregateType<T>.Instance;
+        try
+        {
+            var data = calls.Values.WriteReadable(loaded.State).Span.ToArray();
+            var body = new { name = type.SnapshotName, tag = type.SnapshotTag, loaded.Version, offset, data };
+            var json = JsonSerializer.SerializeToUtf8Bytes(body, TopicsClient.BodyOptions);
+            var request = new ApiRequest(HttpMethod.Put, PathOf(loaded.Topic, "/snapshot", loaded.Key), json);
+            await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is JsonException or NotSupportedException
+            or ActorClusterException { Code: ErrorCodes.Conflict or ErrorCodes.TooLarge })
+        {
+            Warn?.Invoke(type.SnapshotName, failure.Message);
+        }
     }
 
     /// <summary>Later pages are linearizable, because they may come from another node. They end at the first page's version.</summary>
@@ -142,7 +156,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         while (page.Next is { } next && next <= end)
         {
             page = await PageAsync($"{path}&from={next}", level: null, cancellation).ConfigureAwait(false);
-            yield return page.Version >= end
+            yield return page.Events.FirstOrDefault()?.Version == next
                 ? page with { Events = [.. page.Events.Where(each => each.Version <= end)] }
                 : throw new ActorClusterException(ErrorCodes.Conflict, "the stream was erased while it was read");
         }

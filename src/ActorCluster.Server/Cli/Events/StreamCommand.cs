@@ -20,7 +20,7 @@ internal static class StreamCommand
         return new("stream", "Reads and erases the events of one key, in a topic that is indexed by key")
         {
             read,
-            new Command("version", "Prints how many events a key has") { Topic, Key }
+            new Command("version", "Prints a key's version") { Topic, Key }
                 .Reading((get, parsed) => get($"{PathOf(parsed)}&max=0"), answer => Stdio.Out.WriteLine(answer.GetProperty("version"))),
             new Command("erase", "Erases a key's events for good; prints how many") { Topic, Key }
                 .Calling(HttpMethod.Delete, PathOf, null, answer => Stdio.Out.WriteLine(answer.GetProperty("erased"))),

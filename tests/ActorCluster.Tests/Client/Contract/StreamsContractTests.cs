@@ -40,7 +40,7 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
         Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 1201, State: { Balance: 1201, Folded: 1 } });
 
         Assert.Equal(1201, await streams.EraseAsync(Name, "k"));
-        Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 0, State.Balance: 0 });
+        Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 1202, State.Balance: 0 });
         await streams.AppendAsync(Name, "k", 0, [new Deposited(1)]);
         Assert.Equal(1202, (await Over(transport).Topics.ReadAsync(Name).SingleAsync()).Offset);
         Assert.Equal(1202, (await Over(transport).Topics.SubscribeAsync(Name).FirstAsync()).Offset);
@@ -56,12 +56,29 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
         Assert.Contains("'Closed'", failure.Message);
     }
 
+    [Theory, BothTransports]
+    public async Task A_state_that_cannot_be_a_snapshot_is_still_updated(Transport transport)
+    {
+        await Over(transport).Streams.AppendAsync(Name, "k", 0, [new Deposited(1)]);
+        Assert.Equal(2, (await Over(transport).Streams.UpdateAsync<Private>(Name, "k", _ => [new Deposited(1)])).State.Read());
+    }
+
     private sealed record Deposited(int Amount);
 
     [EventType("account.withdrawn")]
     private sealed record Withdrawn(int Amount);
 
     private sealed record Closed;
+
+    [Aggregate(SnapshotEvery = 1)]
+    private sealed class Private
+    {
+        private int _balance;
+
+        public int Read() => _balance;
+
+        public void Apply(Deposited deposited) => _balance += deposited.Amount;
+    }
 
     [Aggregate(SnapshotEvery = 1000)]
     private sealed class Account
