@@ -12,7 +12,10 @@ public static class ForeignProgram
     /// <summary>Debian keeps PostgreSQL's programs off the path, in a folder for each version.</summary>
     private const string DebianPostgres = "/usr/lib/postgresql";
 
-    private static readonly string[] NodeModules = ["etcd3", "durabletask-js"];
+    /// <summary>Another Python on the path does not see Debian's modules.</summary>
+    private const string DebianPython = "/usr/bin/python3";
+
+    private static readonly string[] NodeModules = ["etcd3", "durabletask-js", "kafkajs"];
     private static readonly ConcurrentDictionary<string, string?> Reasons = new();
     private static readonly AsyncLocal<string[]?> Declared = new();
 
@@ -27,7 +30,9 @@ public static class ForeignProgram
     {
         "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
-        "etcd3" => WhyModuleIsMissing("etcd3"),
+        "etcd3" or "kafkajs" => WhyModuleIsMissing(name),
+        "kcat" => WhyMissing(name, name),
+        "python3-kafka" => WhyMissing(DebianPython, name) ?? WhyFailed(DebianPython, "-c", "import kafka"),
         "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
         "git" => WhyMissing(name, "git"),
@@ -52,7 +57,7 @@ public static class ForeignProgram
             _ => program,
         };
         Require(needed);
-        return Find(program) ?? throw new FileNotFoundException($"{program} is not installed");
+        return Find(program == "python3-kafka" ? DebianPython : program) ?? throw new FileNotFoundException($"{program} is not installed");
     }
 
     /// <summary>The start of a program that the running test has declared.</summary>

@@ -38,7 +38,7 @@ internal static class UpCommand
 
         using var stop = new StopSignal(onlyInput: false);
         var lines = new NodeLines(layout.Nodes);
-        await using var cluster = ClusterProcesses.Start(layout, restart, fresh, lines.Print);
+        await using var cluster = ClusterProcesses.Start(layout.WithKafka(), restart, fresh, lines.Print);
         foreach (var note in layout.Notes) lines.Print("up", note);
         var serving = Readiness.WhenAllServeAsync(cluster);
         var ended = await Task.WhenAny(serving, stop.WhenSignalled, cluster.WhenAllEnded);

@@ -20,6 +20,7 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
     private const int NodesPerRow = 5;
     private const int FirstHttpPort = 8081;
     private const int FirstRemotingPort = 4053;
+    private const int FirstKafkaPort = 9092;
 
     /// <summary>Why these nodes cannot start: they do not fit the data that is there, or the number that was asked for. A line each.</summary>
     public IReadOnlyList<string> Conflicts { get; init; } = [];
@@ -33,6 +34,8 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
     private string? UserFile { get; init; }
 
     private bool HasJournalsInServer { get; init; }
+
+    private bool HasNamedMembers { get; init; }
 
     /// <summary>Whether the nodes call services at 127.0.0.1 directly, even if the environment names a proxy.</summary>
     internal bool BypassesProxy { get; set; }
@@ -100,6 +103,16 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
         return Checked(nodes, dataDirectory, userFile is null ? ConfigurationFactory.Empty : ConfigFile.Load(userFile), userFile);
     }
 
+    /// <summary>Gives the nodes Kafka's usual ports, unless the user's file names the members.</summary>
+    internal ClusterLayout WithKafka() => HasNamedMembers ? this : WithKafka(Enumerable.Range(FirstKafkaPort, Nodes.Count));
+
+    /// <summary>Gives each node the next of some ports for Kafka clients.</summary>
+    internal ClusterLayout WithKafka(IEnumerable<int> ports) => this with
+    {
+        Settings = Settings + string.Concat(
+            Nodes.Zip(ports, (node, port) => $"actorcluster.members.{node.Name}.kafka = \"127.0.0.1:{port}\"{Environment.NewLine}")),
+    };
+
     /// <summary>Everything that stands in the way of a start, a line each; empty where nothing does.</summary>
     public IReadOnlyList<string> Obstacles()
     {
@@ -124,6 +137,7 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
         return new ClusterLayout(nodes, Path.GetFullPath(directory), Render(nodes, userFile))
         {
             UserFile = userFile is null ? null : Path.GetFullPath(userFile),
+            HasNamedMembers = user.GetValue("actorcluster.members") is { IsEmpty: false },
             HasJournalsInServer = !settings.Journal.IsFile,
             Tls = settings.Tls.Clients is null
                 ? []
@@ -155,7 +169,8 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
     /// <summary>A text that <see cref="Render"/> writes or wrote in an earlier release, or the zeros that a power cut leaves.</summary>
     [GeneratedRegex("""
         \A(\0*|(include\ .*\n)?actorcluster\.members\ \{\r?\n
-        (\ \ \S+\ \{\ client\ =\ "\S*",\ http\ =\ "\S*",\ remoting\ =\ "\S*"\ \}\r?\n)*\}\s*)\z
+        (\ \ \S+\ \{\ client\ =\ "\S*",\ http\ =\ "\S*",\ remoting\ =\ "\S*"\ \}\r?\n)*\}\s*
+        (actorcluster\.members\.\S+\.kafka\ =\ "\S*"\s*)*)\z
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Rendered();
 

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
+using ActorCluster.Kafka;
 using ActorCluster.Rejoin;
 using ActorCluster.Settings;
 using Akka.Configuration;
@@ -32,10 +33,10 @@ internal static class NodeHost
         // Without a terminal SIGHUP means "reload": hooks send it after they have renewed a certificate or rotated logs.
         var isService = Console.IsInputRedirected && Console.IsOutputRedirected;
         using var stop = new StopSignal(stopWithInput, isService ? IgnoreHangUp : null);
-        return await ServeAsync(config, settings, stop, mayRejoin: true);
+        return await ServeAsync(config, settings, stop, isOfUp: stopWithInput, mayRejoin: true);
     }
 
-    private static async Task<int> ServeAsync(Config config, NodeSettings settings, StopSignal stop, bool mayRejoin)
+    private static async Task<int> ServeAsync(Config config, NodeSettings settings, StopSignal stop, bool isOfUp, bool mayRejoin)
     {
         var name = settings.Name;
         try
@@ -50,13 +51,14 @@ internal static class NodeHost
                 Log.Information("{Node} serves clients at {Client} and HTTP at {Http}", name, settings.Self.Client, settings.Self.Http);
             }
 
+            await using var kafka = await ListenForKafkaAsync(node, isOfUp);
             using var telemetry = TelemetryExport.Start(name);
             var ended = await Task.WhenAny(stop.WhenSignalled, node.WhenTerminated);
             var failed = ended == node.WhenTerminated;
 
             // Leadership goes first, while everything is still served; then the requests under way are answered; then the actors end.
             await node.StepAsideAsync();
-            await clients.StopAsync();
+            await Task.WhenAll(clients.StopAsync(), kafka?.DisposeAsync().AsTask() ?? Task.CompletedTask);
             telemetry?.Dispose();
             await node.StopAsync();
             if (!failed) return ExitCodes.Ok;
@@ -65,7 +67,7 @@ internal static class NodeHost
                 // A disk that damages the new data too needs an operator.
                 Log.Logger = LogOf(settings);
                 stop.Line -= links.Take;
-                return await ServeAsync(config, settings, stop, mayRejoin: false);
+                return await ServeAsync(config, settings, stop, isOfUp, mayRejoin: false);
             }
 
             Log.Fatal("{Node} stopped by itself: {Reason}", name, node.Failed?.What ?? "the reason stands above");
@@ -95,6 +97,25 @@ internal static class NodeHost
         finally
         {
             await Log.CloseAndFlushAsync();
+        }
+    }
+
+    /// <summary>A developer's machine may also run Kafka itself, which must not keep <c>up</c> from starting.</summary>
+    private static async Task<KafkaListener?> ListenForKafkaAsync(ClusterNode node, bool isOfUp)
+    {
+        try
+        {
+            return node.Settings.Self.Kafka is null || node.Failed is not null ? null : await KafkaListener.StartAsync(node);
+        }
+        catch (IOException e) when (isOfUp)
+        {
+            Log.Warning("{Node} serves no Kafka clients: {Reason}", node.Name, e.Message);
+            return null;
+        }
+        catch (SocketException e)
+        {
+            var reason = $"{node.Settings.Self.Kafka}, its kafka address: {e.Message}";
+            throw new IOException(reason, new Microsoft.AspNetCore.Connections.AddressInUseException(reason, e));
         }
     }
 

@@ -131,6 +131,20 @@ public static class CommandBytes
         return bytes;
     }
 
+    /// <inheritdoc cref="Of(DateTimeOffset, int, ReadOnlySequence{byte})"/>
+    internal static ReadOnlyMemory<byte> Of(DateTimeOffset at, int kind, IReadOnlyList<ReadOnlyMemory<byte>> pieces)
+    {
+        var left = pieces.Sum(piece => piece.Length);
+        var bytes = Begin((ulong)at.ToUnixTimeMilliseconds(), kind, left);
+        foreach (var piece in pieces)
+        {
+            piece.CopyTo(bytes.AsMemory(^left));
+            left -= piece.Length;
+        }
+
+        return bytes;
+    }
+
     private static ReadOnlyMemory<byte> Of(int kind, ReadOnlySpan<byte> request)
     {
         var bytes = Begin((ulong)NowUnixMs(), kind, request.Length);

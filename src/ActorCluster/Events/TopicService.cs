@@ -38,6 +38,9 @@ internal sealed class TopicService
 
     public bool IsStopped => signals.IsClosed;
 
+    /// <inheritdoc cref="Signals.Next"/>
+    public Signals.Signal NewsOf(string topic) => signals.Next(topic);
+
     public string NewMemberName() => $"{replica.Name.Name}-{Guid.NewGuid():N}";
 
     /// <summary>Publishes to one topic or several: all events, or none.</summary>
@@ -100,7 +103,7 @@ internal sealed class TopicService
         if ((Traces.Current ?? publish.Trace) is var trace && (command.IsEmpty || trace != publish.Trace))
         {
             var kind = publish.IsExtended() ? LogFormat.ExtendedPublishKind : Operation.PublishFieldNumber;
-            command = CommandBytes.Of(time.GetUtcNow(), kind, new(PublishCoding.Encode(publish with { Trace = trace })));
+            command = CommandBytes.Of(time.GetUtcNow(), kind, [PublishCoding.Encode(publish with { Trace = trace })]);
         }
 
         var answer = await Calls.Waiting.PublishAsync(publish.Topic, command, cancellationToken);

@@ -54,9 +54,18 @@ public sealed class ClientListener : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _web.DisposeAsync();
 
-    private static WebApplication Build(ClusterNode node, NodeSettings settings)
+    /// <summary>A server for another protocol, with the same limits.</summary>
+    internal static WebApplication BuildFor(ClusterNode node, HostPort address, ConnectionDelegate serve)
     {
-        var builder = ClientPipeline.CreateBuilder(node);
+        var builder = ClientPipeline.CreateBareBuilder();
+        Limit(builder, node, node.Settings);
+        builder.WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => ClientPorts.Listen(kestrel, address, node.Settings, node.System.Log, serve));
+        return builder.Build();
+    }
+
+    private static void Limit(WebApplicationBuilder builder, ClusterNode node, NodeSettings settings)
+    {
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
 
         // By default each connection reads a megabyte ahead, before its request is given room.
@@ -66,6 +75,12 @@ public sealed class ClientListener : IAsyncDisposable
             OpenFiles.ForClients,
             settings.Self.Http.Port,
             node.Checkup.NoteRefusedClient));
+    }
+
+    private static WebApplication Build(ClusterNode node, NodeSettings settings)
+    {
+        var builder = ClientPipeline.CreateBuilder(node);
+        Limit(builder, node, settings);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

@@ -17,11 +17,17 @@ internal static class ClientPipeline
 
     public static int MaxBodyBytes(ClusterNode node) => node.Settings.Requests.MaxBytes + OverheadBytes;
 
-    public static WebApplicationBuilder CreateBuilder(ClusterNode node)
+    public static WebApplicationBuilder CreateBareBuilder()
     {
         // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>().AddRoutingCore();
+        return builder;
+    }
+
+    public static WebApplicationBuilder CreateBuilder(ClusterNode node)
+    {
+        var builder = CreateBareBuilder();
         GrpcServices.Add(builder.Services, node, MaxBodyBytes(node));
         return builder;
     }

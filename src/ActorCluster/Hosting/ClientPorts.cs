@@ -59,6 +59,18 @@ internal static class ClientPorts
         });
     }
 
+    /// <summary>Serves a protocol other than HTTP, with the same TLS settings.</summary>
+    public static void Listen(
+        KestrelServerOptions kestrel, HostPort address, NodeSettings settings, ILoggingAdapter log, ConnectionDelegate serve) =>
+        kestrel.Listen(PlaceOf(address, settings, log), listen =>
+        {
+            var tls = settings.Tls.Clients?.Handshakes(problem => log.Warning("TLS for clients: {0}", problem));
+            listen.Protocols = HttpProtocols.Http1;
+            listen.Use(ProbeWhenSilent);
+            Encrypt(listen, tls, settings.Tls.Clients?.Certificates ?? ClientCertificates.None, new HandshakeWarnings(log), []);
+            listen.Use(_ => serve);
+        });
+
     /// <summary>A quiet watch writes nothing, so only TCP's probes end the connection of a client that has lost power.</summary>
     private static ConnectionDelegate ProbeWhenSilent(ConnectionDelegate next) => connection =>
     {

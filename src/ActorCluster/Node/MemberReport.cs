@@ -13,6 +13,10 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
     /// <summary>Empty from releases that do not tell.</summary>
     public string Release { get; init; } = "";
 
+    /// <summary>Where it serves Kafka clients; null if it does not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Kafka { get; init; }
+
     /// <summary>Null until the member has been watched for a moment.</summary>
     public RecentActivity? Recent { get; init; }
 

@@ -193,7 +193,9 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> DeadLetters() => OfGroups((_, group) => group.DeadLetters);
 
     private IEnumerable<Sample> GroupLags() =>
-        OfGroups((counts, group) => Lag(counts.LastOffsetOf(group.Topic).Value, group.Position.Value));
+        OfGroups((counts, group) => Lag(counts.LastOffsetOf(group.Topic).Value, group.Position.Value))
+            .Concat(from kafka in _view.Counts?.KafkaLags() ?? []
+                    select new Sample(kafka.Lag, new("topic", kafka.Topic), new("group", kafka.Group)));
 
     private IEnumerable<Sample> OfGroups(Func<StateCounts, GroupPosition, double> valueOf) => _view.Counts is { } counts
         ? counts.GroupPositions().Select(group => new Sample(valueOf(counts, group), new("topic", group.Topic), new("group", group.Group)))

@@ -102,6 +102,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             Revision = status.Revision,
             LogFormat = ClusterNode.KnownLogFormat,
             Release = Releases.Own,
+            Kafka = node.View.KafkaAddress,
             Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node), .. SkippingModels(node)],
             Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 

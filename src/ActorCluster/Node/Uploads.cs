@@ -21,6 +21,10 @@ internal sealed class Uploads(MemoryBudget budget)
 
     public bool IsExhausted => budget.IsExhausted;
 
+    /// <summary>Waits for room, for a protocol whose connections carry one request at a time.</summary>
+    public Task<MemoryBudget.Claim> AdmitAsync(long bytes, Action abort, CancellationToken cancellation) =>
+        budget.TakeAsync(bytes * CopiesOfBody, abort, cancellation);
+
     /// <summary>Marks the request as fully received. It no longer waits for its client, so it is not aborted as stalled.</summary>
     public static void Arrived(HttpContext context) => context.Features.Get<MemoryBudget.Claim>()?.Abort = null;
 

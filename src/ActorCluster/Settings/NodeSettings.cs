@@ -97,6 +97,12 @@ public sealed record NodeSettings(
 /// <param name="Priority">The higher, the rather it is to lead.</param>
 public sealed record MemberSettings(NodeId Name, HostPort Client, HostPort Http, HostPort Remoting, int Priority)
 {
+    /// <summary>Where it listens for Kafka clients; null if it does not.</summary>
+    public HostPort? Kafka { get; init; }
+
+    /// <summary>The address that Kafka clients are told to use. By default it is <see cref="Kafka"/>.</summary>
+    public HostPort? KafkaAdvertised { get; init; }
+
     /// <summary>What the configuration of a new cluster says of it.</summary>
     public MemberInfo Info => MemberInfo.Founder(Name) with { Remoting = Remoting.ToString(), Client = Client.ToString(), Http = Http.ToString() };
 }

@@ -91,9 +91,9 @@ internal static partial class NodeSettingsReader
                 reader.Refuse(name, "{ … }", $"a member's name {NameRuleFor(name)}");
             }
 
-            members.Add(new MemberSettings(
+            members.Add(WithKafka(section, new MemberSettings(
                 new NodeId(name), section.Endpoint("client"), section.Endpoint("http"), section.Endpoint("remoting"),
-                section.OptionalInteger("priority", -1000, 1000) ?? 0));
+                section.OptionalInteger("priority", -1000, 1000) ?? 0)));
             section.RefuseUnknown();
         }
 
@@ -115,6 +115,19 @@ internal static partial class NodeSettingsReader
 
         RefuseSharedEndpoints(reader, members);
         return members;
+    }
+
+    private static MemberSettings WithKafka(SettingsReader section, MemberSettings member)
+    {
+        const string Advertised = "kafka-advertised";
+        var kafka = section.Has("kafka") || section.Has(Advertised) ? section.Endpoint("kafka") : default(HostPort?);
+        var advertised = section.Has(Advertised) ? section.Endpoint(Advertised) : kafka;
+        if (advertised is { Host: "0.0.0.0" or "::" })
+        {
+            section.Refuse(Advertised, $"{advertised}", "must be an address that clients can connect to");
+        }
+
+        return member with { Kafka = kafka, KafkaAdvertised = advertised };
     }
 
     private static IPAddress? ReadListenHost(SettingsReader reader)
@@ -150,6 +163,10 @@ internal static partial class NodeSettingsReader
             Claim($"{member.Name}.client", member.Client);
             Claim($"{member.Name}.http", member.Http);
             Claim($"{member.Name}.remoting", member.Remoting);
+            if (member.KafkaAdvertised is { } kafka)
+            {
+                Claim($"{member.Name}.kafka", kafka);
+            }
         }
 
         void Claim(string key, HostPort endpoint)

@@ -35,6 +35,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>The node's name.</summary>
     public NodeId Name => name;
 
+    /// <summary>Where Kafka clients reach this node; null while it does not serve them.</summary>
+    public string? KafkaAddress { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Wakes the live queries of persistent actors.</summary>
     public QuerySignals QuerySignals { get; } = new();
 

@@ -16,7 +16,7 @@ public sealed class DirectionTests
         ["Events", "Paxos"],
         ["Kv", "Sagas", "ActorStores"],
         ["Workflows"],
-        ["Auth", "Linearizability", "Schedules", "Subscriptions"],
+        ["Auth", "Kafka", "Linearizability", "Schedules", "Subscriptions"],
         ["StateMachine"],
     ];
 
@@ -59,7 +59,8 @@ public sealed class DirectionTests
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Core")));
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Client")));
         Assert.Equal(["ActorCluster.Client", "ActorCluster.Core"], Repository.ReferencesOf(Project("ActorCluster")).Order());
-        Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Server")));
+        Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Kafka")));
+        Assert.Equal(["ActorCluster", "ActorCluster.Kafka"], Repository.ReferencesOf(Project("ActorCluster.Server")).Order());
         Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.Workflows")));
     }
 

@@ -40,6 +40,8 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     /// <summary>The nodes that are members now, up or not.</summary>
     public IReadOnlyList<FaultNode> Nodes => members;
 
+    public List<string> KafkaAddresses { get; } = [];
+
     /// <summary>What the nodes have printed.</summary>
     public string Log => string.Join(Environment.NewLine, all.SelectMany(node => node.Output));
 
@@ -51,11 +53,20 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     /// <param name="settings">HOCON on top of what names the members.</param>
     /// <param name="spares">How many nodes there are that are no members yet.</param>
     /// <param name="prefix">What stands before the program of each node; null: the network's.</param>
+    /// <param name="servesKafka">Whether each node gets a Kafka address.</param>
     public static async Task<FaultCluster> StartAsync(
-        NamespaceNetwork? network = null, string settings = "", int spares = 0, Func<int, IReadOnlyList<string>>? prefix = null)
+        NamespaceNetwork? network = null, string settings = "", int spares = 0, Func<int, IReadOnlyList<string>>? prefix = null,
+        bool servesKafka = false)
     {
         return await ClusterStart.InTurnAsync(() => LayOutAsync(network, settings, spares, prefix), async cluster =>
         {
+            foreach (var node in servesKafka ? cluster.all : [])
+            {
+                var address = $"{network?.AddressOf(node.Number) ?? "127.0.0.1"}:{FreePorts.Take(1)[0]}";
+                await File.AppendAllTextAsync(node.SettingsFile, $"\nactorcluster.members.{node.Name}.kafka = \"{address}\"\n");
+                cluster.KafkaAddresses.Add(address);
+            }
+
             foreach (var node in cluster.Nodes) node.Start();
             await cluster.WhenServingAsync();
         });
@@ -72,6 +83,10 @@ internal sealed partial class FaultCluster : IAsyncDisposable
         foreach (var node in cluster.all) await File.WriteAllTextAsync(node.SettingsFile, Settings(cluster.Nodes.Contains(node) ? cluster.Nodes : [node], settings));
         return cluster;
     }
+
+    /// <inheritdoc cref="NamespaceNetwork.Inside"/>
+    public T Inside<T>(Func<T> create)
+        where T : class => network is null ? create() : network.Inside(create);
 
     /// <summary>A client's connection to one node.</summary>
     public GrpcClient Channel(string endpoint) => new(endpoint, network is null ? null : network.OpenSocket);

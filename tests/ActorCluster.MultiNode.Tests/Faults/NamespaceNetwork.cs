@@ -76,9 +76,13 @@ internal sealed partial class NamespaceNetwork : IDisposable
     }
 
     /// <summary>A socket where the clients are.</summary>
-    public Socket OpenSocket()
+    public Socket OpenSocket() => Inside(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
+
+    /// <summary>Makes something where the clients are. The sockets and threads that it creates stay there.</summary>
+    public T Inside<T>(Func<T> create)
+        where T : class
     {
-        Socket? socket = null;
+        T? created = null;
         IOException? failure = null;
 
         // A thread belongs to a network, and a socket to that of the thread which made it: this one ends with the socket made.
@@ -89,7 +93,7 @@ internal sealed partial class NamespaceNetwork : IDisposable
                 using var place = File.OpenHandle($"/run/netns/{Hub}");
                 if (SetNamespace(place.DangerousGetHandle().ToInt32(), NewNetwork) == 0)
                 {
-                    socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+                    created = create();
                 }
             }
             catch (IOException gone)
@@ -100,7 +104,7 @@ internal sealed partial class NamespaceNetwork : IDisposable
         });
         thread.Start();
         thread.Join();
-        return socket ?? throw new InvalidOperationException($"the network namespace {Hub} cannot be entered", failure);
+        return created ?? throw new InvalidOperationException($"the network namespace {Hub} cannot be entered", failure);
     }
 
     public void Dispose()

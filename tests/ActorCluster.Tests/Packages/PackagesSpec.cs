@@ -76,7 +76,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
         string[] libraries =
         [
             "ActorCluster.", "ActorCluster.AkkaPlugins.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any.",
-            "ActorCluster.Workflows.",
+            "ActorCluster.Kafka.", "ActorCluster.Workflows.",
         ];
         Assert.All(libraries, library => Assert.Contains(symbols, each => each.File.StartsWith($"{library}{packed.Version}", StringComparison.Ordinal)));
         Assert.All(symbols, each =>

@@ -55,7 +55,7 @@ internal static class EventAnswers
     {
         var given = fields.Where(field => json.TryGetProperty(field, out _)).Select(field => (field, json.GetProperty(field)));
         var options = json.GetProperty("options").EnumerateObject().Select(option => (option.Name, option.Value));
-        foreach (var (name, value) in given.Concat(options))
+        foreach (var (name, value) in json.TryGetProperty("kafka", out _) ? given : given.Concat(options))
         {
             Stdio.Out.WriteLine($"{name,-18} {TextOf(value)}");
         }

@@ -160,7 +160,7 @@ internal static class GroupCommand
 
     private static void Print(JsonElement group)
     {
-        PrintFields(group, [.. Fields, "expired", "paused"]);
+        PrintFields(group, [.. Fields, "expired", "paused", "kafka"]);
         if (group.TryGetProperty("failing", out var failing))
         {
             Stdio.Out.WriteLine("\nThe next event has failed:");

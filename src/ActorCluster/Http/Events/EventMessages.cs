@@ -92,14 +92,15 @@ internal sealed record GroupReply(
     IReadOnlyList<GroupMemberStatus> Members, GroupOptions? Options,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] FailingEvent? Failing = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Paused = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Expired = 0)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Expired = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Kafka = false)
 {
     public static GroupReply Of(GroupStatus group, Offset last) => new(
         group.Position,
         last.Value,
         group.Delivery is { } held ? new(held.Member, held.Last.Value, DateTimeOffset.FromUnixTimeMilliseconds(held.UntilUnixMs)) : null,
         group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options, group.Failing,
-        group.IsPaused, group.Expired);
+        group.IsPaused, group.Expired, group.KafkaGroup is not null);
 }
 
 /// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Kafka;
 using ActorCluster.Events;
 using Microsoft.AspNetCore.Http;
 
@@ -15,7 +16,7 @@ internal sealed class GroupsApi(ClusterNode node)
         var query = new GroupStatusQuery(context.Topic()) { Prefix = page.Prefix, From = page.From, Limit = page.ToRead };
         var answer = await node.ReadAsync(context, query);
         var (groups, last) = (GroupStatuses)answer.Result!;
-        var shown = groups.Take(page.Limit).Select(group => ReplyOf(context, group, last));
+        var shown = await Task.WhenAll(groups.Take(page.Limit).Select(group => ReplyAsync(context, group, last)));
         await HttpReads.WriteAsync(context, answer, new GroupsReply(shown, page.Next(groups, each => each.Group)));
     }
 
@@ -25,7 +26,7 @@ internal sealed class GroupsApi(ClusterNode node)
         var answer = await node.ReadAsync(context, new GroupStatusQuery(context.Topic(), context.Group()));
         var (groups, last) = (GroupStatuses)answer.Result!;
         await HttpReads.WriteAsync(context, answer, groups is [var group]
-            ? ReplyOf(context, group, last)
+            ? await ReplyAsync(context, group, last)
             : new GroupReply(0, last.Value, null, context.Group(), Exists: false, last.Value, 0, 0, [], null));
     }
 
@@ -137,6 +138,20 @@ internal sealed class GroupsApi(ClusterNode node)
         var (member, offset) = (JsonBodies.Text(body, "member"), new Offset(JsonBodies.Number(body, "offset", null)));
         var answer = await node.TopicService.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
+    }
+
+    /// <summary>A Kafka group has its members for all its topics together.</summary>
+    private async Task<GroupReply> ReplyAsync(HttpContext context, GroupStatus group, Offset last)
+    {
+        if (group.KafkaGroup is { } name)
+        {
+            var query = new KafkaGroupQuery(name);
+            var view = (await node.TopicService.Calls.AskAsync<Found<GroupView>>(query, Consistency.Local, context.RequestAborted)).Value;
+            var kafka = view.Group.Advance(Math.Max(view.NowUnixMs, node.System.Scheduler.Now.ToUnixTimeMilliseconds()));
+            group = group with { Members = [.. kafka.Members.Keys.Select(id => new GroupMemberStatus(id, kafka.Generation, 0))] };
+        }
+
+        return ReplyOf(context, group, last);
     }
 
     /// <summary>

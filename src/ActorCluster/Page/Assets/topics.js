@@ -74,7 +74,7 @@ const failure = ({ offset, failures, reason, retryAt }) => [
 ];
 
 const groupTable = (name, groups) => table([
-  ['Group', each => [each.group, each.paused && [' ', badge('paused', 'bad')]], 'text'],
+  ['Group', each => [each.group, each.kafka && [' ', badge('Kafka')], each.paused && [' ', badge('paused', 'bad')]], 'text'],
   ...groups.some(each => each.options.filter)
     ? [['Filter', each => each.options.filter ? filterParts(each.options.filter).map(part => h('div', {}, folded(part))) : '–', 'text']]
     : [],
@@ -86,7 +86,7 @@ const groupTable = (name, groups) => table([
     : '0', 'number'],
   ...groups.some(each => each.expired) ? [['Expired', each => number(each.expired ?? 0), 'number']] : [],
   ...groups.some(each => each.failing) ? [['Failing', each => each.failing ? failure(each.failing) : '–', 'text']] : [],
-  ['Actions', each => [pauseButton(name, each), each.deadLetters > 0 && groupButtons(name, each)], 'actions'],
+  ['Actions', each => [!each.kafka && pauseButton(name, each), each.deadLetters > 0 && groupButtons(name, each)], 'actions'],
 ], groups, each => each.group, 'No consumer group reads this topic.');
 
 const eventTable = (events, indexedTopic) => table([
@@ -123,6 +123,7 @@ export const topic = {
       'First offset': number(status.firstOffset),
       'Last offset': number(status.lastOffset),
       'Size': bytes(status.bytes),
+      ...status.partitions ? { 'Kafka partitions': number(status.partitions) } : {},
       ...status.delayed ? { 'Delayed events': number(status.delayed) } : {},
     })),
     status.options.indexByKey && section('Streams', search('stream', { name }, 'Show stream', field('Key', 'key', ''))),
@@ -141,7 +142,7 @@ export const stream = {
   load: ({ name, key, from }) => get(path`v1/topics/${name}/stream`, { key, from, backwards: true, max: pageSize }),
   body: (page, { name, key, from }) => [
     h('div', { class: 'card' }, facts({ 'Topic': link(name, 'topic', { name }), 'Version': number(page.version) })),
-    page.version > 0 && confirmed('Erase', {
+    page.events.length > 0 && confirmed('Erase', {
       question: `Erase all events of the key ${shorten(key)}?`,
       effect: 'They are removed for good, with their snapshots and dead letters. Read models and backups keep what they have.',
       done: 'The events are erased.',

@@ -1,0 +1,57 @@
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Serving;
+
+namespace ActorCluster.Kafka.Apis;
+
+/// <summary>Describes and alters settings. A broker's own are in its HOCON file.</summary>
+internal static class ConfigsApi
+{
+    private const sbyte TopicType = 2;
+
+    private static readonly DescribedConfig[] OfBroker =
+    [
+        TopicConfigs.Default("auto.create.topics.enable", "true"),
+        TopicConfigs.Default("log.retention.ms", "-1"),
+        TopicConfigs.Default("num.partitions", "1"),
+    ];
+
+    public static async Task<DescribeConfigsResponse> DescribeAsync(Session session, DescribeConfigsRequest request)
+    {
+        var shapes = await session.Cluster.ReadAsync(new ShapesQuery([.. request.Resources.Select(each => each.Name)]), session.Closed);
+        return new([.. request.Resources.Zip(shapes, (wanted, topic) =>
+        {
+            var (error, message) = wanted.Type != TopicType ? new()
+                : !session.MaySee(topic.Topic) ? new(KafkaError.TopicAuthorizationFailed)
+                : topic.Partitions == 0 ? Outcome.Missing(topic.Topic, 0)
+                : new Outcome();
+            var all = error != KafkaError.None ? [] : wanted.Type == TopicType ? TopicConfigs.Describe(topic, session.Cluster) : OfBroker;
+            var shown = all.Where(config => wanted.Keys is [] || wanted.Keys.Contains(config.Name));
+            return new DescribedResource(error, message, wanted.Type, wanted.Name, [.. shown]);
+        })]);
+    }
+
+    /// <summary>As in Kafka, the settings that the request does not name are reset.</summary>
+    public static Task<AlterConfigsResponse> ReplaceAsync(Session session, AlterConfigsRequest<Config> request) => AlterAsync(
+        session, request, topic => TopicConfigs.Apply(new(topic.Name, IsNew: false, null, 0, 0), topic.Configs, session.Cluster));
+
+    public static Task<AlterConfigsResponse> ChangeAsync(Session session, AlterConfigsRequest<ConfigChange> request) => AlterAsync(
+        session, request, topic => TopicConfigs.Apply(new(topic.Name, IsNew: false), topic.Configs.Select(ConfigOf), session.Cluster));
+
+    private static Config ConfigOf(ConfigChange change) => change.Operation switch
+    {
+        0 => new(change.Name, change.Value),
+        1 => new(change.Name, null),
+        _ => throw new KafkaException(KafkaError.InvalidConfig, $"{change.Name} can only be set or deleted"),
+    };
+
+    private static async Task<AlterConfigsResponse> AlterAsync<T>(
+        Session session, AlterConfigsRequest<T> request, Func<AlteredResource<T>, ShapeTopic> plan) =>
+        new(await request.Resources.InTurnAsync(async resource =>
+        {
+            var (error, message) = resource.Type == TopicType
+                ? await TopicsApi.ShapeAsync(session, () => plan(resource), request.ValidatesOnly)
+                : new(KafkaError.InvalidRequest, "only the settings of topics can be altered");
+            return new ResourceError(error, message, resource.Type, resource.Name);
+        }));
+}

@@ -1,0 +1,140 @@
+using System.Threading.Channels;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Serving;
+using Microsoft.AspNetCore.Connections;
+
+namespace ActorCluster.Kafka.Apis;
+
+/// <summary>
+/// Serves one client. Requests take effect and are answered in their order. Only produce requests are read ahead, so that several can
+/// share a commit; any other request waits for all before it.
+/// </summary>
+internal sealed class Connection(ConnectionContext transport, Session session)
+{
+    /// <summary>A request may have batches for several partitions, and a batch that is too large deserves its error code.</summary>
+    private const int BatchesInFrame = 8;
+    private const int MaxReadAhead = 16;
+
+    private readonly Channel<(Task<FrameWriter?> Response, TaskCompletionSource Sent)> _pending =
+        Channel.CreateBounded<(Task<FrameWriter?>, TaskCompletionSource)>(MaxReadAhead);
+
+    private readonly ProduceApi _produce = new(session);
+
+    private ClusterNode Node => session.Cluster.Node;
+
+    /// <summary>Ends when the client does, or with the reason for which the connection must be closed.</summary>
+    public async Task ServeAsync(CancellationToken stopping)
+    {
+        var sending = SendAllAsync();
+        try
+        {
+            await ReceiveAllAsync(stopping);
+        }
+        finally
+        {
+            _pending.Writer.Complete();
+            await sending;
+        }
+    }
+
+    private static FrameWriter Respond(RequestHeader request, object response, int version)
+    {
+        var writer = new FrameWriter { IsFlexible = request.Key == ApiTable.ApiVersionsKey && version >= 3 };
+        writer.Number(request.Correlation);
+        Layout.Write(response, writer, version);
+        return writer;
+    }
+
+    private int MaxFrameBytes() => Node.Gate.IsOpen || session.HasLogin || !Node.View.Auth.Current.State.IsEnabled
+        ? (int)Math.Min(1L << 30, (long)BatchesInFrame * Node.Settings.Requests.MaxBytes)
+        : MemoryBudget.SmallBytes;
+
+    /// <summary>Reads are not canceled when the client closes: with acks=0, its last requests may still be in the buffer.</summary>
+    private async Task ReceiveAllAsync(CancellationToken stopping)
+    {
+        var input = new FrameInput(transport.Transport.Input, Node.Uploads, transport.Abort);
+        for (var before = Task.CompletedTask; await input.ReadAsync(MaxFrameBytes, stopping) is { } frame;)
+        {
+            var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var response = HandleAsync(frame, before, begun);
+            await _pending.Writer.WriteAsync((response, sent));
+            await Task.WhenAny(begun.Task, before = sent.Task);
+            if (response.IsFaulted || response.IsCanceled || session.IsRefused)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <param name="frame">The request, which is disposed of here.</param>
+    /// <param name="before">Completes when all earlier responses are sent.</param>
+    /// <param name="begun">Completed if the next request may be read before this one is answered.</param>
+    /// <returns>Null if the request has no response.</returns>
+    private async Task<FrameWriter?> HandleAsync(Frame frame, Task before, TaskCompletionSource begun)
+    {
+        using var used = frame;
+        if (session.ExpectsToken)
+        {
+            session.ExpectsToken = false;
+            await session.LogInAsync(frame.Bytes);
+            return new FrameWriter();
+        }
+
+        var reader = new FrameReader(frame.Bytes);
+        var header = (RequestHeader)Layout.Read(typeof(RequestHeader), reader, 0);
+        if (ApiTable.Produce.Has(header))
+        {
+            await session.AdmitAsync();
+            var batches = (ProduceRequest)Layout.Read(typeof(ProduceRequest), reader, header.Version);
+            var producing = _produce.HandleAsync(batches, header.Version);
+            begun.SetResult();
+            return await producing is { } produced ? Respond(header, produced, header.Version) : null;
+        }
+
+        if (ApiTable.Find(header) is not { } api)
+        {
+            // The client then asks again in a version from this list.
+            return header.Key == ApiTable.ApiVersionsKey
+                ? Respond(header, ApiTable.Versions with { Error = KafkaError.UnsupportedVersion }, 0)
+                : throw new FormatException($"version {header.Version} of Kafka's API {header.Key} is not supported");
+        }
+
+        var request = Layout.Read(api.Request, reader, header.Version);
+        await before;
+        await (api.NeedsLogin ? session.AdmitAsync() : Task.CompletedTask);
+        session.Request = header;
+        return Respond(header, await api.HandleAsync(session, request), header.Version);
+    }
+
+    /// <summary>After a failure nothing more is sent.</summary>
+    private async Task SendAllAsync()
+    {
+        Task? failed = null;
+        await foreach (var (response, sent) in _pending.Reader.ReadAllAsync())
+        {
+            var sending = failed is null ? SendAsync(response) : response;
+            await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (failed is null && !sending.IsCompletedSuccessfully)
+            {
+                failed = sending;
+                transport.Abort();
+            }
+
+            session.EndResponse();
+            sent.SetResult();
+        }
+
+        await (failed ?? Task.CompletedTask);
+    }
+
+    private async Task SendAsync(Task<FrameWriter?> response)
+    {
+        if (await response is { } writer)
+        {
+            writer.CopyTo(transport.Transport.Output);
+            await transport.Transport.Output.FlushAsync();
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Serving;
+
+namespace ActorCluster.Kafka.Apis;
+
+/// <summary>Lists, describes and deletes groups.</summary>
+internal static class GroupsApi
+{
+    /// <summary>Clients ask every broker and join the lists, so only the coordinator names the groups.</summary>
+    public static async Task<ListGroupsResponse> ListAsync(Session session, EmptyRequest _)
+    {
+        var groups = await session.Cluster.ReadAsync(new KafkaGroupsQuery(), session.Closed);
+        var isCoordinator = (await session.Cluster.Brokers.FindAsync()).Leader.Id == session.Cluster.Brokers.OwnId;
+        return session.MayReadAllTopics()
+            ? new(KafkaError.None, isCoordinator ? [.. groups.Select(each => new ListedGroup(each.Group, each.ProtocolType))] : [])
+            : new(KafkaError.GroupAuthorizationFailed, []);
+    }
+
+    public static async Task<DescribeGroupsResponse> DescribeAsync(Session session, NamesRequest request) =>
+        new(await request.Names.Distinct().InTurnAsync(async name =>
+        {
+            var view = await session.Cluster.ReadAsync(new KafkaGroupQuery(name), session.Closed);
+            var group = view.Group.Advance(Math.Max(view.NowUnixMs, session.Cluster.NowUnixMs));
+            var topics = group.Members.Values.Select(ConsumerSubscription.TopicsOf);
+            if (!session.MayReadAllTopics() && topics.Any(some => some?.All(session.MayRead) != true))
+            {
+                return new DescribedGroup(KafkaError.GroupAuthorizationFailed, name, "", "", "", []);
+            }
+
+            var members = group.Members.Values.Select(each =>
+                new DescribedMember(each.Id, each.Instance, each.ClientId, each.Host, each.MetadataFor(group.Protocol), each.Assignment));
+            return new(KafkaError.None, name, $"{group.State}", group.ProtocolType, group.Protocol, [.. members]);
+        }));
+
+    public static async Task<DeleteGroupsResponse> DeleteAsync(Session session, NamesRequest request) =>
+        new(await request.Names.InTurnAsync(async name => new NameError(
+            name,
+            session.IsRoot
+                ? (await session.Cluster.ExecuteAsync<GroupOutcome>(new DeleteKafkaGroup(name), session.Closed)).Error
+                : KafkaError.GroupAuthorizationFailed)));
+}

@@ -1,0 +1,61 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Records;
+using ActorCluster.Kafka.Serving;
+
+namespace ActorCluster.Kafka.Apis;
+
+/// <summary>Tells clients which brokers and topics there are. A node without a majority does not answer, so clients leave it.</summary>
+internal static class MetadataApi
+{
+    public static async Task<MetadataResponse> DescribeAsync(Session session, MetadataRequest request)
+    {
+        var cluster = session.Cluster;
+        var wanted = request.Topics is [] && session.Request.Version == 0 ? null : request.Topics?.Distinct().ToArray();
+        var shapes = await cluster.ReadAsync(new ShapesQuery(wanted), session.Closed);
+        var (brokers, leader) = await cluster.Brokers.FindAsync();
+        int[] replicas = [leader.Id, .. brokers.Select(broker => broker.Id).Where(id => id != leader.Id)];
+        var topics = await shapes.Where(shape => wanted is not null || session.MaySee(shape.Topic)).InTurnAsync(async shape =>
+        {
+            var error = await ErrorOfAsync(session, shape, request.CreatesTopics);
+            var partitions = Enumerable.Range(0, error == KafkaError.None ? Math.Max(1, shape.Partitions) : 0)
+                .Select(index => new PartitionMetadata(KafkaError.None, index, leader.Id, -1, replicas, replicas, []));
+            return new TopicMetadata(error, shape.Topic, IsInternal: false, [.. partitions]);
+        });
+        return new(brokers, $"{cluster.Node.ClusterId:x16}", leader.Id, topics);
+    }
+
+    public static async Task<FindCoordinatorResponse> FindCoordinatorAsync(Session session, FindCoordinatorRequest request)
+    {
+        if (request.IsTransaction)
+        {
+            return new(ProducedRecords.NoTransactions().Error, ProducedRecords.NoTransactions().Message);
+        }
+
+        await session.Cluster.ReadAsync(new ShapesQuery([]), session.Closed);
+        var (_, leader) = await session.Cluster.Brokers.FindAsync();
+        return new(KafkaError.None, null, leader.Id, leader.Host, leader.Port);
+    }
+
+    /// <summary>Creates a missing topic for a client that asks for that and may publish to it.</summary>
+    private static async Task<KafkaError> ErrorOfAsync(Session session, TopicShape shape, bool createsTopics)
+    {
+        var error = !session.MaySee(shape.Topic) ? KafkaError.TopicAuthorizationFailed
+            : shape.Partitions > 0 ? KafkaError.None
+            : Names.Check("topic", shape.Topic) is not null ? KafkaError.InvalidTopic
+            : KafkaError.UnknownTopicOrPartition;
+        if (error != KafkaError.UnknownTopicOrPartition || !createsTopics || !session.MayWrite(shape.Topic))
+        {
+            return error;
+        }
+
+        var create = new ShapeTopic(shape.Topic, IsNew: true);
+        return (await KafkaException.CatchAsync(() => session.Cluster.ExecuteAsync<Outcome>(create, session.Closed))).Error switch
+        {
+            // Another client may just have created it with more partitions. This one asks again.
+            KafkaError.TopicAlreadyExists or KafkaError.NotLeaderOrFollower or KafkaError.RequestTimedOut => KafkaError.LeaderNotAvailable,
+            var other => other,
+        };
+    }
+}

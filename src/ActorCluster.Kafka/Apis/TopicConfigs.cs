@@ -1,0 +1,67 @@
+using System.Globalization;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Serving;
+
+namespace ActorCluster.Kafka.Apis;
+
+/// <summary>Kafka's settings of a topic. Retention takes effect. One that would change what consumers get is refused.</summary>
+internal static class TopicConfigs
+{
+    private const string Age = "retention.ms";
+    private const string Size = "retention.bytes";
+    private const string BatchSize = "max.message.bytes";
+
+    private static readonly Dictionary<string, string> Fixed = new()
+    {
+        ["cleanup.policy"] = "delete",
+        ["message.timestamp.type"] = "CreateTime",
+    };
+
+    /// <summary>They tune Kafka's replicas and files.</summary>
+    private static readonly string[] Ignored =
+    [
+        "compression.", "delete.retention.ms", "file.delete.delay.ms", "flush.", "index.interval.bytes", "max.compaction.lag.ms",
+        "message.downconversion.enable", "message.format.version", "min.cleanable.dirty.ratio", "min.compaction.lag.ms",
+        "min.insync.replicas", "preallocate", "segment.", "unclean.leader.election.enable",
+    ];
+
+    /// <summary>A null value resets a setting.</summary>
+    /// <exception cref="KafkaException">A setting or value is not supported.</exception>
+    public static ShapeTopic Apply(ShapeTopic shape, IEnumerable<Config> configs, Cluster cluster) =>
+        configs.Aggregate(shape, (before, config) => config switch
+        {
+            (Age, _) => before with { MaxAgeMs = LimitOf(config) },
+            (Size, _) => before with { PartitionBytes = LimitOf(config) },
+            (BatchSize, _) => LimitOf(config) <= cluster.Node.Settings.Requests.MaxBytes
+                ? before
+                : throw Invalid(config, $"the limit is actorcluster.requests.max-bytes, {cluster.Node.Settings.Requests.MaxBytes}"),
+            var (name, value) when Fixed.TryGetValue(name, out var only) =>
+                (value?.Trim() ?? only) == only ? before : throw Invalid(config, $"ActorCluster supports only {only}"),
+            var (name, _) => Array.Exists(Ignored, known => name.StartsWith(known, StringComparison.Ordinal))
+                ? before
+                : throw Invalid(config, "ActorCluster has no such setting"),
+        });
+
+    public static IEnumerable<DescribedConfig> Describe(TopicShape topic, Cluster cluster) =>
+    [
+        Limit(Age, topic.Options.MaxAgeMs),
+        Limit(Size, topic.Options.MaxBytes / topic.Partitions),
+        Default(BatchSize, $"{cluster.Node.Settings.Requests.MaxBytes}"),
+        .. Fixed.Select(each => Default(each.Key, each.Value)),
+    ];
+
+    public static DescribedConfig Default(string name, string value) => new(name, value, false, IsDefault: true, Source: 5, false, []);
+
+    private static DescribedConfig Limit(string name, long value) =>
+        value == 0 ? Default(name, "-1") : new(name, $"{value}", false, IsDefault: false, Source: 1, false, []);
+
+    /// <summary>Kafka says -1 for no limit, and a topic's options say 0.</summary>
+    private static long LimitOf(Config config) =>
+        !long.TryParse(config.Value ?? "-1", CultureInfo.InvariantCulture, out var limit) || limit < -1
+            ? throw Invalid(config, "give a whole number, or -1 for no limit")
+            : limit is -1 or long.MaxValue ? 0 : Math.Max(1, limit);
+
+    private static KafkaException Invalid(Config config, string cause) =>
+        new(KafkaError.InvalidConfig, $"{config.Name}={config.Value}: {cause}");
+}

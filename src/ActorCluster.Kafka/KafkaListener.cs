@@ -1,0 +1,98 @@
+using System.Net;
+using System.Security.Authentication;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Hosting;
+using ActorCluster.Kafka.Apis;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Serving;
+using Akka.Actor;
+using Akka.Event;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ActorCluster.Kafka;
+
+/// <summary>Serves a node's topics to Kafka clients, at the address that its settings call <c>kafka</c>.</summary>
+public sealed class KafkaListener : IAsyncDisposable
+{
+    private readonly Cluster _cluster;
+    private readonly WebApplication _server;
+    private IActorRef? _subscriber;
+    private long _warnedAtSecond;
+
+    private KafkaListener(ClusterNode node, Settings.HostPort address) =>
+        (_cluster, _server) = (new(node), ClientListener.BuildFor(node, address, ServeAsync));
+
+    /// <summary>Begins to listen.</summary>
+    /// <param name="node">Answers the clients. It may still be starting.</param>
+    /// <exception cref="InvalidOperationException">The node's member has no <c>kafka</c> address.</exception>
+    /// <exception cref="IOException">The address is in use.</exception>
+    /// <exception cref="System.Net.Sockets.SocketException">The address is none of this machine.</exception>
+    public static async Task<KafkaListener> StartAsync(ClusterNode node)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        var listener = new KafkaListener(node, node.Settings.Self.Kafka ?? throw new InvalidOperationException(
+            $"set actorcluster.members.{node.Name}.kafka to the address for Kafka clients, such as \"127.0.0.1:9092\""));
+        try
+        {
+            await listener._server.StartAsync();
+        }
+        catch
+        {
+            await listener._server.DisposeAsync();
+            throw;
+        }
+
+        listener._subscriber = node.System.ActorOf(Props.Create(() => new GroupChangesActor(listener._cluster.GroupChanges)));
+        node.View.KafkaAddress = $"{node.Settings.Self.KafkaAdvertised}";
+        node.System.Log.Info("{0} serves Kafka clients at {1}", node.Name, node.Settings.Self.KafkaAdvertised);
+        return listener;
+    }
+
+    /// <summary>Answers the produce requests that are under way, and ends.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _subscriber, null) is { } subscriber)
+        {
+            _cluster.Node.View.KafkaAddress = null;
+            subscriber.Tell(PoisonPill.Instance);
+            await _server.StopAsync();
+            await _server.DisposeAsync();
+        }
+    }
+
+    private async Task ServeAsync(ConnectionContext transport)
+    {
+        var stopping = transport.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
+        using var closed = CancellationTokenSource.CreateLinkedTokenSource(stopping, transport.ConnectionClosed);
+        var session = new Session(_cluster, $"/{(transport.RemoteEndPoint as IPEndPoint)?.Address}", transport.Abort, closed.Token);
+        try
+        {
+            await new Connection(transport, session).ServeAsync(stopping);
+        }
+        catch (Exception cause) when (cause is OperationCanceledException or IOException)
+        {
+            _cluster.Node.System.Log.Debug("Kafka client {0} has gone: {1}", transport.RemoteEndPoint, cause.Message);
+        }
+        catch (Exception cause) when (cause is FormatException or AuthenticationException or KafkaException or ReadUnavailableException)
+        {
+            // The protocol has no response for these, so the log is the only place for the cause. Clients reconnect in a loop.
+            var second = Environment.TickCount64 / 1000;
+            var level = Interlocked.Exchange(ref _warnedAtSecond, second) == second ? LogLevel.DebugLevel : LogLevel.WarningLevel;
+            _cluster.Node.System.Log.Log(level, null, "Kafka client {0} is disconnected: {1}", transport.RemoteEndPoint, cause.Message);
+        }
+        catch (Exception cause)
+        {
+            _cluster.Node.System.Log.Error(cause, "Serving Kafka client {0} has failed", transport.RemoteEndPoint);
+        }
+    }
+
+    private sealed class GroupChangesActor(Signals signals) : UntypedActor
+    {
+        protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(KafkaGroupChanged));
+
+        protected override void OnReceive(object message) => signals.Raise(((KafkaGroupChanged)message).Group);
+    }
+}

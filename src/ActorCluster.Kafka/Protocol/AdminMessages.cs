@@ -1,0 +1,64 @@
+using ActorCluster.Core.Kafka;
+
+namespace ActorCluster.Kafka.Protocol;
+
+internal sealed record CreateTopicsRequest(NewTopic[] Topics, int TimeoutMs, [Versions(1)] bool ValidatesOnly);
+
+internal sealed record NewTopic(string Name, int Partitions, short Replicas, PartitionReplicas[] Assignments, Config[] Configs);
+
+internal sealed record PartitionReplicas(int Index, int[] Brokers);
+
+internal sealed record Config(string Name, string? Value);
+
+[Throttled(2)]
+internal sealed record CreateTopicsResponse(CreatedTopic[] Topics);
+
+internal sealed record CreatedTopic(string Name, KafkaError Error, [Versions(1)] string? Message);
+
+[Throttled(1)]
+internal sealed record DeleteTopicsResponse(NameError[] Topics);
+
+internal sealed record CreatePartitionsRequest(GrowingTopic[] Topics, int TimeoutMs, bool ValidatesOnly);
+
+internal sealed record GrowingTopic(string Name, int Partitions, int[][] Assignments);
+
+[Throttled]
+internal sealed record CreatePartitionsResponse(GrownTopic[] Topics);
+
+internal sealed record GrownTopic(string Name, KafkaError Error, string? Message);
+
+internal sealed record DeleteRecordsRequest(OfTopic<PartitionOffset>[] Topics, int TimeoutMs);
+
+internal sealed record PartitionOffset(int Index, long Offset);
+
+[Throttled]
+internal sealed record DeleteRecordsResponse(OfTopic<TrimmedPartition>[] Topics);
+
+internal sealed record TrimmedPartition(int Index, long Start, KafkaError Error);
+
+internal sealed record DescribeConfigsRequest(WantedConfigs[] Resources);
+
+internal sealed record WantedConfigs(sbyte Type, string Name, string[] Keys);
+
+[Throttled]
+internal sealed record DescribeConfigsResponse(DescribedResource[] Resources);
+
+internal sealed record DescribedResource(KafkaError Error, string? Message, sbyte Type, string Name, DescribedConfig[] Configs);
+
+internal sealed record DescribedConfig(
+    string Name, string? Value, bool IsReadOnly, [Versions(0, 0)] bool IsDefault, [Versions(1)] sbyte Source, bool IsSensitive,
+    [Versions(1)] int[] Synonyms);
+
+internal sealed record AlterConfigsRequest<TConfig>(AlteredResource<TConfig>[] Resources, bool ValidatesOnly);
+
+internal sealed record AlteredResource<TConfig>(sbyte Type, string Name, TConfig[] Configs);
+
+/// <param name="Name">The setting.</param>
+/// <param name="Operation">0 sets it, and 1 resets it. The others are for lists.</param>
+/// <param name="Value">Its value.</param>
+internal sealed record ConfigChange(string Name, sbyte Operation, string? Value);
+
+[Throttled]
+internal sealed record AlterConfigsResponse(ResourceError[] Resources);
+
+internal sealed record ResourceError(KafkaError Error, string? Message, sbyte Type, string Name);

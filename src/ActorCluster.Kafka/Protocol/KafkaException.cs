@@ -1,0 +1,28 @@
+using ActorCluster.Core.Kafka;
+
+namespace ActorCluster.Kafka.Protocol;
+
+/// <summary>Refuses a request, or a part of it, with one of Kafka's codes.</summary>
+internal sealed class KafkaException(KafkaError error, string message) : Exception(message)
+{
+    public KafkaError Error => error;
+
+    /// <summary>The code in a response about a group. Clients then look for a coordinator again.</summary>
+    public KafkaError GroupError =>
+        error is KafkaError.NotLeaderOrFollower or KafkaError.RequestTimedOut ? KafkaError.NotCoordinator : error;
+
+    public Outcome Outcome => new(error, Message);
+
+    /// <summary>Turns a refusal into the outcome of one part of a request.</summary>
+    public static async Task<Outcome> CatchAsync(Func<Task<Outcome>> attempt)
+    {
+        try
+        {
+            return await attempt();
+        }
+        catch (KafkaException refusal)
+        {
+            return refusal.Outcome;
+        }
+    }
+}

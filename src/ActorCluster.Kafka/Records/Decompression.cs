@@ -1,0 +1,90 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Compression;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using K4os.Compression.LZ4.Streams;
+using Snappier;
+using ZstdSharp;
+using ZstdSharp.Unsafe;
+
+namespace ActorCluster.Kafka.Records;
+
+/// <summary>Unpacks a batch's records into a buffer of a fixed size, whatever size they claim.</summary>
+internal static class Decompression
+{
+    private const int XerialHeaderBytes = 16;
+
+    /// <summary>Java's snappy streams begin so, and go on in blocks with lengths. Other clients send one bare block.</summary>
+    private static ReadOnlySpan<byte> XerialMagic => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
+
+    /// <exception cref="KafkaException">They are damaged or too large.</exception>
+    public static ReadOnlyMemory<byte> Unpack(int codec, ReadOnlyMemory<byte> packed, int maxBytes)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(maxBytes + 1);
+        try
+        {
+            var room = buffer.AsSpan(0, maxBytes + 1);
+            var length = codec switch
+            {
+                1 => Read(new GZipStream(new MemoryStream(packed.ToArray()), CompressionMode.Decompress), room),
+                2 => ReadSnappy(packed.Span, room),
+                3 => Read(LZ4Stream.Decode(new MemoryStream(packed.ToArray())), room),
+                4 => ReadZstd(packed.Span, room),
+                _ => throw new KafkaException(KafkaError.UnsupportedCompressionType, $"there is no compression of type {codec}"),
+            };
+            return length <= maxBytes ? room[..length].ToArray() : throw ProducedRecords.TooLarge(maxBytes);
+        }
+        catch (Exception cause) when (cause is not (KafkaException or OutOfMemoryException))
+        {
+            // The libraries document no list of what damaged input throws.
+            throw new KafkaException(KafkaError.InvalidRecord, $"the batch cannot be decompressed: {cause.Message}");
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private static int Read(Stream unpacked, Span<byte> room)
+    {
+        using (unpacked)
+        {
+            return unpacked.ReadAtLeast(room, room.Length, throwOnEndOfStream: false);
+        }
+    }
+
+    private static int ReadSnappy(ReadOnlySpan<byte> packed, Span<byte> room)
+    {
+        if (!packed.StartsWith(XerialMagic))
+        {
+            return ReadBlock(packed, room);
+        }
+
+        var length = 0;
+        for (packed = packed[XerialHeaderBytes..]; !packed.IsEmpty && length < room.Length;)
+        {
+            var block = packed.Slice(sizeof(int), BinaryPrimitives.ReadInt32BigEndian(packed));
+            length += ReadBlock(block, room[length..]);
+            packed = packed[(sizeof(int) + block.Length)..];
+        }
+
+        return length;
+
+        static int ReadBlock(ReadOnlySpan<byte> block, Span<byte> room) =>
+            (uint)Snappy.GetUncompressedLength(block) >= room.Length ? room.Length : Snappy.Decompress(block, room);
+    }
+
+    private static int ReadZstd(ReadOnlySpan<byte> packed, Span<byte> room)
+    {
+        using var decompressor = new Decompressor();
+        try
+        {
+            return decompressor.Unwrap(packed, room);
+        }
+        catch (ZstdException cause) when (cause.Code == ZSTD_ErrorCode.ZSTD_error_dstSize_tooSmall)
+        {
+            return room.Length;
+        }
+    }
+}

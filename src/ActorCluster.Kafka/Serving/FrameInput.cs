@@ -1,0 +1,72 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+
+namespace ActorCluster.Kafka.Serving;
+
+/// <summary>A request's bytes, and its share of the node's memory for uploads.</summary>
+internal sealed class Frame(byte[] buffer, int length, IDisposable? claim) : IDisposable
+{
+    public Memory<byte> Bytes => buffer.AsMemory(0, length);
+
+    public void Dispose()
+    {
+        claim?.Dispose();
+        ArrayPool<byte>.Shared.Return(buffer);
+    }
+}
+
+/// <summary>Reads a connection's frames. A large one waits for room, and is aborted if it then stalls while others wait.</summary>
+internal sealed class FrameInput(PipeReader input, Uploads uploads, Action abort)
+{
+    /// <returns>Null if the client has closed the connection.</returns>
+    /// <exception cref="FormatException">The frame is too large.</exception>
+    public async Task<Frame?> ReadAsync(Func<int> maxBytes, CancellationToken cancellation)
+    {
+        var prefix = new byte[sizeof(int)];
+        if (!await FillAsync(prefix, claim: null, cancellation))
+        {
+            return null;
+        }
+
+        var length = BinaryPrimitives.ReadInt32BigEndian(prefix);
+        if (length < 0 || length > maxBytes())
+        {
+            throw new FormatException(prefix is [0x16, 0x03, ..]
+                ? "it begins a TLS handshake, but this node has no certificate for clients"
+                : $"it announces a request of {(uint)length} bytes; the limit is {maxBytes()}");
+        }
+
+        var claim = length > MemoryBudget.SmallBytes ? await uploads.AdmitAsync(length, abort, cancellation) : null;
+        var (frame, isWhole) = (new Frame(ArrayPool<byte>.Shared.Rent(length), length, claim), false);
+        try
+        {
+            isWhole = await FillAsync(frame.Bytes, claim, cancellation);
+            claim?.Abort = null;
+            return isWhole ? frame : null;
+        }
+        finally
+        {
+            (isWhole ? null : frame)?.Dispose();
+        }
+    }
+
+    private async Task<bool> FillAsync(Memory<byte> room, MemoryBudget.Claim? claim, CancellationToken cancellation)
+    {
+        while (!room.IsEmpty)
+        {
+            var read = await input.ReadAsync(cancellation);
+            var taken = read.Buffer.Slice(0, Math.Min(room.Length, read.Buffer.Length));
+            taken.CopyTo(room.Span);
+            room = room[(int)taken.Length..];
+            input.AdvanceTo(taken.End);
+            claim?.Moved();
+            if (read.IsCompleted && !room.IsEmpty)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,122 @@
+using System.Security.Authentication;
+using System.Text;
+using ActorCluster.Auth;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kv;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Modules;
+
+namespace ActorCluster.Kafka.Serving;
+
+/// <summary>
+/// A connection's user. The password is kept and checked again whenever users or roles change, because a connection can last for months,
+/// and may have begun before authentication was turned on.
+/// </summary>
+internal sealed class Session(Cluster cluster, string host, Action abort, CancellationToken closed)
+{
+    private (string User, string Password)? _credentials;
+    private AppliedAuth? _checked;
+    private Grants? _grants;
+    private MemoryBudget.Claim? _response;
+
+    public Cluster Cluster => cluster;
+
+    public string Host => host;
+
+    /// <summary>The client has gone, or the listener stops.</summary>
+    public CancellationToken Closed => closed;
+
+    /// <summary>Of the request that is being handled.</summary>
+    public RequestHeader Request { get; set; } = null!;
+
+    /// <summary>After version 0 of the SASL handshake, the next frame is a bare token.</summary>
+    public bool ExpectsToken { get; set; }
+
+    /// <summary>A login has failed. The connection ends after the response that says so.</summary>
+    public bool IsRefused { get; set; }
+
+    public bool HasLogin => _credentials is not null;
+
+    public bool IsRoot => _grants?.IsRoot != false;
+
+    /// <param name="token">Of SASL/PLAIN: an optional identity, the user and the password, separated by zero bytes.</param>
+    /// <exception cref="AuthenticationException">It is wrong.</exception>
+    public Task LogInAsync(ReadOnlyMemory<byte> token)
+    {
+        var parts = Encoding.UTF8.GetString(token.Span).Split('\0', 3);
+        _credentials = parts is [var identity, var user, var password] && (identity == "" || identity == user)
+            ? (user, password)
+            : throw new AuthenticationException("the token is not of SASL/PLAIN, or names two users");
+        _checked = null;
+        return AdmitAsync();
+    }
+
+    /// <summary>Brings the permissions up to date for the next request.</summary>
+    /// <exception cref="AuthenticationException">The connection has no valid login.</exception>
+    /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
+    public async Task AdmitAsync()
+    {
+        var node = cluster.Node;
+        if (!node.Gate.IsOpen)
+        {
+            await node.CatchUpAsync(Consistency.Lease, CancellationToken.None);
+        }
+
+        var auth = node.View.Auth.Current;
+        if (auth != _checked)
+        {
+            _grants = auth.State.IsEnabled ? auth.GrantsOf(await VerifyAsync(auth.State)) : null;
+            _checked = auth;
+        }
+    }
+
+    /// <summary>Waits for room for a large response. A client that does not read it is aborted when others need the room.</summary>
+    public async Task ReserveResponseAsync(long bytes) =>
+        _response = bytes > MemoryBudget.SmallBytes ? await cluster.Node.Subscribers.TakeAsync(2 * bytes, abort, closed) : null;
+
+    public void EndResponse() => Interlocked.Exchange(ref _response, null)?.Dispose();
+
+    public bool MayRead(string topic) => May(KeyAccess.Read, NamedPermissions.Named($"+topics/{topic}"));
+
+    public bool MayWrite(string topic) => May(KeyAccess.Write, NamedPermissions.Named($"+topics/{topic}"));
+
+    public bool MaySee(string topic) => MayRead(topic) || MayWrite(topic);
+
+    public bool MayReadAllTopics() => May(KeyAccess.Read, NamedPermissions.AllUnder("+topics/"));
+
+    public bool MayConsume(string topic, string group) =>
+        MayRead(topic) && May(KeyAccess.Write, NamedPermissions.Named($"+groups/{topic}/{group}"));
+
+    /// <summary>Any member can assign the others' partitions, so it needs permission for the topics of all of them.</summary>
+    public void RequireMembership(string group, IEnumerable<KafkaMember> members)
+    {
+        if (!IsRoot && members.Any(member => ConsumerSubscription.TopicsOf(member)?.All(topic => MayConsume(topic, group)) != true))
+        {
+            throw new KafkaException(KafkaError.GroupAuthorizationFailed, $"the user may not consume all topics of group '{group}'");
+        }
+    }
+
+    public void RequireRoot()
+    {
+        if (!IsRoot)
+        {
+            throw new KafkaException(KafkaError.TopicAuthorizationFailed, $"{_credentials?.User} needs the role root");
+        }
+    }
+
+    private bool May(KeyAccess access, KeyRange names) => IsRoot || _grants!.Allow(access, names);
+
+    private async Task<string> VerifyAsync(AuthState state)
+    {
+        var (user, password) = _credentials ?? throw new AuthenticationException("authentication is on: log in with SASL/PLAIN");
+        try
+        {
+            return (await cluster.Node.Gate.Logins.ByPasswordAsync(user, password, state, closed)).User;
+        }
+        catch (AccessRefusedException)
+        {
+            throw new AuthenticationException("Authentication failed: invalid user name or password");
+        }
+    }
+}

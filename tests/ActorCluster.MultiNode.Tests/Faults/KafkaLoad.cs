@@ -1,0 +1,168 @@
+using System.Collections.Concurrent;
+using Confluent.Kafka;
+
+namespace ActorCluster.MultiNode.Tests.Faults;
+
+/// <summary>
+/// An idempotent Kafka producer, and a group in which one member keeps leaving and joining. Each partition must hold the numbers from 0
+/// once and in order, the group must get all of them, and no committed offset may go back.
+/// </summary>
+internal sealed class KafkaLoad
+{
+    private const int Partitions = 3;
+    private const int RecordsOfVisit = 45;
+    private const int RecordsOfCommit = 10;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(200);
+
+    private readonly FaultCluster _cluster;
+    private readonly string _name;
+    private readonly ConcurrentQueue<string> _broken = [];
+    private readonly ConcurrentDictionary<(int Partition, long Offset), bool> _consumed = [];
+    private readonly long[] _committed = new long[Partitions];
+    private readonly Task _producing;
+    private readonly Task _consuming;
+    private volatile bool _stopsProducing;
+    private volatile bool _stopsConsuming;
+
+    private KafkaLoad(FaultCluster cluster, string name)
+    {
+        (_cluster, _name) = (cluster, name);
+        _producing = ProduceAsync();
+        _consuming = Task.WhenAll(Run(() => Consume(int.MaxValue)), Run(() => Consume(RecordsOfVisit)), Run(WatchCommits));
+    }
+
+    public int Count { get; private set; }
+
+    public int Consumed => _consumed.Count;
+
+    private IEnumerable<TopicPartition> All => Enumerable.Range(0, Partitions).Select(partition => new TopicPartition(_name, partition));
+
+    public static async Task<KafkaLoad> StartAsync(FaultCluster cluster, int round)
+    {
+        using var admin = cluster.Inside(() => new AdminClientBuilder(Common(cluster)).Build());
+        await admin.CreateTopicsAsync([new() { Name = $"kafka-{round}", NumPartitions = Partitions }]);
+        return new(cluster, $"kafka-{round}");
+    }
+
+    /// <returns>The promise that was broken; null for none.</returns>
+    public async Task<string?> StopAndJudgeAsync()
+    {
+        _stopsProducing = true;
+        await _producing;
+        using var pace = new PeriodicTimer(Moment);
+        for (var left = Patience; left > TimeSpan.Zero && _committed.Sum() < Count && _broken.IsEmpty; left -= Moment)
+        {
+            await pace.WaitForNextTickAsync();
+        }
+
+        _stopsConsuming = true;
+        await _consuming;
+        using var reader = Consumer();
+        var stored = All.Sum(partition => reader.QueryWatermarkOffsets(partition, Patience).High.Value);
+        return _broken.FirstOrDefault() ?? ((stored, Consumed, _committed.Sum()) == (Count, Count, Count)
+            ? null
+            : $"of {Count} Kafka records, {stored} are stored, {Consumed} consumed and {_committed.Sum()} committed");
+    }
+
+    private static Dictionary<string, string> Common(FaultCluster cluster) => new()
+    {
+        ["bootstrap.servers"] = string.Join(',', cluster.KafkaAddresses),
+        ["socket.timeout.ms"] = "10000",
+        ["reconnect.backoff.max.ms"] = "500",
+        ["log_level"] = "0",
+    };
+
+    private static Task Run(Action blocking) => Task.Factory.StartNew(blocking, TaskCreationOptions.LongRunning);
+
+    private IConsumer<Ignore, int> Consumer() => _cluster.Inside(() => new ConsumerBuilder<Ignore, int>(new ConsumerConfig(Common(_cluster))
+    {
+        GroupId = _name,
+        AutoOffsetReset = AutoOffsetReset.Earliest,
+
+        // Automatic commits overlap, and the client may then retry an earlier one after a later one.
+        EnableAutoCommit = false,
+        SessionTimeoutMs = 6000,
+        HeartbeatIntervalMs = 200,
+    }).Build());
+
+    private async Task ProduceAsync()
+    {
+        var config = new ProducerConfig(Common(_cluster)) { EnableIdempotence = true };
+        using var producer = _cluster.Inside(() => new ProducerBuilder<Null, int>(config).Build());
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        for (; await pace.WaitForNextTickAsync() && !_stopsProducing; Count++)
+        {
+            producer.Produce(new TopicPartition(_name, Count % Partitions), new() { Value = Count / Partitions }, sent =>
+                Require(!sent.Error.IsError && sent.Offset == sent.Value, $"record {sent.Value} got {sent.TopicPartitionOffsetError}"));
+        }
+
+        await Run(() => Require(producer.Flush(Patience) == 0, "the Kafka producer has records that are never acknowledged"));
+    }
+
+    private void Consume(int recordsOfVisit)
+    {
+        while (!_stopsConsuming)
+        {
+            using var consumer = Consumer();
+            consumer.Subscribe(_name);
+            for (var left = recordsOfVisit; left > 0 && !_stopsConsuming;)
+            {
+                if (Retried(() => consumer.Consume(Moment)) is { } record)
+                {
+                    Require(record.Offset == record.Message.Value, $"{record.TopicPartitionOffset} has record {record.Message.Value}");
+                    (_consumed[(record.Partition, record.Offset)], left) = (true, left - 1);
+                    if (left % RecordsOfCommit != 0)
+                    {
+                        continue;
+                    }
+                }
+
+                Retried(consumer.Commit);
+            }
+
+            Retried(() =>
+            {
+                consumer.Close();
+                return consumer;
+            });
+        }
+    }
+
+    private void WatchCommits()
+    {
+        using var watcher = Consumer();
+        for (; !_stopsConsuming; Retried(() => watcher.Consume(Moment)))
+        {
+            foreach (var each in Retried(() => watcher.Committed(All, TimeSpan.FromSeconds(5))) ?? [])
+            {
+                var (before, offset) = (_committed[each.Partition], Math.Max(0, each.Offset.Value));
+                Require(offset >= before, $"the committed offset went back from {before} to {each}");
+                _committed[each.Partition] = offset;
+            }
+        }
+    }
+
+    /// <summary>Calls may fail during a fault. What counts is that the group gets everything in the end.</summary>
+    private static T? Retried<T>(Func<T> call)
+        where T : class
+    {
+        try
+        {
+            return call();
+        }
+        catch (KafkaException failure) when (!failure.Error.IsFatal)
+        {
+            return null;
+        }
+    }
+
+    private void Require(bool holds, string otherwise)
+    {
+        if (!holds)
+        {
+            _broken.Enqueue(otherwise);
+        }
+    }
+}
