@@ -49,11 +49,12 @@ internal static class ChaosCommand
         var clock = Stopwatch.StartNew();
         var (rounds, operations, unanswered) = (0, 0L, 0L);
         var answered = Levels.ToDictionary(level => level, _ => 0L);
-        await using var cluster = await FaultCluster.StartAsync(network, Settings, Spares);
+        await using var cluster = await FaultCluster.StartAsync(network, Settings, Spares, servesKafka: true);
         while (clock.Elapsed < length && !cancellation.IsCancellationRequested)
         {
             var fault = faults[rounds % faults.Length == 0 ? Shuffle(faults, random) : rounds % faults.Length];
             using var orders = await OrderLoad.StartAsync(cluster, rounds);
+            var kafka = await KafkaLoad.StartAsync(cluster, rounds);
             var load = Workload.Start(cluster, clients);
             var side = SideLoad.Start(cluster, rounds);
             var actor = new ActorLoad(cluster, rounds);
@@ -61,6 +62,7 @@ internal static class ChaosCommand
             try
             {
                 broken ??= await side.StopAndJudgeAsync() ?? await actor.StopAndJudgeAsync() ?? await orders.StopAndJudgeAsync();
+                broken ??= await kafka.StopAndJudgeAsync();
             }
             catch (Client.ActorClusterException gaveUp)
             {
@@ -68,7 +70,7 @@ internal static class ChaosCommand
             }
 
             rounds++;
-            operations += load.Count + side.Count + orders.Count;
+            operations += load.Count + side.Count + orders.Count + kafka.Count;
             unanswered += load.Errors.Count;
             foreach (var level in Levels) answered[level] += load.CountAnswered(level);
             Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered, {(broken is null ? "ok" : "BROKEN")}");

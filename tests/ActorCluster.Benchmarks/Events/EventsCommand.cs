@@ -19,19 +19,24 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size)
         var rabbit = new Option<string?>("--rabbitmq") { Description = "Measure the RabbitMQ cluster at this URL instead" };
         var http1 = new Option<bool>("--http1") { Description = "A request of HTTP/1.1 for each publish, instead of the client library" };
         var http2 = new Option<bool>("--http2") { Description = "The same with HTTP/2" };
+        var kafka = new Option<bool>("--kafka") { Description = "Use Confluent.Kafka instead of the client library" };
         var seconds = new Option<int>("--seconds") { Description = "Of each timed load", DefaultValueFactory = _ => 3 };
         var size = new Option<int>("--size") { Description = "Bytes of an event", DefaultValueFactory = _ => 256 };
         var waiting = new Option<int>("--waiting") { Description = "Events in the backlog", DefaultValueFactory = _ => 1_000_000 };
         var only = new Option<string?>("--only") { Description = "One part" };
         only.AcceptOnlyFromAmong("publish", "batches", "deliver", "backlog");
-        var command = new Command("events", "Measures topics and groups") { nats, rabbit, http1, http2, seconds, size, waiting, only };
+        var command = new Command("events", "Measures topics and groups")
+        {
+            nats, rabbit, http1, http2, kafka, seconds, size, waiting, only,
+        };
         command.SetAction(async (parsed, _) =>
         {
             await using IBroker broker = parsed.GetValue(nats) is { } natsUrl ? new NatsBroker(natsUrl)
                 : parsed.GetValue(rabbit) is { } rabbitUrl ? await RabbitBroker.ConnectAsync(rabbitUrl)
                 : new OwnBroker(parsed.GetValue(http1) ? HttpVersion.Version11 : parsed.GetValue(http2) ? HttpVersion.Version20 : null);
             await ((broker as OwnBroker)?.StartAsync() ?? Task.CompletedTask);
-            await new EventsCommand(broker, TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(size))
+            await using IBroker? other = parsed.GetValue(kafka) && broker is OwnBroker own ? new KafkaBroker(own) : null;
+            await new EventsCommand(other ?? broker, TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(size))
                 .RunAsync(parsed.GetValue(only), parsed.GetValue(waiting));
         });
         return command;

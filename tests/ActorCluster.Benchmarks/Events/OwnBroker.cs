@@ -29,13 +29,17 @@ internal sealed class OwnBroker : IBroker
     public OwnBroker(Version? version, int nodes = 3)
     {
         _usesLibrary = version is null;
-        _layout = ClusterLayout.OnFreePorts(nodes, Path.Combine(_folder, "data"), null);
+        var kafka = FreePorts.Take(nodes);
+        KafkaAddress = $"127.0.0.1:{kafka[0]}";
+        _layout = ClusterLayout.OnFreePorts(nodes, Path.Combine(_folder, "data"), null).WithKafka(kafka);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
         {
             DefaultRequestVersion = version ?? HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
     }
+
+    public string KafkaAddress { get; }
 
     public ActorClusterClient Client => _client!;
 
