@@ -160,7 +160,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await page.PushAsync("Erase…");
         await page.Locator("dialog .primary").ClickAsync();
         await page.ShowsAsync("The events are erased", "#toast");
-        Assert.Contains("\"version\":0", await host.Http.GetStringAsync($"{host.Own}/v1/topics/people/stream?key=ann%20%26%20co"));
+        Assert.Contains("\"events\":[]", await host.Http.GetStringAsync($"{host.Own}/v1/topics/people/stream?key=ann%20%26%20co"));
     }
 
     [FactNeeding("chromium")]
