@@ -37,7 +37,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
 
     public async Task<LoadedStream<T>> LoadAsync<T>(
         string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
-        where T : class, new() => (await FoldAsync<T>(topic, key, level, cancellationToken).ConfigureAwait(false)).Loaded;
+        where T : class, new() => (await FoldAsync<T>(topic, key, level, seen: null, cancellationToken).ConfigureAwait(false)).Loaded;
 
     public async Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
@@ -46,13 +46,16 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         ArgumentNullException.ThrowIfNull(decide);
         for (var decisions = 1; ; decisions++)
         {
-            var (loaded, folded, lastOffset) = await FoldAsync<T>(topic, key, level: null, cancellationToken).ConfigureAwait(false);
+            // The decision gets a copy, so that a change to it cannot reach the result.
+            T? copy = null;
+            var (loaded, folded, lastOffset) = await FoldAsync<T>(topic, key, null, page => copy = Fold(copy, page), cancellationToken)
+                .ConfigureAwait(false);
             if (AggregateType<T>.Instance.SnapshotEvery is > 0 and var every && folded >= every)
             {
                 await SaveAsync(loaded, lastOffset, cancellationToken).ConfigureAwait(false);
             }
 
-            object[] decided = [.. decide(loaded.State)];
+            object[] decided = [.. decide(copy!)];
             if (decided.Length == 0)
             {
                 return loaded;
@@ -109,7 +112,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
     }
 
     private async Task<(LoadedStream<T> Loaded, long Folded, long LastOffset)> FoldAsync<T>(
-        string topic, string key, ReadLevel? level, CancellationToken cancellation)
+        string topic, string key, ReadLevel? level, Action<Page>? seen, CancellationToken cancellation)
         where T : class, new()
     {
         var type = AggregateType<T>.Instance;
@@ -118,13 +121,17 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         await foreach (var page in PagesAsync(PathOf(topic, "", key), start, level, cancellation).ConfigureAwait(false))
         {
             version = state is null ? page.Version : version;
-            state ??= page.Snapshot is { } snapshot ? calls.Values.Read<T>(snapshot)! : new T();
-            state = page.Events.Aggregate(state, type.Apply);
+            state = Fold(state, page);
+            seen?.Invoke(page);
             (folded, lastOffset) = (folded + page.Events.Length, page.Events is [.., var last] ? last.Offset : lastOffset);
         }
 
         return (new(topic, key, version, state!), folded, lastOffset);
     }
+
+    private T Fold<T>(T? state, Page page)
+        where T : class, new() => page.Events.Aggregate(
+            state ?? (page.Snapshot is { } snapshot ? calls.Values.Read<T>(snapshot)! : new T()), AggregateType<T>.Instance.Apply);
 
     /// <summary>A snapshot only saves time, so a state that cannot be stored must not fail the updates of a long stream.</summary>
     private async Task SaveAsync<T>(LoadedStream<T> loaded, long offset, CancellationToken cancellation)

@@ -63,6 +63,13 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
         Assert.Equal(2, (await Over(transport).Streams.UpdateAsync<Private>(Name, "k", _ => [new Deposited(1)])).State.Read());
     }
 
+    [Theory, BothTransports]
+    public async Task A_decision_that_changes_its_aggregate_does_not_change_the_result(Transport transport)
+    {
+        var updated = await Over(transport).Streams.UpdateAsync<Account>(Name, "k", account => [new Deposited(account.Balance += 10)]);
+        Assert.Equal(10, updated.State.Balance);
+    }
+
     private sealed record Deposited(int Amount);
 
     [EventType("account.withdrawn")]
