@@ -26,7 +26,7 @@ internal static class LogFormat
     /// <summary>Adds the kinds 1510 to 1519 for events and 1520 to 1529 for sagas. See <see cref="IFormatAgreement"/>.</summary>
     public const int CheckedOutcomes = Core.Machine.AgreeOnFormat.CheckedOutcomes;
 
-    /// <summary>The latest format that this release can apply.</summary>
+    /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
     public const int Known = CheckedOutcomes;
 
     /// <summary>The kind of operation of a transaction that was admitted with more than 128 operations.</summary>

@@ -7,7 +7,7 @@ internal static class Releases
 {
     private const int CommitDigits = 7;
 
-    /// <summary>This build's version and abbreviated commit hash, such as <c>0.1.0+e26fd62</c>.</summary>
+    /// <summary>This build's version and abbreviated commit hash, such as <c>0.6.0+e26fd62</c>.</summary>
     public static string Own { get; } =
         Shorten(typeof(Releases).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion);
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Cli;
@@ -122,6 +123,10 @@ public sealed class CommandLineSpec(CommandLineNode shared) : IDisposable
             string.Join(' ', member.EnumerateObject().Select(field => field.Name)));
         Assert.Equal("leader", member.GetProperty("role").GetString());
     }
+
+    [Fact]
+    public async Task Status_shows_the_release_of_a_member_in_the_last_column() =>
+        Assert.Matches($@"(?m)^ *n1 .* {Regex.Escape(Releases.Own)} *\r?$", (await shared.Node.RunAsync("status")).Output);
 
     [Fact]
     public async Task Commands_that_run_at_once_have_their_own_input_and_output()

@@ -28,6 +28,7 @@ public sealed class StatusWatchTests
         try
         {
             Assert.True(await watch.PrintsAsync("as n1 sees it"));
+            Assert.True(await watch.PrintsAsync(Releases.Own));
         }
         finally
         {

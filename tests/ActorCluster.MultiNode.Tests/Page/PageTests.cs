@@ -22,6 +22,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
     {
         await host.StartStuckSagaAsync("order:1");
         var page = await browser.OpenAsync(host.Own);
+        await page.ShowsAsync($"Release {Releases.Own}", ".member");
         await page.Locator(".concerns").GetByText("stuck").ClickAsync();
         await page.FollowAsync("order:1");
         await page.ShowsAsync("""{"shelf":9007199254740993}""", ".timeline");

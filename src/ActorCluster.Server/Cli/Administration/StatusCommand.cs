@@ -94,13 +94,13 @@ internal static class StatusCommand
 
     private static Table TableOf(IEnumerable<ClusterMemberStatus> rows)
     {
-        var table = Tables.Of("name", "client", "role", "term", "leader", "commit", "applied", "revision", "base", "snapshot");
+        var table = Tables.Of("name", "client", "role", "term", "leader", "commit", "applied", "revision", "base", "snapshot", "release");
         foreach (var row in rows)
         {
             string[] figures = row.Error is null
                 ? [$"{row.Term}", row.Leader, $"{row.Commit}", $"{row.Applied}", $"{row.Revision}", $"{row.Base}", $"{row.Snapshot}"]
                 : ["-", "-", "-", "-", "-", "-", "-"];
-            table.AddRow([Markup.Escape(row.Name), Markup.Escape(row.Client), RoleOf(row), .. figures]);
+            table.AddTexts([row.Name, row.Client, RoleOf(row), .. figures, row.Release is "" ? "-" : row.Release]);
         }
 
         return table;

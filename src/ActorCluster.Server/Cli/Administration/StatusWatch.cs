@@ -88,7 +88,7 @@ internal sealed class StatusWatch(ClusterCalls client, bool asJson)
             console.MarkupLine(line);
         }
 
-        var table = Tables.Of("name", "role", "term", "log", "commit", "applied", "lag");
+        var table = Tables.Of("name", "role", "term", "log", "commit", "applied", "lag", "release");
         foreach (var member in overview.GetProperty("members").EnumerateArray())
         {
             table.AddRow(RowOf(member));
@@ -113,11 +113,13 @@ internal sealed class StatusWatch(ClusterCalls client, bool asJson)
         var (name, report) = ($"{member.GetProperty("name")}", member.GetProperty("report"));
         if (report.ValueKind == JsonValueKind.Null)
         {
-            return [Colored("red", name), Colored("red", "unreachable"), .. Figures.Select(_ => "-"), "-"];
+            return [Colored("red", name), Colored("red", "unreachable"), .. Figures.Select(_ => "-"), "-", "-"];
         }
 
         var lag = Colored(member.GetProperty("isLagging").GetBoolean() ? "yellow" : "default", $"{member.GetProperty("lag")}");
-        return [Markup.Escape(name), $"{report.GetProperty("role")}", .. Figures.Select(figure => $"{report.GetProperty(figure)}"), lag];
+        var release = report.TryGetProperty("release", out var field) && field.GetString() is { Length: > 0 } known ? known : "-";
+        var figures = Figures.Select(figure => $"{report.GetProperty(figure)}");
+        return [Markup.Escape(name), $"{report.GetProperty("role")}", .. figures, lag, Markup.Escape(release)];
     }
 
     private string Line(Func<(double Rate, double P99), double> value)

@@ -17,7 +17,8 @@ function member({ name, http, report, lag, isLagging }) {
     h('div', { class: 'heading' },
       h('h3', {}, name), badge(report?.role ?? 'unreachable'), isLagging && badge('lagging'), h('small', {}, http)),
     bar(0, filled, tone),
-    facts({ Term: number(report?.term), Log: number(report?.last), Applied: number(report?.applied), Lag: number(lag) }));
+    facts({ Term: number(report?.term), Log: number(report?.last), Applied: number(report?.applied), Lag: number(lag) }),
+    report?.release && h('small', {}, `Release ${report.release}`));
 }
 
 export const overview = {
