@@ -40,6 +40,18 @@ internal static class DataErrorMessages
         + $" everything from them again with: {Repair(settings)}. "
         + "If it is the only member, or the majority is lost, restore a backup; 'actorcluster snapshot salvage' may still make one";
 
+    /// <summary>The message for an empty node whose cluster cannot admit it.</summary>
+    public static string NoMajorityToJoin(NodeSettings settings) =>
+        $"{settings.Name} has an empty folder, and no majority of its cluster has responded within "
+        + $"{settings.Repair.JoinTimeout.TotalSeconds} s. If the other members are only down, start them. "
+        + "If a majority has lost its data, acknowledged writes may be lost too, so the cluster does not go on by itself: "
+        + "run 'actorcluster snapshot salvage' on a member that has data, and restore that backup";
+
+    /// <summary>The message for empty members that would found a new cluster in place of one that has written backups.</summary>
+    public static string OnlyBackupsLeft(BackupSettings backups) =>
+        $"All members have empty folders, but {backups.Folder} has backups of an earlier cluster. "
+        + "Restore one of them. To found an empty cluster instead, move them away";
+
     private static string Repair(NodeSettings settings) =>
         $"actorcluster member repair {settings.Name} --config FILE (and --data, if its node is started with that)";
 }

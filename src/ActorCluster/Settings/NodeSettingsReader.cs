@@ -37,13 +37,14 @@ internal static partial class NodeSettingsReader
         var reader = new SettingsReader(all.GetConfig(Root), Root, errors);
         var members = ReadMembers(reader.Section("members"), name);
         var dataDirectory = Path.Combine(reader.FullPath("data-directory"), name.Name);
+        var journal = ReadJournal(reader.Section("journal"), name, dataDirectory);
         var settings = new NodeSettings(
             name,
             reader.Text("cluster-name", "must be up to 64 letters, digits and '-', and not begin with '-'", IsClusterName),
             members,
             ReadJoin(reader),
             dataDirectory,
-            ReadJournal(reader.Section("journal"), name, dataDirectory),
+            journal,
             ReadRaft(reader.Section("raft")),
             ReadSnapshot(reader.Section("snapshot")),
             ReadRequests(reader.Section("requests")),
@@ -60,7 +61,7 @@ internal static partial class NodeSettingsReader
             ReadModelStore = ReadReadModelStore(reader.Section("read-model-store")),
             Queries = ReadQueries(reader.Section("queries")),
             Store = StoreSettings.Read(reader.Section("store")),
-            Repair = RepairSettings.Read(reader.Section("repair")),
+            Repair = RepairSettings.Read(reader.Section("repair"), journal),
             Workflows = WorkflowSettings.Read(reader.Section("workflows")),
             Backups = BackupSettings.Read(reader.Section("backups")),
             Actors = ReadActors(reader.Section("actors")),

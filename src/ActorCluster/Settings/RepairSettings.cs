@@ -6,12 +6,26 @@ internal sealed record RepairSettings(bool IsAutomatic, long ScrubBytesPerSecond
     /// <summary>For programs that make their settings themselves.</summary>
     public static RepairSettings Off { get; } = new(false, long.MaxValue, Timeout.InfiniteTimeSpan);
 
-    public static RepairSettings Read(SettingsReader reader)
+    /// <summary>Whether a node with an empty folder has the cluster admit it as a new member.</summary>
+    public bool JoinsWhenEmpty { get; private init; }
+
+    public TimeSpan JoinTimeout { get; private init; }
+
+    public static RepairSettings Read(SettingsReader reader, JournalSettings journal)
     {
         var settings = new RepairSettings(
             reader.Switch("automatic"),
             reader.Size("scrub-bytes-per-second", 64 << 10, 1L << 40),
-            reader.Duration("compare-every", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)));
+            reader.Duration("compare-every", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)))
+        {
+            JoinsWhenEmpty = reader.Switch("join-when-empty"),
+            JoinTimeout = reader.Duration("join-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
+        };
+        if (settings.JoinsWhenEmpty && !(settings.IsAutomatic && journal.IsFile))
+        {
+            reader.Refuse("join-when-empty", "on", "needs repair.automatic = on and journal.database = sqlite");
+        }
+
         reader.RefuseUnknown();
         return settings;
     }

@@ -40,7 +40,11 @@ public enum NodeFailureKind
 /// <param name="What">What happened, and in which component.</param>
 /// <param name="Cause">The exception that caused the failure, if any.</param>
 /// <param name="Kind">The kind of failure.</param>
-public sealed record NodeFailure(string What, Exception? Cause, NodeFailureKind Kind);
+public sealed record NodeFailure(string What, Exception? Cause, NodeFailureKind Kind)
+{
+    /// <summary>The node began with an empty folder, and is to ask the cluster to admit it as a new member.</summary>
+    internal bool AsksToJoin { get; init; }
+}
 
 /// <summary>
 /// Stops the node permanently if continuing could lose an acknowledged write: a safety invariant is violated, the journal or all snapshots
@@ -51,6 +55,16 @@ internal sealed class NodeFault(ActorSystem system)
     private NodeFailure? _failure;
 
     public NodeFailure? Failure => Volatile.Read(ref _failure);
+
+    /// <summary>Stops a node that began with an empty folder, so that its host can have it admitted as a new member.</summary>
+    public void StopToJoin(string what, NodeFailureKind kind)
+    {
+        if (Interlocked.CompareExchange(ref _failure, new NodeFailure(what, null, kind) { AsksToJoin = true }, null) is null)
+        {
+            system.Log.Warning("{0}. It asks to be admitted as a new member.", what);
+            _ = system.Terminate();
+        }
+    }
 
     /// <summary>
     /// The first report stops the node. Later reports are consequences of the first, and are only logged if they have a cause.

@@ -11,6 +11,8 @@ internal sealed class BackupFolder(string path)
 
     private readonly ChunkStore _chunks = new(path);
 
+    public bool IsEmpty => !List().Any();
+
     /// <summary>Ignores later backups, which a wrong clock has named.</summary>
     public DateTimeOffset? NewestUntil(DateTimeOffset now) => List().Where(each => each.At <= now).Max(each => (DateTimeOffset?)each.At);
 

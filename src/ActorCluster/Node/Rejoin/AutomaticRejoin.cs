@@ -11,8 +11,8 @@ using Akka.Remote;
 namespace ActorCluster.Rejoin;
 
 /// <summary>
-/// Does what <c>member repair</c> does, for a node that has stopped over a damaged journal. It may have forgotten votes and acknowledged
-/// entries, so it returns as a new member, which a majority of the others must admit.
+/// Does what <c>member repair</c> does, for a node that has stopped over a damaged journal or an empty folder. It may have forgotten votes
+/// and acknowledged entries, so it returns as a new member, which a majority of the others must admit.
 /// </summary>
 /// <param name="node">The terminated node.</param>
 /// <param name="stopping">Completes when the process is told to stop.</param>
@@ -28,9 +28,13 @@ internal sealed class AutomaticRejoin(ClusterNode node, Task stopping)
 
     private readonly NodeSettings _settings = node.Settings;
 
-    /// <summary>A new journal does not help a node whose state no member can replace.</summary>
-    public bool IsNeeded => node is { Failed.Kind: NodeFailureKind.Damaged, View.Damage.Fatal: null }
+    public bool IsNeeded => (IsEmpty || IsJournalDamaged)
         && _settings is { Repair.IsAutomatic: true, Journal.IsFile: true } && (_settings.Members.Count > 1 || _settings.Join.Count > 0);
+
+    private bool IsEmpty => node.Failed is { AsksToJoin: true };
+
+    /// <summary>A new journal does not help a node whose state no member can replace.</summary>
+    private bool IsJournalDamaged => node is { Failed.Kind: NodeFailureKind.Damaged, View.Damage.Fatal: null };
 
     /// <summary>Returns whether the node can start again, with an empty folder, and a sentence for the operator.</summary>
     /// <param name="closeFiles">Closes the process's own files in the folder, before they are moved.</param>
@@ -45,7 +49,8 @@ internal sealed class AutomaticRejoin(ClusterNode node, Task stopping)
             }
 
             closeFiles?.Invoke();
-            return (true, $"{_settings.Name} rejoins as a new member. Its damaged data is in {folder.PutAside(DateTimeOffset.UtcNow)}");
+            var (aside, files) = (folder.PutAside(DateTimeOffset.UtcNow), IsEmpty ? "earlier files are" : "damaged data is");
+            return (true, $"{_settings.Name} rejoins as a new member. Its {files} in {aside}");
         }
         catch (Exception cause) when (cause is ActorClusterException or NotAdmittedException or OperationCanceledException
             or IOException or UnauthorizedAccessException or SettingsException or RemoteTransportException or AggregateException)
@@ -64,7 +69,7 @@ internal sealed class AutomaticRejoin(ClusterNode node, Task stopping)
         try
         {
             var (self, id) = (_settings.Self, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1);
-            var request = new RejoinRequest(self.Name.Name, id, $"{self.Remoting}", $"{self.Client}", $"{self.Http}");
+            var request = new RejoinRequest(self.Name.Name, id, $"{self.Remoting}", $"{self.Client}", $"{self.Http}") { MayAdd = IsEmpty };
             var others = await OthersAsync(system);
             request = await AskInTurnAsync(system, others, request, FindReplyTimeout, FindTimeout);
             return request.Problem ?? (await AskInTurnAsync(system, others, request, ReplaceReplyTimeout, ReplaceTimeout)).Problem;

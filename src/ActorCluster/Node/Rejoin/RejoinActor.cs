@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
@@ -9,7 +10,8 @@ namespace ActorCluster.Rejoin;
 
 /// <summary>
 /// Answers a <see cref="RejoinRequest"/>. It comes by remoting, which only members may use, so it needs no login. A node can replace only
-/// the member that has its name and its address, so a removed member does not return by itself.
+/// the member that has its name and its address, so a removed member does not return with its data. Only a node with an empty folder is
+/// added without that, and only if both sides have <c>repair.join-when-empty</c>.
 /// </summary>
 internal sealed class RejoinActor(Func<ClusterNode?> started) : UntypedActor
 {
@@ -35,33 +37,48 @@ internal sealed class RejoinActor(Func<ClusterNode?> started) : UntypedActor
     internal static async Task<RejoinRequest> AnswerAsync(ClusterNode node, RejoinRequest request, Address sender)
     {
         await node.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
-        var (name, members) = (new NodeId(request.Name), node.Members);
-        var member = members.Find(name);
-        if (node.Peers.AddressOf(name) != sender || (request.OldId == 0 ? member is null : request.Cluster != node.ClusterId))
+        var self = new MemberInfo(
+            new NodeId(request.Name), request.NewId, request.Remoting, request.Client, request.Http, IsToVote: request.IsToVote);
+        var mayAdd = request.MayAdd && node.Settings.Repair.JoinsWhenEmpty;
+        var isKnown = node.Peers.AddressOf(self.Name) == sender;
+        var isNew = mayAdd && node.Members.Find(self.Name) is null
+            && HostPort.TryParse(self.Remoting, out var remoting) && MemberAddress.Of(node.Settings, remoting) == sender;
+        var unknown = request with { Problem = $"{node.Name} knows no member {self.Name} at {self.Remoting}" };
+        if (!isKnown && !isNew)
         {
-            return request with { Problem = $"{node.Name} knows no member {name} at {request.Remoting}" };
+            return unknown;
         }
 
-        if (request.OldId == 0)
+        if (request is { OldId: 0, IsAddition: false })
         {
-            return request with { Cluster = node.ClusterId, OldId = member!.Id, IsToVote = members.IsVoter(name) || member.IsToVote };
+            return MemberReplacement.Plan(node.Members, self, mayAdd) is var (planned, oldId)
+                ? request with { Cluster = node.ClusterId, OldId = oldId, IsAddition = oldId == 0, IsToVote = planned.IsToVote }
+                : unknown;
         }
 
-        if (member is not null && member.Id != request.OldId)
-        {
-            var isDone = node.View.CommittedMembers.Find(name)?.Id == request.NewId;
-            return request with { Problem = isDone ? null : $"{name} is being replaced" };
-        }
-
-        node.System.Log.Warning("{0} has a damaged journal, and is replaced with a new member of that name.", name);
-        var replacement = new MemberInfo(name, request.NewId, request.Remoting, request.Client, request.Http, IsToVote: request.IsToVote);
-        var problem = member is null ? null : await ChangeAsync(node, new ConfigurationChange.Remove(name));
-        problem ??= await ChangeAsync(node, new ConfigurationChange.AddLearner(replacement));
-        return request with { Problem = problem };
+        return request.Cluster == node.ClusterId
+            ? request with { Problem = await ReplaceAsync(node, new MemberReplacement(self, request.OldId)) }
+            : unknown;
     }
 
-    private static async Task<string?> ChangeAsync(ClusterNode node, ConfigurationChange change) =>
-        await node.ChangeMembersAsync(change, CancellationToken.None) is { Outcome: not ChangeOutcome.Done } answer
-            ? $"cannot {change}: {answer.Text}"
-            : null;
+    /// <summary>Returns why the replacement is not done; null if it is.</summary>
+    private static async Task<string?> ReplaceAsync(ClusterNode node, MemberReplacement replacement)
+    {
+        var (name, changes) = (replacement.New.Name, replacement.ChangesIn(node.Members));
+        if (changes.Count == 0)
+        {
+            return replacement.IsDoneIn(node.View.CommittedMembers) ? null : $"{name} is being replaced";
+        }
+
+        node.System.Log.Warning("{0} has no usable data, and asks to be a new member: {1}.", name, string.Join(", ", changes));
+        foreach (var change in changes)
+        {
+            if (await node.ChangeMembersAsync(change, CancellationToken.None) is { Outcome: not ChangeOutcome.Done } answer)
+            {
+                return $"cannot {change}: {answer.Text}";
+            }
+        }
+
+        return null;
+    }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Backups;
+using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -108,7 +109,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 _parts.Settings.Name);
         }
 
-        Take(_bootstrap.Begin());
+        TakeOwn(_bootstrap.Begin());
         if (_isGreeting)
         {
             Timers.StartPeriodicTimer("greet", GreetTime.Instance, GreetAgain);
@@ -131,7 +132,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                     Sender.Tell(new FounderMessage(greeting.Self.Name, _bootstrap.Greeting), _member);
                 }
 
-                Take(_bootstrap.Hear(greeting));
+                TakeOwn(_bootstrap.Hear(greeting));
                 break;
             case BootstrapMessage heard when _isGreeting:
                 Take(_bootstrap.Hear(_restore?.Recognize(heard) ?? heard));
@@ -141,6 +142,12 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                 break;
             case JournalBegun begun:
                 Begin(begun);
+                break;
+            case JoinIsLate:
+                _parts.Fault.Report(DataErrorMessages.NoMajorityToJoin(_parts.Settings), null, NodeFailureKind.Refused);
+                break;
+            case Status.Failure { Cause: NotAdmittedException { EmptyFolder: { } what } empty } when _parts.Settings.Repair.JoinsWhenEmpty:
+                _parts.Fault.StopToJoin(what, empty.Kind);
                 break;
             case Status.Failure { Cause: NotAdmittedException refused }:
                 var text = _restoreAdvice is null ? refused.Message : $"{_restoreAdvice}. Otherwise: {refused.Message}";
@@ -204,6 +211,24 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         _log.Warning("{0}", _restoreAdvice);
     }
 
+    /// <summary>
+    /// Handles an outcome that this node has reached without a reply from a cluster. If all members have lost their volumes, only their
+    /// backups show that this is not a first start.
+    /// </summary>
+    private void TakeOwn(BootstrapOutcome outcome)
+    {
+        var settings = _parts.Settings;
+        if (outcome is BootstrapOutcome.Begun && _restore is null && settings is { Repair.JoinsWhenEmpty: true, Backups: { } backups }
+            && settings.Members.Any(member => !new BackupFolder(Path.Combine(backups.Folder, member.Name.Name)).IsEmpty))
+        {
+            _isGreeting = false;
+            _parts.Fault.Report(DataErrorMessages.OnlyBackupsLeft(backups), null, NodeFailureKind.Refused);
+            return;
+        }
+
+        Take(outcome);
+    }
+
     private void Take(BootstrapOutcome outcome)
     {
         switch (outcome)
@@ -257,8 +282,15 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     {
         _isGreeting = false;
         Timers.CancelAll();
+        if (settings.Repair.JoinsWhenEmpty)
+        {
+            Timers.StartSingleTimer(nameof(JoinIsLate), new JoinIsLate(), settings.Repair.JoinTimeout);
+        }
+
         ClusterJoin.BeginAsync(settings, _parts.Lookup, _parts.Stopping).PipeTo(Self, success: events => new JournalBegun(events));
     }
+
+    private sealed record JoinIsLate : INoSerializationVerificationNeeded;
 
     private sealed record GreetTime : INoSerializationVerificationNeeded
     {

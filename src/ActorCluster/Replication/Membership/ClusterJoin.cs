@@ -36,7 +36,10 @@ internal static class ClusterJoin
             throw new NotAdmittedException(
                 NodeFailureKind.NotAdmitted,
                 $"{self.Name} is no member of the cluster of {members}; "
-                + $"first: actorcluster member add {self.Name} --remoting {self.Remoting} --client {self.Client} --http {self.Http}");
+                + $"first: actorcluster member add {self.Name} --remoting {self.Remoting} --client {self.Client} --http {self.Http}")
+            {
+                EmptyFolder = $"{self.Name} has an empty folder, and is not in the cluster of {members}",
+            };
         }
 
         // A voter without its data could vote twice in one term.
@@ -44,7 +47,10 @@ internal static class ClusterJoin
         {
             throw new NotAdmittedException(
                 NodeFailureKind.Refused,
-                DataErrorMessages.Text(settings, $"are empty, and not those that {self.Name} voted with (says the cluster of {members})"));
+                DataErrorMessages.Text(settings, $"are empty, and not those that {self.Name} voted with (says the cluster of {members})"))
+            {
+                EmptyFolder = $"{self.Name} has an empty folder, but has voted in the cluster of {members}",
+            };
         }
 
         var joined = new JournalEvent.Joined(found.Id, members);
@@ -66,4 +72,7 @@ internal static class ClusterJoin
 internal sealed class NotAdmittedException(NodeFailureKind kind, string message) : Exception(message)
 {
     public NodeFailureKind Kind => kind;
+
+    /// <summary>The problem without the manual remedy, if admitting a new member would solve it.</summary>
+    public string? EmptyFolder { get; init; }
 }

@@ -31,6 +31,12 @@ internal sealed partial class MemberActor
                 var lost = $"The journal ({DataDirectory.JournalPlace(_parts.Settings)}) has lost its end, with entry {missing}";
                 _parts.Fault.Report(DataErrorMessages.Damaged(_parts.Settings, lost), null, NodeFailureKind.Damaged);
             }
+            else if (refusal.Reason == RefusalReason.OtherData && _parts.Settings.Repair.JoinsWhenEmpty)
+            {
+                // The cluster lists no data ID for a learner, so a learner that has lost its folder is only refused after it has joined.
+                var what = $"{_self} began with an empty folder, but {refusal.By} knows it with other data";
+                _parts.Fault.StopToJoin(what, NodeFailureKind.Refused);
+            }
             else
             {
                 _parts.Fault.Report(TextOf(refusal), null, NodeFailureKind.Refused);
