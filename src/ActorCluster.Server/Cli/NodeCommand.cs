@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ActorCluster.Core;
 using ActorCluster.Hocon;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
@@ -12,17 +11,23 @@ internal static class NodeCommand
 {
     public static Command Create()
     {
-        var config = new Option<string>("--config") { Description = "The HOCON file with the cluster's members", Required = true };
-        var name = new Option<string>("--name") { Description = "Which of the members this node is", Required = true };
+        var config = new Option<string>("--config")
+        {
+            Description = "The HOCON file with the settings and the members. Members can also be host names in $ACTORCLUSTER_MEMBERS",
+            Required = true,
+        };
+        var name = new Option<string?>("--name") { Description = "Which of the members this node is. Default: $ACTORCLUSTER_NAME" };
         var data = new Option<string?>("--data") { Description = "The data directory; the node's own folder in it bears its name" };
         var settings = new Option<string[]>("-D") { Description = "A setting on top of the file: key=value", Arity = ArgumentArity.ZeroOrMore };
         var join = new Option<string?>("--join") { Description = "Client addresses of members, comma-separated, of the cluster that this node was added to; only the first start needs it" };
         var stopWithInput = new Option<bool>("--stop-with-input") { Description = "Stop when standard input ends", Hidden = true };
         var command = new Command("node", "Runs one node in the foreground, until Ctrl-C or SIGTERM") { config, name, data, join, settings, stopWithInput };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(() => NodeHost.RunAsync(
-            Settings(parsed.GetValue(config)!, parsed.GetValue(data), parsed.GetValue(join), parsed.GetValue(settings) ?? []),
-            new NodeId(parsed.GetValue(name)!),
-            parsed.GetValue(stopWithInput))));
+        command.SetAction((parsed, _) => CommandRun.GuardAsync(() =>
+        {
+            var self = NodeEnvironment.OfProcess.NameOr(parsed.GetValue(name));
+            var given = Settings(parsed.GetValue(config)!, parsed.GetValue(data), parsed.GetValue(join), parsed.GetValue(settings) ?? []);
+            return NodeHost.RunAsync(NodeEnvironment.OfProcess.WithMembers(given, self), self, parsed.GetValue(stopWithInput));
+        }));
         return command;
     }
 

@@ -23,7 +23,8 @@ internal static class RepairCommand
         {
             var loaded = ConfigFile.Load(parsed.GetValue(config)!);
             loaded = NodeCommand.WithData(loaded, parsed.GetValue(data));
-            var settings = NodeSettings.Read(loaded, new NodeId(parsed.GetValue(name)!));
+            var self = new NodeId(parsed.GetValue(name)!);
+            var settings = NodeSettings.Read(NodeEnvironment.OfProcess.WithMembers(loaded, self), self);
             var credentials = login.Read(parsed, settings.Tls.Clients?.Handshakes());
             return RunAsync(settings, credentials, parsed.GetValue(endpoints), parsed.GetValue(config)!, cancellation);
         }));
