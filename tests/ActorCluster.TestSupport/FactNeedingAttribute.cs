@@ -12,7 +12,13 @@ public sealed class FactNeedingAttribute : FactAttribute, INeedsProgram
 {
     private readonly string _program;
 
-    public FactNeedingAttribute(string program) => (_program, Skip) = (program, ForeignProgram.WhyUnusable(program));
+    public FactNeedingAttribute(string program, params string[] otherPrograms)
+    {
+        (_program, OtherPrograms) = (program, otherPrograms);
+        Skip = otherPrograms.Prepend(program).Select(ForeignProgram.WhyUnusable).FirstOrDefault(reason => reason is not null);
+    }
+
+    public IReadOnlyList<string> OtherPrograms { get; }
 
     public string ProgramFor(object?[] arguments) => _program;
 }

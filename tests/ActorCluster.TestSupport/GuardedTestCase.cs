@@ -26,7 +26,7 @@ internal sealed class GuardedTestCase : XunitTestCase
     {
         var timeout = TimeSpan.FromMinutes(TieredFramework.LongMarkOf(TestMethod)?.TimeoutMinutes ?? DefaultTimeoutMinutes);
         ForeignProgram.Declare(Method.ToRuntimeMethod().GetCustomAttributes(inherit: true).OfType<INeedsProgram>()
-            .Select(need => need.ProgramFor(_test.TestMethodArguments ?? [])).OfType<string>());
+            .SelectMany(need => need.OtherPrograms.Prepend(need.ProgramFor(_test.TestMethodArguments ?? []))).OfType<string>());
         _watchdog.TestStarted();
         try
         {

@@ -1,0 +1,74 @@
+{{/* Selectors cannot change, so these labels have no version. */}}
+{{- define "actorcluster.selector" -}}
+app.kubernetes.io/name: actorcluster
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "actorcluster.metadata" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "actorcluster.selector" . | nindent 2 }}
+  app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+  app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* A pod's host name is its name, followed by this domain. */}}
+{{- define "actorcluster.domain" -}}
+{{ .Release.Name }}-members.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "actorcluster.members" -}}
+{{- range $ordinal := until (int .Values.replicas) -}}
+{{ if $ordinal }},{{ end }}{{ $.Release.Name }}-{{ $ordinal }}.{{ include "actorcluster.domain" $ }}
+{{- end -}}
+{{- end }}
+
+{{- define "actorcluster.commonName" -}}
+{{ .Values.tls.commonName | default .Release.Name }}
+{{- end }}
+
+{{- define "actorcluster.tlsSecret" -}}
+{{ .Values.tls.secret | default (printf "%s-tls" .Release.Name) }}
+{{- end }}
+
+{{/* The fields that the node's container shares with the one that restores a backup. */}}
+{{- define "actorcluster.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+resources: {{- toYaml .Values.resources | nindent 2 }}
+env:
+  - name: ACTORCLUSTER_NAME
+    valueFrom:
+      fieldRef: { fieldPath: metadata.name }
+  - name: ACTORCLUSTER_MEMBERS
+    value: {{ include "actorcluster.members" . }}
+  {{- /* For the command line in kubectl exec. */}}
+  - name: ACTORCLUSTER_ENDPOINTS
+    value: $(ACTORCLUSTER_NAME).{{ include "actorcluster.domain" . }}:2379
+  {{- if .Values.tls.enabled }}
+  - name: ACTORCLUSTER_CACERT
+    value: /mnt/tls/ca.crt
+  {{- end }}
+  {{- with .Values.env }}{{ toYaml . | nindent 2 }}{{ end }}
+volumeMounts:
+  - { name: data, mountPath: /var/lib/actorcluster }
+  - { name: settings, mountPath: /etc/actorcluster, readOnly: true }
+  - { name: tmp, mountPath: /tmp }
+  {{- if .Values.tls.enabled }}
+  - { name: tls, mountPath: /mnt/tls, readOnly: true }
+  {{- end }}
+  {{- if .Values.backups.volume }}
+  - { name: backups, mountPath: /mnt/backups }
+  {{- end }}
+  {{- with .Values.volumeMounts }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- end }}
+
+{{- define "actorcluster.probe" -}}
+httpGet: { path: {{ .path }}, port: http, scheme: {{ ternary "HTTPS" "HTTP" .tls.enabled }} }
+timeoutSeconds: 5
+{{- end }}

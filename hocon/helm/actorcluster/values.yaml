@@ -1,0 +1,81 @@
+# src/docs/operations/kubernetes.md describes how to install and operate this chart.
+
+image:
+  # The image that you have built from hocon/docker/Dockerfile, with its registry.
+  repository: actorcluster
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of secrets.
+  pullSecrets: []
+
+# The number of members. New pods join by themselves.
+replicas: 3
+
+# Before you lower `replicas`, remove the last members from the cluster, and list their names here.
+removedMembers: []
+
+# HOCON on top of the chart's settings. A change restarts the pods one by one.
+settings: ""
+
+# Each pod's volume. Kubernetes refuses a change of these values after the installation.
+storage:
+  size: 10Gi
+  # Empty: the default class.
+  className: ""
+
+# For clients and between members. Turning it on or off later needs a restart of all pods at once.
+tls:
+  enabled: true
+  # A secret with tls.crt, tls.key and ca.crt. Empty: the chart creates one that is valid for ten years, and keeps it on upgrades.
+  secret: ""
+  # The common name of that certificate; only this name is accepted from other members. Empty: the release's name.
+  commonName: ""
+  # none or optional. The kubelet's probes have no certificate, so it cannot be required.
+  clientCertificates: none
+
+backups:
+  # A volume that all pods can write, such as {persistentVolumeClaim: {claimName: backups}}. Empty: no scheduled backups.
+  volume: {}
+  every: 1h
+  keep: 24
+  # A backup or manifest on that volume, such as shop-0/20270104T060000Z-8812.manifest. If all pods have empty volumes, the new
+  # cluster starts from it.
+  restore: ""
+
+# The pods start no node, so that you can work on their volumes with kubectl exec.
+maintenance: false
+
+# Serves Kafka clients inside the Kubernetes cluster, on port 9092.
+kafka:
+  enabled: false
+
+# The heap is limited to 75% of the memory limit. A CPU limit can delay heartbeats.
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+  limits: { memory: 1Gi }
+
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
+# Empty: the pods prefer different machines and zones.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+# Added to the node's container, for example for secrets, saga definitions or OpenTelemetry.
+env: []
+volumes: []
+volumeMounts: []
+
+# The DNS suffix of the Kubernetes cluster.
+clusterDomain: cluster.local

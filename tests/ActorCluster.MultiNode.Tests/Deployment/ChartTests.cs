@@ -1,0 +1,88 @@
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Deployment;
+
+public sealed class ChartTests
+{
+    private const string AllOptions = """
+        replicas: 5
+        image: {repository: shop/actorcluster, tag: "1", pullSecrets: [registry]}
+        settings: |
+          actorcluster.keys.keep-revisions = 1000
+          actorcluster.sagas.keep-ended = 30d
+        tls: {clientCertificates: optional}
+        backups: {volume: {persistentVolumeClaim: {claimName: backups}}, restore: last.backup}
+        kafka: {enabled: true}
+        nodeSelector: {disk: ssd}
+        tolerations: [{key: storage, operator: Exists}]
+        priorityClassName: system-cluster-critical
+        podLabels: {team: shop}
+        podAnnotations: {prometheus.io/port: "8081"}
+        env: [{name: OTEL_SERVICE_NAME, value: shop}]
+        volumes: [{name: sagas, configMap: {name: sagas}}]
+        volumeMounts: [{name: sagas, mountPath: /mnt/sagas}]
+        """;
+
+    [FactNeeding("helm", "kubectl", "kube-apiserver", "etcd")]
+    [Long(TimeoutMinutes = 6)]
+    public async Task An_api_server_accepts_the_installation_and_upgrades_and_the_certificates_stay()
+    {
+        await using var api = new KubeApiServer();
+        await api.StartAsync();
+        await api.Kubectl("create", "namespace", "sales").OutputAsync();
+        await api.Kubectl("label", "namespace", "sales", "pod-security.kubernetes.io/enforce=restricted").OutputAsync();
+        await api.Helm("install", "shop", DeploymentFiles.Chart).OutputAsync();
+        var certificates = await CertificatesAsync();
+        await AssertPodIsAdmittedAsync(api);
+
+        // A later release with other values may change no field that Kubernetes keeps immutable.
+        await api.Helm("package", DeploymentFiles.Chart, "--version=99.0.0", "--app-version=99.0.0", "-d", api.Folder).OutputAsync();
+        var (later, values) = ($"{api.Folder}/actorcluster-99.0.0.tgz", $"{api.Folder}/values.yaml");
+        await File.WriteAllTextAsync(values, AllOptions);
+        await api.Helm("upgrade", "shop", later, "-f", values).OutputAsync();
+        await AssertPodIsAdmittedAsync(api);
+        Assert.Equal(certificates, await CertificatesAsync());
+
+        var shrinking = await Tool.RunAsync(api.Helm("upgrade", "shop", later, "--set", "replicas=3,removedMembers={shop-3}"));
+        Assert.Contains("actorcluster member remove shop-4", shrinking.Error);
+        await api.Helm("upgrade", "shop", later, "--set", "replicas=3,removedMembers={shop-3,shop-4},maintenance=true").OutputAsync();
+
+        await api.Helm("uninstall", "shop").OutputAsync();
+        await api.Helm("install", "shop", later).OutputAsync();
+        Assert.Equal(certificates, await CertificatesAsync());
+        await api.Helm("install", new string('a', 52), later, "--set", "tls.enabled=false,storage.className=fast").OutputAsync();
+        await api.Helm("install", "own", later, "--set", "tls.secret=issued").OutputAsync();
+        Assert.DoesNotContain("own-tls", await api.Kubectl("get", "secrets", "-o", "name").OutputAsync());
+
+        Task<string> CertificatesAsync() => api.Kubectl("get", "secret", "shop-tls", "-o", "jsonpath={.data}").OutputAsync();
+    }
+
+    [TheoryNeeding("helm")]
+    [Long]
+    [InlineData("shop", "replica=3", "replica")]
+    [InlineData("shop", "replicas=0", "replicas")]
+    [InlineData("shop", "tls.clientCertificates=required", "clientCertificates")]
+    [InlineData("shop", "backups.restore=last.backup", "needs backups.volume")]
+    [InlineData("shop.eu", "replicas=3", "The release's name")]
+    public async Task Values_with_which_no_cluster_would_serve_are_refused(string release, string value, string error)
+    {
+        var result = await Tool.RunAsync(RenderedChart.Template(release, value));
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(error, result.Error);
+    }
+
+    /// <summary>The server checks mounts and pod security only for a pod, which the controller would create like this.</summary>
+    private static async Task AssertPodIsAdmittedAsync(KubeApiServer api)
+    {
+        var set = JsonNode.Parse(await api.Kubectl("get", "statefulset", "shop", "-o", "json").OutputAsync())!["spec"]!;
+        var pod = set["template"]!.DeepClone();
+        (pod["apiVersion"], pod["kind"], pod["metadata"]!["name"]) = ("v1", "Pod", "shop-0");
+        pod["spec"]!["volumes"]!.AsArray().Add(new JsonObject
+        {
+            ["name"] = $"{set["volumeClaimTemplates"]![0]!["metadata"]!["name"]}",
+            ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = "data-shop-0" },
+        });
+        await api.Kubectl("create", "--dry-run=server", "--validate=strict", "-f", "-").OutputAsync(pod.ToJsonString());
+    }
+}
