@@ -58,6 +58,7 @@ public sealed class DirectionTests
     {
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Core")));
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Client")));
+        Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Aspire")));
         Assert.Equal(["ActorCluster.Client", "ActorCluster.Core"], Repository.ReferencesOf(Project("ActorCluster")).Order());
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Kafka")));
         Assert.Equal(["ActorCluster", "ActorCluster.Kafka"], Repository.ReferencesOf(Project("ActorCluster.Server")).Order());

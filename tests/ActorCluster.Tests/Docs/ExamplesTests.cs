@@ -41,10 +41,11 @@ public sealed class ExamplesTests
         }
     }
 
+    /// <summary>An AppHost needs Aspire's SDK, so <see cref="Packages.PackagesSpec"/> builds those pages.</summary>
     private static TheoryData<string> PagesWith(Func<CodeBlock, bool> matches) =>
     [
         .. from page in ManualPage.All.Except([Readme])
-           where page.Blocks.Any(block => block.Language == "csharp" && matches(block))
+           where !page.HasAppHost && page.Blocks.Any(block => block.Language == "csharp" && matches(block))
            select page.Name,
     ];
 }

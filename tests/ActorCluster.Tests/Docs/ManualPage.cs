@@ -31,6 +31,8 @@ internal sealed partial record ManualPage(string Name)
     public IReadOnlyList<CodeBlock> Blocks =>
         [.. Fence().Matches(Text).Select(block => new CodeBlock(block.Groups[1].Value, block.Groups[2].Value, block.Groups[3].Value))];
 
+    public bool HasAppHost => Blocks.Any(block => block.Tag == "AppHost.cs");
+
     /// <summary>The links into the repository. An anchor is empty if the link has none.</summary>
     public IEnumerable<(ManualPage Target, string Anchor)> Links =>
         from link in Link().Matches(Prose)

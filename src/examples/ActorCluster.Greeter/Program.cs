@@ -1,0 +1,13 @@
+// The service of ../ActorCluster.AppHost, which passes it the cluster's connection string.
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddActorClusterClient();
+
+var app = builder.Build();
+app.MapGet("/", () => "Open /hello/YOUR-NAME");
+app.MapGet("/hello/{name}", async (string name, IActorCluster cluster) =>
+    $"Hello {name}, you are visitor {await cluster.Topics.PublishAsync("visits", NewEvent.Of("visited", name, new { name }))}");
+app.MapHealthChecks("/health");
+app.Run();
