@@ -65,7 +65,11 @@ public class Event
         Headers = wire.Headers.Count > 0
             ? wire.Headers.ToDictionary(header => header.Name, header => header.Value)
             : ReadOnlyDictionary<string, string>.Empty;
-        if (wire.Traceparent.Length > 0)
+        if (Headers.TryGetValue("traceparent", out var own) && ActivityContext.TryParse(own, null, isRemote: true, out var named))
+        {
+            TraceContext = named;
+        }
+        else if (wire.Traceparent.Length > 0)
         {
             var state = wire.Tracestate.Length > 0 ? wire.Tracestate : null;
             TraceContext = ActivityContext.TryParse(wire.Traceparent, state, isRemote: true, out var context) ? context : default;
@@ -100,6 +104,7 @@ public class Event
 
     /// <summary>
     /// The trace in which it was published, as the parent of an <see cref="Activity"/> in which it is processed; the default for none.
+    /// A <c>traceparent</c> among the event's <see cref="Headers"/> takes precedence over the trace of the request.
     /// </summary>
     public ActivityContext TraceContext { get; }
 
