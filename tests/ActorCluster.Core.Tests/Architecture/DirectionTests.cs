@@ -63,6 +63,7 @@ public sealed class DirectionTests
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Kafka")));
         Assert.Equal(["ActorCluster", "ActorCluster.Kafka"], Repository.ReferencesOf(Project("ActorCluster.Server")).Order());
         Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.Workflows")));
+        Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.EntityFrameworkCore")));
     }
 
     [Fact]
@@ -77,6 +78,10 @@ public sealed class DirectionTests
     [Fact]
     public void Folders_of_the_plugins_use_only_lower_layers() =>
         Check("src/ActorCluster.AkkaPlugins", [[SourceFolders.Top], ["Connections"], ["Journal", "Leases"], ["Queries"], ["Hosting"]]);
+
+    [Fact]
+    public void Folders_of_the_EF_Core_package_use_only_lower_layers() => Check(
+        "src/ActorCluster.EntityFrameworkCore", [["Tables"], ["Workers"], ["Relay", "Deduplication", "Projecting"], [SourceFolders.Top]]);
 
     [Fact]
     public void Folders_of_the_program_use_only_lower_layers() =>

@@ -1,0 +1,118 @@
+using System.Diagnostics.Metrics;
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore.Deduplication;
+using ActorCluster.EntityFrameworkCore.Projecting;
+using ActorCluster.EntityFrameworkCore.Relay;
+using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.EntityFrameworkCore.Workers;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.EntityFrameworkCore;
+
+/// <summary>
+/// Connects a host's <see cref="DbContext"/> to its <see cref="IActorCluster"/>, embedded or remote. The context's model needs
+/// <see cref="ActorClusterTables.AddActorClusterTables"/>. Background failures are logged and retried, and never stop the host.
+/// </summary>
+public static class DbContextServices
+{
+    /// <summary>The name of the health check that is degraded while background work fails or a message is parked.</summary>
+    public const string HealthCheck = "actorcluster-database";
+
+    /// <summary>Adds an <see cref="Outbox{TContext}"/> and its relay. Any number of instances may share the database.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="pollInterval">How often an idle relay looks for rows that other processes have left; null: 1 second.</param>
+    /// <exception cref="InvalidOperationException">The context has an outbox already.</exception>
+    public static IServiceCollection AddOutbox<TContext>(this IServiceCollection services, TimeSpan? pollInterval = null)
+        where TContext : DbContext
+    {
+        var (interval, signal) = (pollInterval ?? TimeSpan.FromSeconds(1), new CommitSignal());
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(interval, TimeSpan.Zero, nameof(pollInterval));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(interval, TimeSpan.FromDays(1), nameof(pollInterval));
+        services.AddOnce(provider => new Outbox<TContext>(DatabaseOf<TContext>(provider), ClusterOf(provider), signal, TimeOf(provider)));
+        services.ConfigureDbContext<TContext>(options => options.AddInterceptors(signal));
+        return services.AddWorker((provider, loggers) =>
+        {
+            var metrics = new OutboxMetrics(typeof(TContext).Name, provider.GetRequiredService<IMeterFactory>(), TimeOf(provider));
+            return new OutboxRelay(DatabaseOf<TContext>(provider), ClusterOf(provider), signal, interval, metrics, loggers);
+        });
+    }
+
+    /// <summary>Adds an <see cref="Inbox{TContext}"/>, and deletes its old rows in the background.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="keepFor">How long an event is remembered at least; null: 7 days. It also stays until its group has passed it.</param>
+    /// <exception cref="InvalidOperationException">The context has an inbox already.</exception>
+    public static IServiceCollection AddInbox<TContext>(this IServiceCollection services, TimeSpan? keepFor = null)
+        where TContext : DbContext
+    {
+        var age = keepFor ?? TimeSpan.FromDays(7);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(age, TimeSpan.Zero, nameof(keepFor));
+        services.AddOnce(provider => new Inbox<TContext>(TimeOf(provider)));
+        return services.AddWorker((provider, loggers) =>
+            new InboxCleaner(DatabaseOf<TContext>(provider), ClusterOf(provider).Topics, age, TimeOf(provider), loggers));
+    }
+
+    /// <summary>Adds a projection, which one instance runs at a time, and <see cref="DbProjections{TContext}"/>.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="name">Identifies the projection's position in the database; at most 200 characters.</param>
+    /// <param name="topic">The source. It need not exist yet.</param>
+    /// <exception cref="InvalidOperationException">The context has a projection of this name already.</exception>
+    public static IServiceCollection AddDbProjection<TContext, TProjection>(this IServiceCollection services, string name, string topic)
+        where TContext : DbContext
+        where TProjection : class, IDbProjection<TContext>
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, ActorClusterTables.MaxNameLength);
+        var others = services.Where(each => each.ServiceType == typeof(ProjectionDefinition))
+            .Select(each => (ProjectionDefinition)each.ImplementationInstance!);
+        if (others.Any(other => other.Context == typeof(TContext) && other.Name == name))
+        {
+            throw new InvalidOperationException($"{typeof(TContext).Name} has two projections named '{name}'");
+        }
+
+        var definition = new ProjectionDefinition(typeof(TContext), name, topic, (db, scope) =>
+        {
+            var (projection, context) = (scope.GetRequiredService<TProjection>(), (TContext)db);
+            return new((each, token) => projection.ApplyAsync(context, each, token), token => projection.ResetAsync(context, token));
+        });
+        services.AddSingleton(definition).TryAddScoped<TProjection>();
+        services.TryAddSingleton(provider => new DbProjections<TContext>(
+            DatabaseOf<TContext>(provider), provider.GetServices<ProjectionDefinition>(), ClusterOf(provider).Topics));
+        return services.AddWorker((provider, loggers) =>
+            new ProjectionRunner(DatabaseOf<TContext>(provider), definition, ClusterOf(provider), loggers));
+    }
+
+    private static void AddOnce<T>(this IServiceCollection services, Func<IServiceProvider, T> create)
+        where T : class
+    {
+        if (services.Any(each => each.ServiceType == typeof(T)))
+        {
+            throw new InvalidOperationException($"{typeof(T)} is registered twice");
+        }
+
+        services.AddSingleton(create);
+    }
+
+    private static IServiceCollection AddWorker(this IServiceCollection services, Func<IServiceProvider, ILoggerFactory, Worker> create)
+    {
+        if (services.All(each => each.ServiceType != typeof(HostedWorkers)))
+        {
+            services.AddSingleton<HostedWorkers>().AddHostedService(provider => provider.GetRequiredService<HostedWorkers>());
+            services.AddHealthChecks().AddCheck<HostedWorkers>(HealthCheck, HealthStatus.Degraded);
+        }
+
+        return services.AddSingleton(provider => create(provider, provider.GetRequiredService<ILoggerFactory>()));
+    }
+
+    private static Database DatabaseOf<TContext>(IServiceProvider provider) =>
+        new(provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext));
+
+    private static IActorCluster ClusterOf(IServiceProvider provider) => provider.GetService<IActorCluster>()
+        ?? throw new InvalidOperationException("the host has no cluster: call AddActorCluster() or AddActorClusterClient()");
+
+    private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
+}

@@ -1,0 +1,126 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore.Relay;
+using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.EntityFrameworkCore.Workers;
+using Microsoft.EntityFrameworkCore;
+
+namespace ActorCluster.EntityFrameworkCore;
+
+/// <summary>
+/// Adds events and starts to a context, so that <c>SaveChanges</c> stores them with your own changes. After the transaction commits, they
+/// reach the cluster exactly once, and each key's events in order. <c>AddOutbox</c> registers one instance for all threads.
+/// </summary>
+/// <remarks>Values are serialized at once. A <see cref="System.Text.Json.JsonException"/> names a member that would be lost.</remarks>
+/// <typeparam name="TContext">The application's context.</typeparam>
+public sealed class Outbox<TContext>
+    where TContext : DbContext
+{
+    private readonly OutboxTable _table;
+    private readonly PayloadSerializer _payloads;
+    private readonly CommitSignal _signal;
+    private readonly TimeProvider _time;
+
+    internal Outbox(Database database, IActorCluster cluster, CommitSignal signal, TimeProvider time) =>
+        (_table, _payloads, _signal, _time) = (new(database), new(cluster), signal, time);
+
+    /// <summary>Adds an event to the context's unsaved changes.</summary>
+    /// <param name="db">The context.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="event">The event. It needs no message ID.</param>
+    /// <param name="deliverAt">When the event enters the topic; null: at once.</param>
+    public void Publish(TContext db, string topic, NewEvent @event, DateTimeOffset? deliverAt = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        var row = OutboxMessages.RowOf(topic, @event, _payloads.SerializeData(@event));
+        row.DeliverAtUnixMs = deliverAt?.ToUnixTimeMilliseconds();
+        Add(db, row);
+    }
+
+    /// <summary>Adds the start of a saga to the context's unsaved changes.</summary>
+    /// <param name="db">The context.</param>
+    /// <param name="definition">The name of a definition that the nodes know.</param>
+    /// <param name="input">The saga's input; null: an empty object.</param>
+    /// <param name="id">The saga's ID; null: a random one.</param>
+    /// <returns>The saga's ID.</returns>
+    public string StartSaga(TContext db, string definition, object? input = null, string? id = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(definition);
+        id ??= $"{Guid.NewGuid():N}";
+        var data = input is null ? null : _payloads.SerializeSagaInput(input).Span.ToArray();
+        Add(db, new() { Kind = MessageKind.Saga, Target = definition, Key = id, Data = data });
+        return id;
+    }
+
+    /// <summary>Adds the start of a workflow to the context's unsaved changes.</summary>
+    /// <param name="db">The context.</param>
+    /// <param name="name">The workflow's name.</param>
+    /// <param name="input">The input; null for none.</param>
+    /// <param name="id">The instance's ID; null: a random one.</param>
+    /// <param name="version">The workflow's version; null for none.</param>
+    /// <returns>The instance's ID.</returns>
+    public string StartWorkflow(TContext db, string name, object? input = null, string? id = null, string? version = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        id ??= $"{Guid.NewGuid():N}";
+        var data = input is null ? null : _payloads.SerializeWorkflowInput(input).Span.ToArray();
+        Add(db, new() { Kind = MessageKind.Workflow, Target = name, Key = id, Type = version, Data = data });
+        return id;
+    }
+
+    /// <summary>
+    /// Waits until the messages that were committed before this call have reached the cluster, except parked ones and those behind them.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the wait, which otherwise lasts as long as an outage.</param>
+    public async Task FlushAsync(CancellationToken cancellationToken = default)
+    {
+        if (await _table.GetLastSendableIdAsync(cancellationToken).ConfigureAwait(false) is { } last)
+        {
+            _signal.Set();
+            await Polling.UntilAsync(
+                async () => !await _table.HasSendableAsync(last, cancellationToken).ConfigureAwait(false), cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Lists up to 100 messages that the cluster has refused, by ID. Each holds back the later events of its key.</summary>
+    /// <param name="afterId">The last ID of the previous page.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    public async Task<IReadOnlyList<ParkedMessage>> ListParkedAsync(long afterId = 0, CancellationToken cancellationToken = default) =>
+    [
+        .. from row in await _table.ReadParkedAsync(afterId, limit: 100, cancellationToken).ConfigureAwait(false)
+           let createdAt = DateTimeOffset.FromUnixTimeMilliseconds(row.CreatedAtUnixMs)
+           select new ParkedMessage(row.Id, row.Target, row.Key ?? "", row.Data ?? [], createdAt, row.Error ?? ""),
+    ];
+
+    /// <summary>Sends a parked message again, followed by the events that it has held back.</summary>
+    /// <returns>False if no parked message has this ID.</returns>
+    public Task<bool> RetryAsync(long id, CancellationToken cancellationToken = default) =>
+        UnparkAsync(id, MessageState.Pending, cancellationToken);
+
+    /// <summary>Deletes a parked message, and releases the events that it has held back.</summary>
+    /// <returns>False if no parked message has this ID.</returns>
+    public Task<bool> DiscardAsync(long id, CancellationToken cancellationToken = default) =>
+        UnparkAsync(id, MessageState.Discarded, cancellationToken);
+
+    private void Add(TContext db, OutboxRow row)
+    {
+        ArgumentNullException.ThrowIfNull(db);
+        (row.Nonce, row.CreatedAtUnixMs) = (Random.Shared.NextInt64(), _time.GetUtcNow().ToUnixTimeMilliseconds());
+        var entry = db.Add(row);
+        if (!entry.Property(nameof(OutboxRow.Id)).IsTemporary)
+        {
+            entry.State = EntityState.Detached;
+            throw new InvalidOperationException(
+                "the outbox needs IDs from the database to keep events in order: apply UseHiLo to your entities, not to the whole model");
+        }
+
+        _signal.ExpectCommitOf(db);
+    }
+
+    private async Task<bool> UnparkAsync(long id, MessageState state, CancellationToken cancellation)
+    {
+        var changed = await _table.UnparkAsync(id, state, cancellation).ConfigureAwait(false);
+        _signal.Set();
+        return changed > 0;
+    }
+}

@@ -1,0 +1,15 @@
+using ActorCluster.Client;
+using Microsoft.EntityFrameworkCore;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting;
+
+/// <summary>One call of <c>AddDbProjection</c>.</summary>
+/// <param name="Context">The type of the application's context.</param>
+/// <param name="Name">The key of the projection's row.</param>
+/// <param name="Topic">The source.</param>
+/// <param name="Bind">Resolves the application's class in a scope, for the context of that scope.</param>
+internal sealed record ProjectionDefinition(
+    Type Context, string Name, string Topic, Func<DbContext, IServiceProvider, ProjectionCalls> Bind);
+
+/// <summary>The methods of an application's projection, bound to a context.</summary>
+internal sealed record ProjectionCalls(Func<Event, CancellationToken, Task> ApplyAsync, Func<CancellationToken, Task> ResetAsync);

@@ -1,0 +1,140 @@
+using System.Diagnostics;
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.EntityFrameworkCore.Workers;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.EntityFrameworkCore.Relay;
+
+/// <summary>
+/// Moves an outbox's rows to the cluster exactly once, without a lock, a clock or the duplicate window. Two invariants ensure that:
+/// <list type="number">
+/// <item>The commit that sends a batch also appends its <see cref="BatchMarker"/>, and expects the marker that the relay read.</item>
+/// <item>A relay deletes the rows of that marker before it reads its batch.</item>
+/// </list>
+/// <code>
+/// A reads marker m0, sends rows 1-3 with m0 → m1, and dies
+/// B reads marker m1, deletes rows 1-3, and sends row 4 with m1 → m2
+/// C read m0 and rows 1-3 before a long pause. Its commit expects m0, so the cluster refuses it
+/// </code>
+/// </summary>
+internal sealed class OutboxRelay(
+    Database database, IActorCluster cluster, CommitSignal signal, TimeSpan pollInterval, OutboxMetrics metrics, ILoggerFactory loggers)
+    : Worker($"outbox of {database.Name}", database, loggers)
+{
+    private const int FirstBatchRows = 64;
+    private const int MaxBatchRows = 1000;
+
+    private static readonly TimeSpan StandbyInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(1);
+
+    private readonly OutboxTable _table = new(database);
+    private long _countedAt;
+
+    public override string? Problem => base.Problem ?? (metrics.Parked is > 0 and var parked ? $"parked messages: {parked}" : null);
+
+    protected override async Task WorkAsync(CancellationToken stop)
+    {
+        if (await _table.HasSendableAsync(long.MaxValue, stop))
+        {
+            var markers = new MarkerTopic(cluster, await _table.GetIdentityAsync(stop));
+            try
+            {
+                await RecoverAsync(markers, stop);
+                await DrainAsync(markers, stop);
+            }
+            catch (ActorClusterException overtaken) when (overtaken.Code == ErrorCodes.Conflict)
+            {
+                if (await StandByAsync(markers, stop))
+                {
+                    return;
+                }
+
+                throw;
+            }
+        }
+
+        await ReportProgressAsync(stop);
+        await signal.WaitAsync(pollInterval, stop);
+    }
+
+    /// <summary>Whether sending the same rows again would fail again. A full or unreachable cluster is no fault of a row.</summary>
+    private static bool IsRefusal(ActorClusterException failure) => failure.Code
+        is ErrorCodes.Invalid or ErrorCodes.NotFound or ErrorCodes.Conflict or ErrorCodes.TooLarge or ErrorCodes.PermissionDenied;
+
+    private async Task RecoverAsync(MarkerTopic markers, CancellationToken stop)
+    {
+        if (await markers.ReadAsync(stop) is not { } sent)
+        {
+            await markers.LimitAsync(Log, stop);
+        }
+        else if (await _table.ContainsAsync(sent, stop))
+        {
+            await _table.DeleteAsync(sent, stop);
+        }
+    }
+
+    /// <summary>The limit follows the last batch, so that few large rows are read in vain, and halving finds a refused row.</summary>
+    private async Task DrainAsync(MarkerTopic markers, CancellationToken stop)
+    {
+        for (var limit = FirstBatchRows; await _table.ReadSendableAsync(limit, stop) is { Count: > 0 } rows;)
+        {
+            var batch = OutboxMessages.TakeBatch(rows);
+            try
+            {
+                await _table.DeleteAsync(await markers.SendAsync(batch, stop), stop);
+                metrics.RecordSent(batch);
+                limit = Math.Min(4 * batch.Count, MaxBatchRows);
+            }
+            catch (ActorClusterException refusal) when (IsRefusal(refusal))
+            {
+                // An empty batch fails too if the cause is not a row, but a newer marker or a missing permission for its topic.
+                await markers.SendAsync([], stop);
+                limit = Math.Max(batch.Count / 2, 1);
+                if (batch is [var refused])
+                {
+                    await ParkAsync(refused, refusal, stop);
+                }
+            }
+
+            await ReportProgressAsync(stop);
+        }
+    }
+
+    private async Task ParkAsync(OutboxRow row, ActorClusterException refusal, CancellationToken stop)
+    {
+        await _table.ParkAsync(row.Id, refusal.Message, stop);
+        _countedAt = 0;
+        Log.LogError(
+            "The {Worker} has parked message {Id} for '{Target}' until you retry or discard it: {Reason}",
+            Name, row.Id, row.Target, refusal.Message);
+    }
+
+    /// <summary>Leaves the work to another instance for as long as that instance sends batches.</summary>
+    /// <returns>False if no other instance has sent one.</returns>
+    private async Task<bool> StandByAsync(MarkerTopic markers, CancellationToken stop)
+    {
+        var own = markers.Offset;
+        for (var seen = own; ; seen = markers.Offset)
+        {
+            await markers.ReadAsync(stop);
+            if (markers.Offset == seen)
+            {
+                return seen != own;
+            }
+
+            await ReportProgressAsync(stop);
+            await Task.Delay(StandbyInterval, stop);
+        }
+    }
+
+    private async Task ReportProgressAsync(CancellationToken stop)
+    {
+        if (metrics.Parked > 0 || Stopwatch.GetElapsedTime(_countedAt) >= CountInterval)
+        {
+            (metrics.Parked, _countedAt) = (await _table.CountParkedAsync(stop), Stopwatch.GetTimestamp());
+        }
+
+        Succeeded();
+    }
+}

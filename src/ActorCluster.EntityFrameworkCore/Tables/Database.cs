@@ -1,0 +1,64 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActorCluster.EntityFrameworkCore.Tables;
+
+/// <summary>The application's database. Each use gets a context from a new scope, so a failure leaves no tracked entities behind.</summary>
+internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
+{
+    public string Name => contextType.Name;
+
+    /// <exception cref="InvalidOperationException">The context is not registered or not relational, or lacks the tables.</exception>
+    public void Validate()
+    {
+        using var scope = scopes.CreateScope();
+        var db = (DbContext)scope.ServiceProvider.GetRequiredService(contextType);
+        if (!db.Database.IsRelational())
+        {
+            throw new InvalidOperationException($"{Name} needs a relational provider, not {db.Database.ProviderName}: test with SQLite");
+        }
+
+        if (db.Model.FindEntityType(typeof(OutboxRow)) is null)
+        {
+            throw new InvalidOperationException($"{Name} lacks ActorCluster's tables: call AddActorClusterTables() in OnModelCreating");
+        }
+    }
+
+    public Task<T> UseAsync<T>(Func<DbContext, Task<T>> use) => UseAsync((db, _) => use(db));
+
+    public async Task<T> UseAsync<T>(Func<DbContext, IServiceProvider, Task<T>> use)
+    {
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            return await use((DbContext)scope.ServiceProvider.GetRequiredService(contextType), scope.ServiceProvider).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads a row, and inserts it if it is missing. Of several instances that insert it at once, all get the same row.</summary>
+    public Task<T> GetOrAddAsync<T>(Func<IQueryable<T>, IQueryable<T>> find, T added, CancellationToken cancellation)
+        where T : class => UseAsync(async db =>
+    {
+        var query = find(db.Set<T>().AsNoTracking());
+        if (await query.SingleOrDefaultAsync(cancellation).ConfigureAwait(false) is { } found)
+        {
+            return found;
+        }
+
+        try
+        {
+            db.Add(added);
+            await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+            return added;
+        }
+        catch (DbUpdateException)
+        {
+            if (await query.SingleOrDefaultAsync(cancellation).ConfigureAwait(false) is { } winner)
+            {
+                return winner;
+            }
+
+            throw;
+        }
+    });
+}

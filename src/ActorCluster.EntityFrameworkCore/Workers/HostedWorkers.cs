@@ -1,0 +1,54 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace ActorCluster.EntityFrameworkCore.Workers;
+
+/// <summary>Runs a host's workers. They start after all hosted services, such as a node or a migration, and stop before them.</summary>
+internal sealed class HostedWorkers(IEnumerable<Worker> workers) : IHostedLifecycleService, IHealthCheck, IDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private Task _running = Task.CompletedTask;
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        foreach (var worker in workers)
+        {
+            worker.Database.Validate();
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        _running = Task.WhenAll(workers.Select(worker => Task.Run(() => worker.RunAsync(_stop.Token), CancellationToken.None)));
+        return Task.CompletedTask;
+    }
+
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+
+        // A worker that outlasts the host's timeout is abandoned. That is as safe as a crash.
+        await Task.WhenAny(_running, Task.Delay(Timeout.Infinite, cancellationToken)).ConfigureAwait(false);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        var problems = from worker in workers
+                       let problem = worker.Problem
+                       where problem is not null
+                       select $"{worker.Name}: {problem}";
+        var text = string.Join("; ", problems);
+        return Task.FromResult(text.Length == 0 ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, text));
+    }
+
+    /// <summary>A host can be disposed of without a stop.</summary>
+    public void Dispose() => _stop.Cancel();
+}
