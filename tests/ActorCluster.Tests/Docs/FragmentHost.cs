@@ -8,7 +8,9 @@ internal static class FragmentHost
 {
     public static bool IsCompileOnly(CodeBlock block) => block.Tag == "compile-only";
 
-    public static string Around(IReadOnlyList<CodeBlock> fragments)
+    /// <param name="fragments">The blocks of one page.</param>
+    /// <param name="defaultCluster">The call that registers a cluster if the fragments do not.</param>
+    public static string Around(IReadOnlyList<CodeBlock> fragments, string defaultCluster = "AddActorCluster()")
     {
         var units = fragments.Select(block => SyntaxFactory.ParseCompilationUnit(block.Code)).ToList();
         var usings = units.SelectMany(unit => unit.Usings).Select(each => $"{each}")
@@ -22,7 +24,7 @@ internal static class FragmentHost
             {{string.Concat(byIsSetup[true])}}
             if (builder.Services.All(service => service.ServiceType != typeof(IActorCluster)))
             {
-                builder.Services.AddActorCluster();
+                builder.Services.{{defaultCluster}};
             }
 
             using var app = builder.Build();

@@ -10,12 +10,18 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
+    public static TheoryData<string> Packages => [.. PackageReadme.All.Select(readme => readme.Package)];
+
+    [TheoryNeeding("git")]
+    [MemberData(nameof(Packages))]
+    public Task A_package_installs_and_runs_the_example_in_its_readme(string package) =>
+        PackageReadme.All.Single(readme => readme.Package == package).RunAsync(packed);
+
     [FactNeeding("git")]
     public async Task An_application_runs_on_the_library_and_the_tool_talks_to_it()
     {
-        await packed.PackOnceAsync();
-        var app = WriteProject();
-        await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), """
+        var tool = await packed.InstallToolOnceAsync();
+        var app = packed.WriteProject("app", "Microsoft.NET.Sdk.Web", """
             using ActorCluster.AkkaPlugins;
             using ActorCluster.Client;
             using ActorCluster.Hosting;
@@ -41,11 +47,8 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
             await workflows.WaitForInstanceCompletionAsync(id);
             Console.WriteLine("written");
             await host.WaitForShutdownAsync();
-            """);
+            """, packed.ReferenceTo("ActorCluster.AkkaPlugins"), packed.ReferenceTo("ActorCluster.Workflows"));
         await PackedClone.CompileAsync(app, "build", "--nologo", "-v", "quiet");
-        var tool = Path.Combine(packed.Folder, "tool");
-        await PackedClone.RunAsync(
-            packed.Folder, "dotnet", "tool", "install", "ActorCluster.Tool", "--tool-path", tool, "--add-source", packed.Packages, "--version", packed.Version);
 
         string[] at = [.. LocalCluster.FreePorts(3).Select(port => $"127.0.0.1:{port}")];
         var settings = $$"""actorcluster.members.app { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }""";
@@ -56,7 +59,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
             {
             }
 
-            var read = await PackedClone.RunAsync(packed.Folder, Path.Combine(tool, "actorcluster"), "kv", "get", "greeting", "--endpoints", at[0]);
+            var read = await PackedClone.RunAsync(packed.Folder, tool, "kv", "get", "greeting", "--endpoints", at[0]);
             Assert.Equal("hello", read.Trim());
         }
         finally
@@ -73,11 +76,8 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
 
         // The remote is a folder, which nobody else can read.
         var symbols = PackageSymbols.In(packed.Packages);
-        string[] libraries =
-        [
-            "ActorCluster.", "ActorCluster.AkkaPlugins.", "ActorCluster.Client.", "ActorCluster.Core.", "ActorCluster.Tool.any.",
-            "ActorCluster.Kafka.", "ActorCluster.Workflows.",
-        ];
+        var libraries = PackageReadme.All
+            .Select(readme => readme.Package == PackageReadme.Tool ? $"{readme.Package}.any." : $"{readme.Package}.");
         Assert.All(libraries, library => Assert.Contains(symbols, each => each.File.StartsWith($"{library}{packed.Version}", StringComparison.Ordinal)));
         Assert.All(symbols, each =>
         {
@@ -97,25 +97,5 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
 
         // Only generated sources are embedded.
         Assert.All(frameworks.SelectMany(client => client.Embedded), source => Assert.Contains("/obj/", source, StringComparison.Ordinal));
-    }
-
-    private string WriteProject()
-    {
-        var folder = Directory.CreateDirectory(Path.Combine(packed.Folder, "app")).FullName;
-        File.WriteAllText(Path.Combine(folder, "app.csproj"), $"""
-            <Project Sdk="Microsoft.NET.Sdk.Web">
-              <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
-                <Nullable>enable</Nullable>
-                <ImplicitUsings>enable</ImplicitUsings>
-                <RestoreAdditionalProjectSources>{packed.Packages}</RestoreAdditionalProjectSources>
-              </PropertyGroup>
-              <ItemGroup>
-                <PackageReference Include="ActorCluster.AkkaPlugins" Version="{packed.Version}" />
-                <PackageReference Include="ActorCluster.Workflows" Version="{packed.Version}" />
-              </ItemGroup>
-            </Project>
-            """);
-        return folder;
     }
 }

@@ -10,6 +10,7 @@ namespace ActorCluster.Tests.Packages;
 public sealed partial class PackedClone : IDisposable
 {
     private Task? _packing;
+    private Task<string>? _installing;
 
     public static string Git => ForeignProgram.PathOf("git");
 
@@ -27,9 +28,45 @@ public sealed partial class PackedClone : IDisposable
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
     /// <summary>The build that these tests are of.</summary>
-    private static string Configuration => BuildFolder().Match(AppContext.BaseDirectory).Groups[1].Value;
+    public static string Configuration => BuildFolder().Match(AppContext.BaseDirectory).Groups[1].Value;
 
     public Task PackOnceAsync() => _packing ??= CloneAndPackAsync();
+
+    /// <summary>Returns the path of the command.</summary>
+    public Task<string> InstallToolOnceAsync() => _installing ??= InstallToolAsync();
+
+    /// <summary>Writes a project that finds the packages through the <c>nuget.config</c> above it, and returns its folder.</summary>
+    public string WriteProject(string name, string sdk, string program, params IEnumerable<string> items)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(Folder, "projects", name)).FullName;
+        File.WriteAllText(
+            Path.Combine(Folder, "projects", "nuget.config"),
+            $"""<configuration><packageSources><add key="packed" value="{Packages}" /></packageSources></configuration>""");
+        File.WriteAllText(Path.Combine(folder, "Program.cs"), program);
+        File.WriteAllText(Path.Combine(folder, $"{name}.csproj"), $"""
+            <Project Sdk="{sdk}">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+                <Nullable>enable</Nullable>
+                <ImplicitUsings>enable</ImplicitUsings>
+              </PropertyGroup>
+              <ItemGroup>{string.Concat(items)}</ItemGroup>
+            </Project>
+            """);
+        return folder;
+    }
+
+    public string ReferenceTo(string package) => $"""<PackageReference Include="{package}" Version="{Version}" />""";
+
+    private async Task<string> InstallToolAsync()
+    {
+        await PackOnceAsync();
+        var tool = Path.Combine(Folder, "tool");
+        await RunAsync(
+            Folder, "dotnet", "tool", "install", "ActorCluster.Tool", "--tool-path", tool, "--add-source", Packages, "--version", Version);
+        return Path.Combine(tool, "actorcluster");
+    }
 
     private async Task CloneAndPackAsync()
     {
@@ -68,6 +105,7 @@ public sealed partial class PackedClone : IDisposable
         start.Environment["PATH"] = ForeignProgram.FullPath;
         start.Environment.Remove("DOTNET_TC_CallCountThreshold"); // Compilers run long enough to gain by optimizing.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
+        start.Environment["ASPIRE_DASHBOARD_TELEMETRY_OPTOUT"] = start.Environment["ASPIRE_VERSION_CHECK_DISABLED"] = "true";
         return Process.Start(start)!;
     }
 

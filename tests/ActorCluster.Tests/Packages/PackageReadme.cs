@@ -1,0 +1,139 @@
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using ActorCluster.Core.Tests.Architecture;
+using ActorCluster.Tests.Docs;
+using Xunit;
+
+namespace ActorCluster.Tests.Packages;
+
+/// <summary>The README of a packable project. Its example runs in a new project with only the packages that it names.</summary>
+internal sealed partial record PackageReadme(string Package, ManualPage Page)
+{
+    public const string Tool = "ActorCluster.Tool";
+
+    private const string WebSdk = "Microsoft.NET.Sdk.Web";
+
+    public static IReadOnlyList<PackageReadme> All { get; } =
+    [
+        .. from folder in Directory.GetDirectories(Path.Combine(Repository.Root, "src")).Order()
+           from file in Directory.GetFiles(folder, "*.csproj")
+           let project = XDocument.Load(file)
+           where project.Descendants("IsPackable").Any(flag => flag.Value == "true")
+           let name = Path.GetFileName(folder)
+           select new PackageReadme(project.Descendants("PackageId").SingleOrDefault()?.Value ?? name, new($"src/{name}/README.md")),
+    ];
+
+    public async Task RunAsync(PackedClone packed)
+    {
+        await packed.PackOnceAsync();
+        await (Package switch
+        {
+            Tool => RunCommandsAsync(packed),
+            "ActorCluster.Aspire" => RunAppHostsAsync(packed),
+
+            // Applications get this package only as a dependency, so its README has no example.
+            "ActorCluster.Core" => RunProgramAsync(packed, """Console.WriteLine(new ActorCluster.Core.NodeId("n1"));"""),
+            _ => RunFragmentsAsync(packed),
+        });
+    }
+
+    private static string[] FreeAddresses(int count) => [.. LocalCluster.FreePorts(count).Select(port => $"127.0.0.1:{port}")];
+
+    /// <summary>Runs <c>actorcluster up</c> on free ports. Commands in its folder find the node through <c>data/nodes.json</c>.</summary>
+    private static async Task<(BackgroundProgram Up, string Folder, string Client)> StartClusterAsync(PackedClone packed)
+    {
+        var tool = await packed.InstallToolOnceAsync();
+        var (folder, at) = (Directory.CreateDirectory(Path.Combine(packed.Folder, Path.GetRandomFileName())).FullName, FreeAddresses(3));
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "free.conf"),
+            $$"""actorcluster.members.n1 { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }""");
+        return (await BackgroundProgram.StartAsync("The cluster serves", folder, tool, "up", "--config", "free.conf"), folder, at[0]);
+    }
+
+    private async Task RunCommandsAsync(PackedClone packed)
+    {
+        var commands = Page.Blocks.SelectMany(block => block.Code.Split('\n', StringSplitOptions.RemoveEmptyEntries)).ToList();
+        Assert.Equal("actorcluster up", commands[0]);
+        var cluster = await StartClusterAsync(packed);
+        await using var up = cluster.Up;
+        foreach (var command in commands.Skip(1))
+        {
+            await PackedClone.RunAsync(cluster.Folder, await packed.InstallToolOnceAsync(), command.Split(' ')[1..]);
+        }
+    }
+
+    private async Task RunFragmentsAsync(PackedClone packed)
+    {
+        var cluster = await StartClusterAsync(packed);
+        await using var up = cluster.Up;
+        List<CodeBlock> fragments =
+        [
+            .. from block in Page.Blocks
+               where block.Language == "csharp"
+               select block with { Tag = "", Code = Endpoints().Replace(block.Code, $"\"{cluster.Client}\"") },
+        ];
+        Assert.NotEmpty(fragments);
+
+        string[] addresses = ["Client", "Http", "Remoting", "Kafka"];
+        var output = await RunProgramAsync(
+            packed,
+            FragmentHost.Around(fragments, $"AddActorClusterClient(\"{cluster.Client}\")"),
+            [.. addresses.Zip(FreeAddresses(addresses.Length), (name, address) => $"--ActorCluster:Members:n1:{name}={address}")]);
+        Assert.All(Page.Blocks.Where(block => block.Language == "text"), shown => Assert.Contains(shown.Code, output));
+    }
+
+    private async Task<string> RunProgramAsync(PackedClone packed, string program, params string[] arguments)
+    {
+        var name = $"Uses{Package.Replace(".", "")}";
+        var folder = packed.WriteProject(name, WebSdk, program, [packed.ReferenceTo(Package), .. OtherReferences(packed)]);
+        await PackedClone.CompileAsync(folder, "build", "--nologo", "-v", "quiet");
+        return await PackedClone.RunAsync(folder, "dotnet", [$"bin/Debug/net10.0/{name}.dll", .. arguments]);
+    }
+
+    private string[] OtherReferences(PackedClone packed)
+    {
+        if (Package != "ActorCluster.EntityFrameworkCore")
+        {
+            return [];
+        }
+
+        const string Provider = "Microsoft.EntityFrameworkCore.Sqlite";
+        var version = XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants("PackageVersion")
+            .Single(package => package.Attribute("Include")!.Value == $"{Provider}.Core").Attribute("Version")!.Value;
+        return [packed.ReferenceTo("ActorCluster"), $"""<PackageReference Include="{Provider}" Version="{version}" />"""];
+    }
+
+    /// <summary>Runs the README's service under each AppHost in the manual. Only NuGet supplies the nodes.</summary>
+    private async Task RunAppHostsAsync(PackedClone packed)
+    {
+        var at = FreeAddresses(3);
+        var service = Page.Blocks.Single(block => block.Tag == "Program.cs").Code;
+        var api = packed.WriteProject("Api", WebSdk, service, packed.ReferenceTo("ActorCluster.Client"));
+        await File.WriteAllTextAsync(
+            Path.Combine(Directory.CreateDirectory(Path.Combine(api, "Properties")).FullName, "launchSettings.json"),
+            $$"""{ "profiles": { "http": { "commandName": "Project", "applicationUrl": "http://{{at[0]}}" } } }""");
+
+        var example = XDocument.Load(Path.Combine(Repository.Root, "src/examples/ActorCluster.AppHost/ActorCluster.AppHost.csproj"));
+        var sdk = example.Root!.Attribute("Sdk")!.Value;
+        var appHosts = ManualPage.All.SelectMany(page => page.Blocks).Where(block => block.Tag == "AppHost.cs").ToList();
+        Assert.NotEmpty(appHosts);
+        foreach (var appHost in appHosts)
+        {
+            var folder = packed.WriteProject(
+                "AppHost", sdk, appHost.Code, packed.ReferenceTo(Package), """<ProjectReference Include="../Api/Api.csproj" />""");
+            await PackedClone.CompileAsync(folder, "build", "--nologo", "-v", "quiet");
+            await using var running = await BackgroundProgram.StartAsync(
+                "Distributed application started", folder, "dotnet", "bin/Debug/net10.0/AppHost.dll",
+                $"--ASPNETCORE_URLS=http://{at[1]}", $"--ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL=http://{at[2]}",
+                "--ASPIRE_ALLOW_UNSECURED_TRANSPORT=true");
+
+            // Aspire's proxy holds the request until the service listens.
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            using var response = await http.PostAsync($"http://{at[0]}/visits", null);
+            Assert.Equal("1", await response.Content.ReadAsStringAsync());
+        }
+    }
+
+    [GeneratedRegex(""" "[\w.]+:2379(,[\w.]+:\d+)*" """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Endpoints();
+}
