@@ -21,7 +21,7 @@ internal sealed class ProjectionRunner(Database database, ProjectionDefinition d
 
     protected override async Task WorkAsync(CancellationToken stop)
     {
-        var identity = (await _table.ReadAsync(stop)).Identity;
+        var identity = (await _table.GetOrAddAsync(stop)).Identity;
         await using var held = await cluster.Locks.AcquireAsync($"actorcluster/projections/{identity:N}", cancellationToken: stop);
         using var run = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
         try

@@ -12,7 +12,11 @@ internal sealed class ProjectionTable(Database database, ProjectionDefinition de
 {
     public string Topic => definition.Topic;
 
-    public Task<ProjectionRow> ReadAsync(CancellationToken cancellation) =>
+    /// <summary>A projection that has never run is at position 0.</summary>
+    public Task<ProjectionRow> ReadAsync(CancellationToken cancellation) => database.UseAsync(async db =>
+        await Own(db.Set<ProjectionRow>().AsNoTracking()).SingleOrDefaultAsync(cancellation).ConfigureAwait(false) ?? new ProjectionRow());
+
+    public Task<ProjectionRow> GetOrAddAsync(CancellationToken cancellation) =>
         database.GetOrAddAsync(Own, new ProjectionRow { Name = definition.Name, Identity = Guid.NewGuid() }, cancellation);
 
     /// <summary>Fences all earlier owners. Read the position after this call.</summary>
@@ -42,7 +46,7 @@ internal sealed class ProjectionTable(Database database, ProjectionDefinition de
 
     public async Task ResetAsync(long position, CancellationToken cancellation)
     {
-        await ReadAsync(cancellation).ConfigureAwait(false);
+        await GetOrAddAsync(cancellation).ConfigureAwait(false);
         await InTransactionAsync(async (db, calls) =>
         {
             await Own(db.Set<ProjectionRow>()).ExecuteUpdateAsync(
