@@ -1,3 +1,4 @@
+using ActorCluster.MultiNode.Tests.EntityFrameworkCore;
 using Serilog;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
@@ -10,6 +11,11 @@ internal static class Program
 
     private static async Task<int> Main(string[] arguments)
     {
+        if (arguments is [OrdersApplication.Command, var endpoints, var connection, var instance])
+        {
+            return await OrdersApplication.RunAsync(endpoints, connection, int.Parse(instance));
+        }
+
         if (arguments is not [var spec, var method, var role, var folder])
         {
             await Console.Error.WriteLineAsync("This is a test assembly: run it with `dotnet test`.");

@@ -1,0 +1,136 @@
+using System.Reflection;
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore;
+using ActorCluster.Hosting;
+using ActorCluster.Sagas;
+using ActorCluster.Testing;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace ActorCluster.Tests.EntityFrameworkCore;
+
+/// <summary>A node that the tests of one class share.</summary>
+public sealed class SharedNode : IAsyncLifetime
+{
+    public ActorClusterTestHost Host { get; private set; } = null!;
+
+    public async Task InitializeAsync() => Host = await ActorClusterTestHost.StartAsync(services =>
+        services.AddActorCluster(node => node.AddSaga(SagaDefinition.Named("fulfill").WaitForSignal("packed"))));
+
+    public Task DisposeAsync() => Host.DisposeAsync().AsTask();
+}
+
+/// <summary>A test with its own database and topic, which starts instances of an application.</summary>
+public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>, IAsyncLifetime
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-ef-");
+    private readonly List<IHost> _hosts = [];
+
+    /// <summary>Null: a new SQLite file.</summary>
+    internal string? Connection { get; set; }
+
+    internal RecordedLog Log { get; } = new();
+
+    protected IActorCluster Cluster => node.Host.Cluster;
+
+    protected string Topic { get; } = $"orders-{Guid.NewGuid():N}";
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await StopAllAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    /// <summary>An interface whose one method or getter is replaced. The replacement gets the arguments.</summary>
+    internal static T Replace<T>(T inner, string method, Func<object?[], object> replacement)
+        where T : class
+    {
+        var proxy = DispatchProxy.Create<T, Interceptor>();
+        ((Interceptor)(object)proxy).Call = (called, arguments) => called.Name == method
+            ? replacement(arguments)
+            : called.Invoke(inner, BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        return proxy;
+    }
+
+    internal static NewEvent Placed(int number, string customer = "ann") =>
+        NewEvent.Of("placed", customer, new Order($"{number}", customer, number));
+
+    /// <summary>Builds an instance and creates the tables. Its background work begins when the test starts it.</summary>
+    internal async Task<Instance> BuildAsync(Action<IServiceCollection> configure, IActorCluster? cluster = null)
+    {
+        Connection ??= $"Data Source={Path.Combine(_folder.FullName, "shop.db")};Pooling=false";
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(Log);
+        configure(ShopDb.AddTo(builder.Services, Connection).AddSingleton(cluster ?? Cluster));
+        var instance = new Instance(builder.Build());
+        _hosts.Add(instance.Host);
+        await instance.UseAsync(db => db.Database.EnsureCreatedAsync());
+        return instance;
+    }
+
+    internal async Task<Instance> StartAsync(Action<IServiceCollection> configure, IActorCluster? cluster = null)
+    {
+        var instance = await BuildAsync(configure, cluster);
+        await instance.Host.StartAsync();
+        return instance;
+    }
+
+    protected async Task StopAllAsync()
+    {
+        foreach (var host in _hosts)
+        {
+            await host.StopAsync();
+            host.Dispose();
+        }
+
+        _hosts.Clear();
+    }
+
+    /// <summary>The totals of the orders in the topic.</summary>
+    protected async Task<List<int>> PublishedAsync(string? customer = null) =>
+        await Cluster.Topics.ReadAsync(Topic, key: customer).Select(each => each.DataAs<Order>()!.Total).ToListAsync();
+
+    internal sealed record Instance(IHost Host)
+    {
+        public Outbox<ShopDb> Outbox => Get<Outbox<ShopDb>>();
+
+        public DbProjections<ShopDb> Projections => Get<DbProjections<ShopDb>>();
+
+        public T Get<T>()
+            where T : notnull => Host.Services.GetRequiredService<T>();
+
+        public ShopDb NewContext() => Get<IDbContextFactory<ShopDb>>().CreateDbContext();
+
+        public async Task<T> UseAsync<T>(Func<ShopDb, Task<T>> use)
+        {
+            await using var db = NewContext();
+            return await use(db);
+        }
+
+        public Task SaveAsync(string topic, params IEnumerable<NewEvent> events) => UseAsync(db =>
+        {
+            foreach (var each in events)
+            {
+                Outbox.Publish(db, topic, each);
+            }
+
+            return db.SaveChangesAsync();
+        });
+
+        public Task WaitForHealthAsync(HealthStatus status) => Eventually.HoldsAsync($"the instance is {status}", async () =>
+            (await Get<HealthCheckService>().CheckHealthAsync()).Entries[DbContextServices.HealthCheck].Status == status);
+    }
+
+    public class Interceptor : DispatchProxy
+    {
+        public Func<MethodInfo, object?[], object?> Call { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => Call(targetMethod!, args ?? []);
+    }
+}

@@ -1,0 +1,89 @@
+using System.Reflection;
+using ActorCluster.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Xunit;
+
+namespace ActorCluster.Tests.EntityFrameworkCore;
+
+/// <summary>The other classes' tests on PostgreSQL, and those that need concurrent writers.</summary>
+[Long]
+[Collection(PostgresCollection.Name)]
+public sealed class PostgresTests : DatabaseTest
+{
+    private static readonly Dictionary<string, MethodInfo> Shared =
+        new[] { typeof(OutboxTests), typeof(RelayTests), typeof(InboxTests), typeof(DbProjectionTests) }
+            .SelectMany(type => type.GetMethods()).Where(method => method.IsDefined(typeof(FactAttribute)))
+            .ToDictionary(method => method.Name);
+
+    private readonly SharedNode _node;
+    private readonly PostgresServer _server;
+
+    public PostgresTests(SharedNode node, PostgresServer server)
+        : base(node) => (_node, _server) = (node, server);
+
+    public static TheoryData<string> SharedTests => [.. Shared.Keys];
+
+    [TheoryNeeding("postgres")]
+    [MemberData(nameof(SharedTests))]
+    public async Task A_test_of_SQLite_passes_here_too(string name)
+    {
+        var test = (DatabaseTest)Activator.CreateInstance(Shared[name].DeclaringType!, _node)!;
+        test.Connection = _server.NewDatabase();
+        try
+        {
+            await (Task)Shared[name].Invoke(test, null)!;
+        }
+        finally
+        {
+            await test.DisposeAsync();
+        }
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_row_that_commits_after_rows_with_higher_IDs_is_sent_once()
+    {
+        Connection = _server.NewDatabase();
+        var app = await StartAsync(services => services.AddOutbox<ShopDb>());
+        await app.SaveAsync(Topic, Placed(1));
+        await using var slow = app.NewContext();
+        await slow.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+        {
+            await using var transaction = await slow.Database.BeginTransactionAsync();
+            app.Outbox.Publish(slow, Topic, Placed(2));
+            await slow.SaveChangesAsync();
+            await app.SaveAsync(Topic, Placed(3));
+            await app.Outbox.FlushAsync();
+            await transaction.CommitAsync();
+        });
+        await app.Outbox.FlushAsync();
+        Assert.Equal([1, 3, 2], await PublishedAsync());
+    }
+
+    [FactNeeding("postgres")]
+    public async Task Writers_in_three_instances_keep_the_order_of_each_key()
+    {
+        Connection = $"{_server.NewDatabase()};Pooling=true;Maximum Pool Size=30";
+        List<Instance> apps = [];
+        while (apps.Count < 3)
+        {
+            apps.Add(await StartAsync(services => services.AddOutbox<ShopDb>()));
+        }
+
+        // Each key moves to the next instance with every event.
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(async writer =>
+        {
+            for (var number = 1; number <= 100; number++)
+            {
+                await apps[(writer + number) % apps.Count].SaveAsync(Topic, Placed(number, $"c{writer}"));
+            }
+        }));
+        await apps[0].Outbox.FlushAsync();
+
+        foreach (var writer in Enumerable.Range(0, 12))
+        {
+            Assert.Equal(Enumerable.Range(1, 100), await PublishedAsync($"c{writer}"));
+        }
+
+        Assert.DoesNotContain(Log.Lines, line => line.Contains("will retry"));
+    }
+}
