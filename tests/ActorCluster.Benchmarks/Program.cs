@@ -9,6 +9,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     LoadCommand.Create(),
     EventsCommand.Create(),
     StreamsCommand.Create(),
+    OutboxCommand.Create(),
     ReadModelsCommand.Create(),
     BesideEtcdCommand.Create(),
     SimulateCommand.Create(),
