@@ -59,7 +59,7 @@ public sealed class PodTests
         await cluster.CreateAsync(0);
         await cluster.WhenProbeSucceedsAsync("startupProbe", 0);
 
-        // Each probe waits a second for a leader. Together they outlast the time after which a first seed node would gossip alone.
+        // Each probe waits a second for a leader. Meanwhile the first seed node gets no answer, and starts a gossip of its own.
         for (var probe = 0; probe < 8; probe++)
         {
             Assert.False(await cluster.ProbeAsync("readinessProbe", cluster[0]));

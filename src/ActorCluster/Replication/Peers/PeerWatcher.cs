@@ -45,9 +45,6 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
     {
         switch (message)
         {
-            case Seeds([var first, _, ..] seeds) when _cluster.Settings.SeedNodes.IsEmpty && first == _cluster.SelfAddress:
-                Context.ActorOf(Props.Create(() => new GossipStart(seeds)), "start");
-                break;
             case Seeds seeds when _cluster.Settings.SeedNodes.IsEmpty:
                 _cluster.JoinSeedNodes(seeds.Addresses);
                 break;
