@@ -10,7 +10,7 @@ public sealed partial class EventStore
 
     public (EventsResult? Result, Rejection? Rejection) Ask(EventsQuery query)
     {
-        if (EventRules.Check(query) is { } rejection)
+        if ((EventRules.Check(query) ?? TopicOf(query.Topic).SpreadRejection) is { } rejection)
         {
             return (null, rejection);
         }
@@ -62,7 +62,7 @@ public sealed partial class EventStore
     /// <summary>How many records each Kafka group has yet to read. Any thread may ask, while the store changes.</summary>
     internal IEnumerable<(string Topic, string Group, long Lag)> KafkaLags() =>
         from topic in _topics.Values
-        let commits = topic.CommitsIfAny
+        let commits = topic.Spread.Count == 0 ? topic.CommitsIfAny : null
         from each in commits?.Groups ?? []
         select (topic.Name, commits.ShownName(each), commits.ProgressOf(each).Lag);
 

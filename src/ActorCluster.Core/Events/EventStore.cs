@@ -57,6 +57,9 @@ public sealed partial class EventStore
     {
         Publish publish => EventRules.Check(publish) ?? TopicOf(publish.Topic).Check(publish, nowUnixMs),
         SkippedPublish skipped => EventRules.Check(skipped.Publish),
+        FetchGroup fetch when TopicOf(fetch.Topic).SpreadRejection is { } spread => spread,
+        TopicChange change and not (DeleteTopic or DeleteGroup or MaintainTopic) when TopicOf(change.Topic).SpreadRejection is { } spread =>
+            spread,
         FetchGroup fetch => EventRules.Check(fetch) ?? GroupOf(fetch.Topic, fetch.Group).CheckMember(fetch.Member),
         AcknowledgeGroup acknowledge => EventRules.Check(acknowledge) ?? GroupOf(acknowledge.Topic, acknowledge.Group).Check(acknowledge),
         ReportProjections => null,

@@ -30,6 +30,14 @@ internal sealed class Topic(string name, EventStore store)
     /// <summary>For other threads, which must not create <see cref="Partitions"/>.</summary>
     public TopicCommits? CommitsIfAny => _partitions?.Commits;
 
+    /// <inheritdoc cref="TopicPartitions.Spread"/>
+    public IReadOnlyList<string> Spread => _partitions?.Spread ?? [];
+
+    /// <summary>Refuses the use of a spread topic as if it had events; null for any other topic.</summary>
+    public Rejection? SpreadRejection => Spread.Count == 0
+        ? null
+        : new(RejectionReason.Invalid, $"topic '{name}' is spread over the spaces {string.Join(", ", Spread)}: use it in each of those");
+
     public TopicOptions Options { get; set; } = TopicOptions.Default;
 
     /// <summary>False after its deletion, and while only groups wait for it.</summary>
@@ -79,7 +87,8 @@ internal sealed class Topic(string name, EventStore store)
 
     /// <summary>A repeated publish is no conflict: its own events have moved the last offset and the versions.</summary>
     public Rejection? Check(Publish publish, long nowUnixMs) =>
-        (publish.ExpectedVersions.Count > 0 ? Keys.Check() : null)
+        SpreadRejection
+        ?? (publish.ExpectedVersions.Count > 0 ? Keys.Check() : null)
         ?? (Unexpected(publish) is { } conflict && !publish.Events.All(each => Known(each, nowUnixMs) is not null) ? conflict : null);
 
     /// <summary>The conflict with a publish's expected offset or versions; null if there is none.</summary>

@@ -37,9 +37,9 @@ internal sealed record FetchQuery(IReadOnlyList<PartitionFetch> Partitions, long
         FetchedPartition Read(PartitionFetch fetch)
         {
             var (topic, partition) = (context.Topic(fetch.Topic), fetch.Partition);
-            if (!topic.Partitions.Has(partition))
+            if (topic.ErrorOf(partition) is not KafkaError.None and var error)
             {
-                return new(KafkaError.UnknownTopicOrPartition, -1, -1, []);
+                return new(error, -1, -1, []);
             }
 
             var (start, next) = (topic.Partitions.StartOf(partition), topic.Partitions.NextOf(partition));
@@ -97,9 +97,10 @@ internal sealed record OffsetSearch(string Topic, int Partition, long UnixMs, lo
     public override FoundOffset Find(RuleContext context)
     {
         var partitions = context.Topic(Topic).Partitions;
-        if (!partitions.Has(Partition) || UnixMs < Earliest)
+        var error = UnixMs < Earliest ? KafkaError.UnsupportedVersion : context.Topic(Topic).ErrorOf(Partition);
+        if (error != KafkaError.None)
         {
-            return new(UnixMs < Earliest ? KafkaError.UnsupportedVersion : KafkaError.UnknownTopicOrPartition);
+            return new(error);
         }
 
         if (UnixMs < 0)

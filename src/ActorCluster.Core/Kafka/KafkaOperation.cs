@@ -44,4 +44,10 @@ internal abstract record KafkaQuery<T> : RuleQuery
 internal static class KafkaContext
 {
     public static Topic Topic(this RuleContext context, string name) => context.Get<EventStore>().TopicOf(name);
+
+    /// <summary>Why a partition's records are not in this log. A node that has not heard of a spread yet sends requests here.</summary>
+    public static KafkaError ErrorOf(this Topic topic, int partition) =>
+        !topic.Partitions.Has(partition) ? KafkaError.UnknownTopicOrPartition
+        : topic.Spread.Count > 0 ? KafkaError.NotLeaderOrFollower
+        : KafkaError.None;
 }

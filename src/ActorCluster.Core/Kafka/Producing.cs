@@ -16,9 +16,9 @@ internal sealed record ProduceBatches(IReadOnlyList<ProducedBatch> Batches) : Ka
     private static Outcome Append(RuleContext context, ProducedBatch batch)
     {
         var (partitions, producers) = (context.Topic(batch.Topic).Partitions, new Producers(context));
-        if (!partitions.Has(batch.Partition))
+        if (context.Topic(batch.Topic).ErrorOf(batch.Partition) is not KafkaError.None and var error)
         {
-            return Outcome.Missing(batch.Topic, batch.Partition);
+            return partitions.Has(batch.Partition) ? new(error) : Outcome.Missing(batch.Topic, batch.Partition);
         }
 
         var outcome = producers.Check(batch);

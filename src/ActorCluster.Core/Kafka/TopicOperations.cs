@@ -35,6 +35,7 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
         Outcome problem = Names.Check("topic", Topic) is { } name ? new(KafkaError.InvalidTopic, name.Message)
             : IsNew && topic.Exists ? new(KafkaError.TopicAlreadyExists, $"topic '{Topic}' already exists")
             : !IsNew && !topic.Exists ? Outcome.Missing(Topic, 0)
+            : topic.SpreadRejection is { } spread ? new(KafkaError.PolicyViolation, spread.Message)
             : Partitions < lowest || Partitions > TopicPartitions.MaxCount
                 ? new(KafkaError.InvalidPartitions, $"topic '{Topic}' can get {lowest} to {TopicPartitions.MaxCount} partitions")
             : TopicChangeRules.Check(configure) is { } wrong ? new(KafkaError.InvalidConfig, wrong.Message)
@@ -61,9 +62,10 @@ internal sealed record DeleteRecords(string Topic, int Partition, long Offset) :
         }
 
         var next = topic.Partitions.NextOf(Partition);
-        if (topic.Options.IndexByKey || Offset < -1 || Offset > next)
+        var isRefused = topic.Options.IndexByKey || topic.Spread.Count > 0;
+        if (isRefused || Offset < -1 || Offset > next)
         {
-            return new Outcome(topic.Options.IndexByKey ? KafkaError.PolicyViolation : KafkaError.OffsetOutOfRange);
+            return new Outcome(isRefused ? KafkaError.PolicyViolation : KafkaError.OffsetOutOfRange);
         }
 
         topic.Remove(topic.Partitions.DeleteBefore(Partition, Offset < 0 ? next : Offset));

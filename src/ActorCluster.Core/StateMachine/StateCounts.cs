@@ -31,6 +31,8 @@ public sealed class StateCounts
     /// <summary>Whether a topic exists.</summary>
     public bool HasTopic(string topic) => _events.TopicOf(topic).Exists;
 
+    internal IReadOnlyList<string> SpreadOf(string topic) => _events.TopicOf(topic).Spread;
+
     internal bool IsIndexed(string topic) => _events.TopicOf(topic).Options.IndexByKey;
 
     /// <summary>Whether a consumer group exists.</summary>

@@ -5,6 +5,9 @@ namespace ActorCluster.Core.Events;
 /// <summary>The tables behind Kafka's view of a topic. "Log offset" means an event's own offset in its topic.</summary>
 internal static class PartitionTables
 {
+    /// <summary>Topic → the names of the spaces that it is spread over, with commas between them.</summary>
+    public static readonly Table Spreads = new(186);
+
     /// <summary>Topic → base, number of partitions, first marked log offset.</summary>
     public static readonly Table Layouts = new(176);
 

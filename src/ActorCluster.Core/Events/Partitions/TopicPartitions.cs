@@ -15,11 +15,18 @@ internal sealed class TopicPartitions(Topic topic)
     private const int KeylessRun = 100;
 
     private volatile Partition[] _several = [];
+    private volatile IReadOnlyList<string> _spread = [];
 
     /// <summary>The last log offset before the topic was last deleted.</summary>
     private long _base;
 
     public int Count => Math.Max(1, _several.Length);
+
+    /// <summary>
+    /// The spaces that have the events, if the topic is spread: partition p is partition p / n of the topic in space p % n. This topic then
+    /// has only the groups' offsets.
+    /// </summary>
+    public IReadOnlyList<string> Spread { get => _spread; private set => _spread = value; }
 
     public TimeMarks Times { get; } = new(topic);
 
@@ -35,6 +42,11 @@ internal sealed class TopicPartitions(Topic topic)
         foreach (var row in store.Rows(PartitionTables.Layouts, [], []))
         {
             events.TopicOf(new StoreKeyReader(row.Key).Text()).Partitions.Load(new(row.Value));
+        }
+
+        foreach (var row in store.Rows(PartitionTables.Spreads, [], []))
+        {
+            events.TopicOf(new StoreKeyReader(row.Key).Text()).Partitions.Spread = Encoding.UTF8.GetString(row.Value).Split(',');
         }
 
         TopicCommits.Restore(events, store);
@@ -102,6 +114,12 @@ internal sealed class TopicPartitions(Topic topic)
         Save();
     }
 
+    public void SpreadOver(IReadOnlyList<string> spaces)
+    {
+        Spread = spaces;
+        Store.Put(PartitionTables.Spreads, Prefix, Encoding.UTF8.GetBytes(string.Join(',', spaces)));
+    }
+
     /// <summary>Deletes a partition's records before an offset.</summary>
     /// <returns>The log offset through which no partition has a record any more.</returns>
     public long DeleteBefore(int partition, long offset)
@@ -130,6 +148,12 @@ internal sealed class TopicPartitions(Topic topic)
         {
             Table[] tables = [PartitionTables.Starts, PartitionTables.Runs, PartitionTables.TimeMarks];
             Array.ForEach(tables, table => Store.DeletePrefix(table, Prefix));
+        }
+
+        if (Spread.Count > 0)
+        {
+            Store.Delete(PartitionTables.Spreads, Prefix);
+            Spread = [];
         }
 
         Commits.Clear();

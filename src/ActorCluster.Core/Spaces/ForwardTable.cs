@@ -1,0 +1,64 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Spaces;
+
+/// <summary>Forwarding rules in the store and the log.</summary>
+internal static class ForwardTable
+{
+    private const byte PutVerb = 1;
+    private const byte DeleteVerb = 2;
+    private const byte AdvanceVerb = 3;
+
+    /// <summary>Topic, source space, source topic → <see cref="ForwardRule"/>.</summary>
+    private static readonly Table Rules = new(210);
+
+    public static ForwardRule? Find(IStoreReader store, ForwardRule like) => store.Get(Rules, KeyOf(like)) is { } row ? Read(row) : null;
+
+    public static IEnumerable<ForwardRule> All(IStoreReader store) => store.Rows(Rules, [], []).Select(row => Read(row.Value));
+
+    public static void Put(IStore store, ForwardRule rule) => store.Put(Rules, KeyOf(rule), Write(rule).Written.Span);
+
+    public static void Delete(IStore store, ForwardRule rule) => store.Delete(Rules, KeyOf(rule));
+
+    public static ReadOnlyMemory<byte> Encode(ForwardOperation operation)
+    {
+        var writer = Write(operation.Rule);
+        writer.Octet(operation switch { PutForward => PutVerb, DeleteForward => DeleteVerb, _ => AdvanceVerb });
+        writer.Number((operation as AdvanceForward)?.From ?? 0);
+        return writer.Written;
+    }
+
+    /// <exception cref="FormatException">The bytes are no such operation.</exception>
+    public static ForwardOperation Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        var (rule, verb, from) = (Read(ref reader), reader.Octet(), reader.Number());
+        return verb switch
+        {
+            PutVerb when reader.IsAtEnd => new PutForward(rule),
+            DeleteVerb when reader.IsAtEnd => new DeleteForward(rule),
+            AdvanceVerb when reader.IsAtEnd => new AdvanceForward(rule, from),
+            _ => throw new FormatException("a change of a forwarding rule has an unknown part"),
+        };
+    }
+
+    private static StoreKey KeyOf(ForwardRule rule) => new StoreKey().Text(rule.Topic).Text(rule.SourceSpace).Text(rule.SourceTopic);
+
+    private static RecordWriter Write(ForwardRule rule)
+    {
+        var writer = new RecordWriter();
+        Array.ForEach([rule.Topic, rule.SourceSpace, rule.SourceTopic], writer.Text);
+        writer.Numbers(rule.SourceId, rule.Position, rule.PositionUnixMs);
+        return writer;
+    }
+
+    private static ForwardRule Read(byte[] row)
+    {
+        var reader = new CompactReader(row);
+        return Read(ref reader);
+    }
+
+    private static ForwardRule Read(ref CompactReader reader) =>
+        new(reader.Text(), reader.Text(), reader.Text(), reader.Number()) { Position = reader.Number(), PositionUnixMs = reader.Number() };
+}

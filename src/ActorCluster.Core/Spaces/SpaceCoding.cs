@@ -1,0 +1,130 @@
+using ActorCluster.Core.Events;
+
+namespace ActorCluster.Core.Spaces;
+
+/// <summary>The bytes of the plan in the store and the log. Each reader throws a <see cref="FormatException"/> for others.</summary>
+internal static class SpaceCoding
+{
+    private enum Verb : byte
+    {
+        Create = 1,
+        SetQuota = 2,
+        Delete = 3,
+        Place = 4,
+        SetDraining = 5,
+        Spread = 6,
+    }
+
+    public static ReadOnlyMemory<byte> Encode(SpaceOperation operation)
+    {
+        var writer = new RecordWriter();
+        writer.Text(operation.Name);
+        switch (operation)
+        {
+            case CreateSpace create:
+                writer.Numbers((long)Verb.Create, create.ReplicaCount, create.QuotaBytes, create.MaxSpaces);
+                break;
+            case SetSpaceQuota set:
+                writer.Numbers((long)Verb.SetQuota, set.QuotaBytes);
+                break;
+            case DeleteSpace:
+                writer.Numbers((long)Verb.Delete);
+                break;
+            case PlaceSpace place:
+                writer.Numbers((long)Verb.Place, place.Id);
+                Write(writer, place.Layout);
+                break;
+            case SetDraining drain:
+                writer.Numbers((long)Verb.SetDraining, drain.IsDraining ? 1 : 0);
+                break;
+            case SpreadTopic spread:
+                writer.Numbers((long)Verb.Spread, spread.Partitions, spread.Spaces.Count);
+                spread.Spaces.ToList().ForEach(writer.Text);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(operation), operation, "an operation that has no wire form");
+        }
+
+        return writer.Written;
+    }
+
+    public static SpaceOperation Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        var name = reader.Text();
+        SpaceOperation operation = (Verb)reader.Octet() switch
+        {
+            Verb.Create => new CreateSpace(name, (int)reader.Number(), reader.Number(), (int)reader.Number()),
+            Verb.SetQuota => new SetSpaceQuota(name, reader.Number()),
+            Verb.Delete => new DeleteSpace(name),
+            Verb.Place => new PlaceSpace(name, reader.Number(), ReadLayout(ref reader)),
+            Verb.SetDraining => new SetDraining(name, reader.Flag()),
+            Verb.Spread => new SpreadTopic(name, (int)reader.Number(), ReadTexts(ref reader)),
+            var other => throw new FormatException($"a change of a space has no verb {other}"),
+        };
+        return reader.IsAtEnd ? operation : throw new FormatException("a change of a space has an unknown part");
+    }
+
+    public static ReadOnlyMemory<byte> Row(Space space)
+    {
+        var writer = new RecordWriter();
+        writer.Number(space.Id);
+        writer.Text(space.Name);
+        writer.Numbers(space.ReplicaCount, space.QuotaBytes);
+        Write(writer, space.Layout);
+        return writer.Written;
+    }
+
+    public static Space Read(byte[] row)
+    {
+        var reader = new CompactReader(row);
+        return new(reader.Number(), reader.Text(), (int)reader.Number(), reader.Number(), ReadLayout(ref reader));
+    }
+
+    private static void Write(RecordWriter writer, Layout layout)
+    {
+        writer.Numbers(layout.Version, (long)layout.Cluster, (long)layout.Group, (long)layout.Stage);
+        foreach (var replicas in new[] { layout.Replicas, layout.Leaving })
+        {
+            writer.Number(replicas.Count);
+            foreach (var (node, memberId) in replicas)
+            {
+                writer.Text(node.Name);
+                writer.Number((long)memberId);
+            }
+        }
+
+        writer.Text(layout.Leader.Name);
+    }
+
+    private static Layout ReadLayout(ref CompactReader reader)
+    {
+        var (version, cluster, group) = (reader.Number(), (ulong)reader.Number(), (ulong)reader.Number());
+        var stage = (SpaceStage)reader.Octet();
+        return Enum.IsDefined(stage)
+            ? new(version, cluster, group, stage, ReadReplicas(ref reader), ReadReplicas(ref reader), new(reader.Text()))
+            : throw new FormatException($"a space has no stage {stage}");
+    }
+
+    private static string[] ReadTexts(ref CompactReader reader)
+    {
+        var texts = new string[reader.Count()];
+        for (var i = 0; i < texts.Length; i++)
+        {
+            texts[i] = reader.Text();
+        }
+
+        return texts;
+    }
+
+    private static Replica[] ReadReplicas(ref CompactReader reader)
+    {
+        var replicas = new Replica[reader.Count()];
+        for (var i = 0; i < replicas.Length; i++)
+        {
+            replicas[i] = new(new(reader.Text()), (ulong)reader.Number());
+        }
+
+        return replicas;
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Spaces;
+
+/// <summary>The plan in the default log's store.</summary>
+internal static class SpaceTable
+{
+    /// <summary>Name → <see cref="Space"/>.</summary>
+    private static readonly Table Spaces = new(208);
+
+    /// <summary>A member's name → nothing.</summary>
+    private static readonly Table Draining = new(209);
+
+    public static Space? Find(IStoreReader store, string name) => store.Get(Spaces, KeyOf(name)) is { } row ? SpaceCoding.Read(row) : null;
+
+    public static int Count(IStoreReader store) => store.Rows(Spaces, [], []).Count();
+
+    public static SpacePlan Plan(IStoreReader store) => new(
+        [.. store.Rows(Spaces, [], []).Select(row => SpaceCoding.Read(row.Value))],
+        [.. store.Rows(Draining, [], []).Select(row => new NodeId(Encoding.UTF8.GetString(row.Key)))]);
+
+    public static PlanChanged Put(RuleContext context, Space space)
+    {
+        context.Store.Put(Spaces, KeyOf(space.Name), SpaceCoding.Row(space).Span);
+        return Changed(context);
+    }
+
+    public static PlanChanged Delete(RuleContext context, string name)
+    {
+        context.Store.Delete(Spaces, KeyOf(name));
+        return Changed(context);
+    }
+
+    public static PlanChanged SetDraining(RuleContext context, string member, bool isDraining)
+    {
+        if (isDraining)
+        {
+            context.Store.Put(Draining, KeyOf(member), []);
+        }
+        else
+        {
+            context.Store.Delete(Draining, KeyOf(member));
+        }
+
+        return Changed(context);
+    }
+
+    private static PlanChanged Changed(RuleContext context)
+    {
+        context.Notify(PlanChanged.Instance);
+        return PlanChanged.Instance;
+    }
+
+    private static byte[] KeyOf(string name) => Encoding.UTF8.GetBytes(name);
+}
