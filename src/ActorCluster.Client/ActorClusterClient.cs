@@ -47,6 +47,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Auth = new AuthClient(_calls);
         Backups = new BackupsClient(_calls);
         Breakers = new BreakersClient(_calls);
+        Spaces = new SpacesClient(_calls);
     }
 
     /// <summary>The transport, for packages that speak another protocol to the same nodes.</summary>
@@ -100,6 +101,9 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     /// <inheritdoc />
     public IBreakersClient Breakers { get; }
 
+    /// <inheritdoc />
+    public ISpacesClient Spaces { get; }
+
     IKeysClient IActorCluster.Keys => Keys;
 
     ILeasesClient IActorCluster.Leases => Leases;
@@ -115,6 +119,10 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     ISharedClient IActorCluster.Shared => Shared;
 
     IReadModelsClient IActorCluster.ReadModels => ReadModels;
+
+    /// <inheritdoc />
+    public IActorCluster InSpace(string name) =>
+        new ActorClusterClient(_calls.InSpace(name ?? throw new ArgumentNullException(nameof(name))));
 
     /// <inheritdoc />
     public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)

@@ -13,6 +13,9 @@ public sealed class ActorClusterClientOptions
     /// <summary>The client addresses of the nodes, comma-separated, such as 127.0.0.1:2379 or https://n1.example.com:2379.</summary>
     public required string Endpoints { get; init; }
 
+    /// <summary>The space that this client uses; null: its user's default space, or else the cluster's.</summary>
+    public string? Space { get; init; }
+
     /// <summary>How long a call is repeated after its first failure, if repeating is safe; null: 10 seconds.</summary>
     public TimeSpan? RetryFor { get; init; }
 
@@ -40,7 +43,8 @@ public sealed class ActorClusterClientOptions
     internal ClusterCalls ToCalls()
     {
         var retryFor = ClusterCalls.RetryTime(RetryFor);
-        return new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials()) { Values = ValueSerializer.For(Json) };
+        var calls = new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials()) { Values = ValueSerializer.For(Json) };
+        return calls.InSpace(Space);
     }
 
     internal Credentials ToCredentials() => new(Credentials.TlsOf(new PemFiles(CertFile, KeyFile, CaFile)), User, Password);

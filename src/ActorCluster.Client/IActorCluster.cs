@@ -60,6 +60,14 @@ public interface IActorCluster
     /// <summary>The state and the control of the nodes' circuit breakers.</summary>
     IBreakersClient Breakers { get; }
 
+    /// <summary>Creates, lists and deletes spaces, and forwards events between them.</summary>
+    ISpacesClient Spaces { get; }
+
+    /// <summary>The same API for another space. It shares this one's connections, and ends with it.</summary>
+    /// <param name="name">The space, or "default".</param>
+    /// <exception cref="FormatException">No space can have this name.</exception>
+    IActorCluster InSpace(string name);
+
     /// <summary>
     /// Checks conditions, writes keys, publishes events and starts sagas and workflows in one log entry, or does nothing. If it has events
     /// and each has a message ID, it is retried after a lost response, and takes effect once within the topics' duplicate window.

@@ -1,11 +1,10 @@
 using System.Net;
 using System.Security.Authentication;
-using ActorCluster.Core.Kafka;
 using ActorCluster.Hosting;
 using ActorCluster.Kafka.Apis;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
-using Akka.Actor;
+using ActorCluster.Spaces;
 using Akka.Event;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -19,11 +18,11 @@ public sealed class KafkaListener : IAsyncDisposable
 {
     private readonly Cluster _cluster;
     private readonly WebApplication _server;
-    private IActorRef? _subscriber;
+    private int _isDisposed;
     private long _warnedAtSecond;
 
     private KafkaListener(ClusterNode node, Settings.HostPort address) =>
-        (_cluster, _server) = (new(node), ClientListener.BuildFor(node, address, ServeAsync));
+        (_cluster, _server) = (Cluster.Of(node), ClientListener.BuildFor(node, address, ServeAsync));
 
     /// <summary>Begins to listen.</summary>
     /// <param name="node">Answers the clients. It may still be starting.</param>
@@ -45,7 +44,7 @@ public sealed class KafkaListener : IAsyncDisposable
             throw;
         }
 
-        listener._subscriber = node.System.ActorOf(Props.Create(() => new GroupChangesActor(listener._cluster.GroupChanges)));
+        node.Spaces?.Access.Offer(RelayProtocol.Kafka, SpaceConnections.ServeRelayedAsync);
         node.View.KafkaAddress = $"{node.Settings.Self.KafkaAdvertised}";
         node.System.Log.Info("{0} serves Kafka clients at {1}", node.Name, node.Settings.Self.KafkaAdvertised);
         return listener;
@@ -54,10 +53,9 @@ public sealed class KafkaListener : IAsyncDisposable
     /// <summary>Answers the produce requests that are under way, and ends.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _subscriber, null) is { } subscriber)
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
         {
             _cluster.Node.View.KafkaAddress = null;
-            subscriber.Tell(PoisonPill.Instance);
             await _server.StopAsync();
             await _server.DisposeAsync();
         }
@@ -67,10 +65,14 @@ public sealed class KafkaListener : IAsyncDisposable
     {
         var stopping = transport.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(stopping, transport.ConnectionClosed);
-        var session = new Session(_cluster, $"/{(transport.RemoteEndPoint as IPEndPoint)?.Address}", transport.Abort, closed.Token);
+        using var session = new Session(_cluster, $"/{(transport.RemoteEndPoint as IPEndPoint)?.Address}", transport.Abort, closed.Token);
         try
         {
-            await new Connection(transport, session).ServeAsync(stopping);
+            await new Connection(transport.Transport, transport.Abort, session).ServeAsync(stopping);
+            if (session.OtherSpace is not null)
+            {
+                await SpaceConnections.ContinueAsync(session, transport.Transport, transport.Abort, stopping);
+            }
         }
         catch (Exception cause) when (cause is OperationCanceledException or IOException)
         {
@@ -87,12 +89,5 @@ public sealed class KafkaListener : IAsyncDisposable
         {
             _cluster.Node.System.Log.Error(cause, "Serving Kafka client {0} has failed", transport.RemoteEndPoint);
         }
-    }
-
-    private sealed class GroupChangesActor(Signals signals) : UntypedActor
-    {
-        protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(KafkaGroupChanged));
-
-        protected override void OnReceive(object message) => signals.Raise(((KafkaGroupChanged)message).Group);
     }
 }

@@ -14,6 +14,9 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
     public static IEnumerable<string> WarningsOf(MemberStatusResponse status) =>
         status.Warnings.Count > 0 ? status.Warnings : status.Errors.Where(error => error != GrpcException.NoLeaderText);
 
+    /// <summary>The members are those of the default space, whatever space the client uses.</summary>
+    private readonly ClusterCalls _calls = calls.InSpace("default");
+
     public static MemberStanding RoleOf(MemberStatusResponse status) =>
         status.Leader == status.Header.MemberId ? MemberStanding.Leader
         : status.IsLearner ? MemberStanding.Learner
@@ -40,7 +43,7 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
             Http = addresses.Http ?? "",
             IsLearner = staysLearner,
         };
-        var added = await calls
+        var added = await _calls
             .CallAsync($"{Service}/MemberAdd", request, AddMemberResponse.Parser, Repetition.OnlyIfNotDone, cancellationToken)
             .ConfigureAwait(false);
         return Read(added.Members);
@@ -72,7 +75,7 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
         var status = await NodeStatusAsync(cancellationToken).ConfigureAwait(false);
         var leader = all.Members.FirstOrDefault(member => member.Id == status.Leader)
             ?? throw new ActorClusterException(ErrorCodes.Unavailable, "no leader is known; try again once a majority of the members runs");
-        var atLeader = (calls.IsInProcess ? calls : CallsTo(leader, all)) ?? throw new ActorClusterException(
+        var atLeader = (_calls.IsInProcess ? _calls : CallsTo(leader, all)) ?? throw new ActorClusterException(
             ErrorCodes.Unavailable, $"the client address of {leader.Name}, which leads, is not known yet; try again");
         var request = new MemberRequest { Id = target.Id };
         var moved = await atLeader
@@ -91,7 +94,7 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
 
     /// <summary>The status of the one node that takes the call.</summary>
     public Task<MemberStatusResponse> NodeStatusAsync(CancellationToken cancellation) =>
-        calls.CallAsync("/etcdserverpb.Maintenance/Status", new NoFields(), MemberStatusResponse.Parser, Repetition.Read, cancellation);
+        _calls.CallAsync("/etcdserverpb.Maintenance/Status", new NoFields(), MemberStatusResponse.Parser, Repetition.Read, cancellation);
 
     private static MemberEntry Find(MembersResponse all, string name) =>
         all.Members.FirstOrDefault(member => member.Name == name)
@@ -107,22 +110,22 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
 
     private static string HostOf(IReadOnlyList<string> urls) => urls.Count == 0 ? "" : Endpoints.HostAndPort(urls[0]);
 
-    private Task<MembersResponse> EntriesAsync(bool linearizable, CancellationToken cancellation) => calls.CallAsync(
+    private Task<MembersResponse> EntriesAsync(bool linearizable, CancellationToken cancellation) => _calls.CallAsync(
         $"{Service}/MemberList", new MembersRequest { Linearizable = linearizable }, MembersResponse.Parser, Repetition.Read, cancellation);
 
     private async Task<IReadOnlyList<ClusterMember>> ChangeAsync(
         string method, string name, MemberRequest request, CancellationToken cancellation)
     {
         request.Id = Find(await EntriesAsync(linearizable: true, cancellation).ConfigureAwait(false), name).Id;
-        var changed = await calls.CallAsync($"{Service}/{method}", request, MembersResponse.Parser, Repetition.OnlyIfNotDone, cancellation)
+        var changed = await _calls.CallAsync($"{Service}/{method}", request, MembersResponse.Parser, Repetition.OnlyIfNotDone, cancellation)
             .ConfigureAwait(false);
         return Read(changed.Members);
     }
 
     /// <returns>Null if the member's address is not known.</returns>
     private ClusterCalls? CallsTo(MemberEntry member, MembersResponse all) =>
-        calls.IsInProcess && member.Id == all.Header.MemberId ? calls
-        : member.ClientUrls.Count > 0 ? calls.OnceAt(member.ClientUrls[0])
+        _calls.IsInProcess && member.Id == all.Header.MemberId ? _calls
+        : member.ClientUrls.Count > 0 ? _calls.OnceAt(member.ClientUrls[0])
         : null;
 
     private async Task<ClusterMemberStatus> StatusAsync(MemberEntry member, MembersResponse all, CancellationToken cancellation)
@@ -133,7 +136,7 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
             return silent with { Role = MemberStanding.NotStarted, Error = "its client address is not known" };
         }
 
-        var limit = calls.Timeout ?? StatusTimeout;
+        var limit = _calls.Timeout ?? StatusTimeout;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(limit);
         try

@@ -71,6 +71,9 @@ internal sealed record ClusterCalls : IDisposable
     /// <inheritdoc cref="EndpointChoice.Turn"/>
     public int Turn => Choice.Turn;
 
+    /// <summary>The space that requests name; null for none.</summary>
+    public string? Space { get; private init; }
+
     private NodeCalls[] Nodes { get; init; }
 
     /// <summary>
@@ -103,8 +106,25 @@ internal sealed record ClusterCalls : IDisposable
         this with { Timeout = timeout, Nodes = [.. Nodes.Select(node => node.WithTimeout(timeout))] };
 
     /// <summary>A copy whose calls go to one endpoint, which may be any, and are not repeated.</summary>
-    public ClusterCalls OnceAt(string endpoint) =>
-        this with { RetryFor = TimeSpan.Zero, Choice = new(probed: []), Nodes = [new NodeCalls(endpoint, _network.Value.Http, Timeout)] };
+    public ClusterCalls OnceAt(string endpoint) => this with
+    {
+        RetryFor = TimeSpan.Zero,
+        Choice = new(probed: []),
+        Nodes = [new NodeCalls(endpoint, InSpace(_network.Value.Http, Space), Timeout)],
+    };
+
+    /// <summary>A copy whose calls go to a space; with null, to the user's default space.</summary>
+    /// <exception cref="FormatException">No space can have this name.</exception>
+    public ClusterCalls InSpace(string? space)
+    {
+        if (space == Space)
+        {
+            return this;
+        }
+
+        var http = InSpace(_inProcess ?? _network.Value.Http, space is null ? null : SpaceHeader.Checked(space));
+        return this with { Space = space, Nodes = [.. Nodes.Select(node => new NodeCalls(node.Endpoint, http, node.Timeout))] };
+    }
 
     /// <summary>How long a request may wait at its node for news, so that it is answered within the <see cref="Timeout"/>.</summary>
     public int WaitMs(TimeSpan longest) => (int)Math.Min(longest.TotalMilliseconds, (Timeout / 2 ?? longest).TotalMilliseconds);
@@ -141,6 +161,9 @@ internal sealed record ClusterCalls : IDisposable
             _network.Value.Connections.Dispose();
         }
     }
+
+    private static HttpMessageInvoker InSpace(HttpMessageInvoker http, string? space) =>
+        space is null ? http : new(new SpaceHeader(http, space));
 
     private static (HttpMessageInvoker, OpenConnections) Connect(SocketsHttpHandler handler, Credentials credentials)
     {

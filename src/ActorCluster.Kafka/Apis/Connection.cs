@@ -1,8 +1,8 @@
+using System.IO.Pipelines;
 using System.Threading.Channels;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
-using Microsoft.AspNetCore.Connections;
 
 namespace ActorCluster.Kafka.Apis;
 
@@ -10,7 +10,7 @@ namespace ActorCluster.Kafka.Apis;
 /// Serves one client. Requests take effect and are answered in their order. Only produce requests are read ahead, so that several can
 /// share a commit; any other request waits for all before it.
 /// </summary>
-internal sealed class Connection(ConnectionContext transport, Session session)
+internal sealed class Connection(IDuplexPipe transport, Action abort, Session session)
 {
     /// <summary>A request may have batches for several partitions, and a batch that is too large deserves its error code.</summary>
     private const int BatchesInFrame = 8;
@@ -23,7 +23,7 @@ internal sealed class Connection(ConnectionContext transport, Session session)
 
     private ClusterNode Node => session.Cluster.Node;
 
-    /// <summary>Ends when the client does, or with the reason for which the connection must be closed.</summary>
+    /// <summary>Ends when the client does or has logged in to another space, or with the reason for closing the connection.</summary>
     public async Task ServeAsync(CancellationToken stopping)
     {
         var sending = SendAllAsync();
@@ -53,7 +53,7 @@ internal sealed class Connection(ConnectionContext transport, Session session)
     /// <summary>Reads are not canceled when the client closes: with acks=0, its last requests may still be in the buffer.</summary>
     private async Task ReceiveAllAsync(CancellationToken stopping)
     {
-        var input = new FrameInput(transport.Transport.Input, Node.Uploads, transport.Abort);
+        var input = new FrameInput(transport.Input, Node.Uploads, abort);
         for (var before = Task.CompletedTask; await input.ReadAsync(MaxFrameBytes, stopping) is { } frame;)
         {
             var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -61,7 +61,7 @@ internal sealed class Connection(ConnectionContext transport, Session session)
             var response = HandleAsync(frame, before, begun);
             await _pending.Writer.WriteAsync((response, sent));
             await Task.WhenAny(begun.Task, before = sent.Task);
-            if (response.IsFaulted || response.IsCanceled || session.IsRefused)
+            if (response.IsFaulted || response.IsCanceled || session.IsRefused || session.OtherSpace is not null)
             {
                 return;
             }
@@ -119,7 +119,7 @@ internal sealed class Connection(ConnectionContext transport, Session session)
             if (failed is null && !sending.IsCompletedSuccessfully)
             {
                 failed = sending;
-                transport.Abort();
+                abort();
             }
 
             session.EndResponse();
@@ -133,8 +133,8 @@ internal sealed class Connection(ConnectionContext transport, Session session)
     {
         if (await response is { } writer)
         {
-            writer.CopyTo(transport.Transport.Output);
-            await transport.Transport.Output.FlushAsync();
+            writer.CopyTo(transport.Output);
+            await transport.Output.FlushAsync();
         }
     }
 }

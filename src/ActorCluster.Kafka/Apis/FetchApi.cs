@@ -18,7 +18,7 @@ internal static class FetchApi
     {
         var allowed = request.Topics.Where(topic => session.MayRead(topic.Name)).ToArray();
         var wanted = allowed.Map((topic, each) => new PartitionFetch(topic, each.Index, each.Offset, each.MaxBytes)).Flat();
-        var found = await WaitAsync(session, new([.. wanted], Math.Min(request.MaxBytes, MaxBytes)), request);
+        var found = await WaitAsync(session, [.. wanted], request);
         await session.ReserveResponseAsync(found.Sum(each => each.Bytes));
         var (next, refused) = (0, new FetchedPartition(KafkaError.TopicAuthorizationFailed, -1, -1, []));
         return new(KafkaError.None, 0, request.Topics.Map((topic, each) =>
@@ -35,26 +35,44 @@ internal static class FetchApi
         return new(await request.Topics.MapAsync(async (topic, each) =>
         {
             var found = new FoundOffset(KafkaError.TopicAuthorizationFailed, 0, IsUnfinished: session.MaySee(topic));
-            while (found.IsUnfinished)
+            var (space, partition) = session.Cluster.PlaceOf(topic, each.Index);
+            try
             {
-                var search = new OffsetSearch(topic, each.Index, each.UnixMs, found.Offset);
-                found = await session.Cluster.ReadAsync(search, Consistency.Local, session.Closed);
+                for (var level = space is null ? Consistency.Local : Consistency.Lease; found.IsUnfinished; level = Consistency.Local)
+                {
+                    var search = new OffsetSearch(topic, partition, each.UnixMs, found.Offset);
+                    found = await (await session.Parts.OfAsync(space)).ReadAsync(search, level, session.Closed);
+                }
+            }
+            catch (KafkaException refusal) when (space is not null)
+            {
+                found = new(refusal.Error);
             }
 
             return new ListedOffset(each.Index, found.Error, found.UnixMs, found.Offset);
         }));
     }
 
-    private static async Task<FetchedPartition[]> WaitAsync(Session session, FetchQuery query, FetchRequest request)
+    private static async Task<FetchedPartition[]> WaitAsync(Session session, PartitionFetch[] wanted, FetchRequest request)
     {
         var (cluster, endMs) = (session.Cluster, session.Cluster.NowUnixMs + Math.Clamp(request.WaitMs, 0, MaxWaitMs));
+        var bySpace = wanted.Select((fetch, index) => (Place: cluster.PlaceOf(fetch.Topic, fetch.Partition), Index: index))
+            .ToLookup(each => each.Place.Space, each => (each.Index, Fetch: wanted[each.Index] with { Partition = each.Place.Partition }));
         while (true)
         {
-            var news = query.Partitions.Select(each => each.Topic).Distinct().Select(cluster.Node.TopicService.NewsOf).ToList();
+            var (found, news) = (new FetchedPartition[wanted.Length], new List<Signals.Signal>());
             try
             {
-                var found = await ReadAsync(session, query);
-                var isCutShort = found.Where((read, i) => query.Partitions[i].Offset + read.Events.Count < read.Next).Any();
+                foreach (var part in bySpace)
+                {
+                    var query = new FetchQuery([.. part.Select(each => each.Fetch)], Math.Min(request.MaxBytes, MaxBytes) / bySpace.Count);
+                    foreach (var (each, read) in part.Zip(await ReadAsync(session, part.Key, query, news)))
+                    {
+                        found[each.Index] = read;
+                    }
+                }
+
+                var isCutShort = found.Where((read, i) => wanted[i].Offset + read.Events.Count < read.Next).Any();
                 var left = TimeSpan.FromMilliseconds(Math.Min(endMs - cluster.NowUnixMs, MaxWaitMs));
                 if (isCutShort || found.Any(read => read.Error != KafkaError.None) || found.Sum(read => read.Bytes) >= request.MinBytes
                     || left <= TimeSpan.Zero || news.Count == 0 || cluster.Node.TopicService.IsStopped)
@@ -72,12 +90,24 @@ internal static class FetchApi
         }
     }
 
-    /// <summary>A node that lags must not call an offset or a topic unknown, because the consumer would then start over.</summary>
-    private static async Task<FetchedPartition[]> ReadAsync(Session session, FetchQuery query)
+    /// <summary>
+    /// Reads one space's partitions, and adds the signals of their next records. A node that lags must not call an offset or a topic
+    /// unknown, because the consumer would then start over.
+    /// </summary>
+    private static async Task<FetchedPartition[]> ReadAsync(Session session, string? space, FetchQuery query, List<Signals.Signal> news)
     {
-        var found = await session.Cluster.ReadAsync(query, Consistency.Local, session.Closed);
-        return found.Any(read => read.Error != KafkaError.None) || session.Cluster.Node.View.WithoutLeader > CutOffAfter
-            ? await session.Cluster.ReadAsync(query, session.Closed)
-            : found;
+        try
+        {
+            var cluster = await session.Parts.OfAsync(space);
+            news.AddRange(query.Partitions.Select(each => each.Topic).Distinct().Select(cluster.Node.TopicService.NewsOf));
+            var found = await cluster.ReadAsync(query, Consistency.Local, session.Closed);
+            return found.Any(read => read.Error != KafkaError.None) || cluster.Node.View.WithoutLeader > CutOffAfter
+                ? await cluster.ReadAsync(query, session.Closed)
+                : found;
+        }
+        catch (KafkaException refusal) when (space is not null)
+        {
+            return [.. query.Partitions.Select(_ => new FetchedPartition(refusal.Error, -1, -1, []))];
+        }
     }
 }

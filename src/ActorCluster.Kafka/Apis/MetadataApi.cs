@@ -20,7 +20,8 @@ internal static class MetadataApi
         {
             var error = await ErrorOfAsync(session, shape, request.CreatesTopics);
             var partitions = Enumerable.Range(0, error == KafkaError.None ? Math.Max(1, shape.Partitions) : 0)
-                .Select(index => new PartitionMetadata(KafkaError.None, index, leader.Id, -1, replicas, replicas, []));
+                .Select(index => PartitionOf(
+                    index, cluster.PlaceOf(shape.Topic, index).Space is { } space ? session.Parts.BrokersOf(space, brokers) : replicas));
             return new TopicMetadata(error, shape.Topic, IsInternal: false, [.. partitions]);
         });
         return new(brokers, $"{cluster.Node.ClusterId:x16}", leader.Id, topics);
@@ -37,6 +38,10 @@ internal static class MetadataApi
         var (_, leader) = await session.Cluster.Brokers.FindAsync();
         return new(KafkaError.None, null, leader.Id, leader.Host, leader.Port);
     }
+
+    private static PartitionMetadata PartitionOf(int index, int[] replicas) => replicas is [var leader, ..]
+        ? new(KafkaError.None, index, leader, -1, replicas, replicas, [])
+        : new(KafkaError.LeaderNotAvailable, index, -1, -1, [], [], []);
 
     /// <summary>Creates a missing topic for a client that asks for that and may publish to it.</summary>
     private static async Task<KafkaError> ErrorOfAsync(Session session, TopicShape shape, bool createsTopics)

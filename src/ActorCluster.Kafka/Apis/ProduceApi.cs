@@ -3,23 +3,14 @@ using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
 using ActorCluster.Kafka.Serving;
-using ActorCluster.Modules;
 
 namespace ActorCluster.Kafka.Apis;
 
-/// <summary>
-/// Stores one connection's batches in their order. Commands can overtake each other during a failover, so only one is under way, and the
-/// batches that arrive meanwhile share the next one. Every value of acks waits for a majority's disks.
-/// </summary>
+/// <summary>Stores one connection's batches. Every value of acks waits for a majority's disks.</summary>
 internal sealed class ProduceApi(Session session)
 {
-    /// <summary>For a batch's topic and numbers, and the command around it.</summary>
-    private const int OverheadBytes = 512;
-
-    private readonly Queue<Waiting> _waiting = [];
-    private bool _isStoring;
-
-    private int MaxBytes => session.Cluster.Node.Settings.Requests.MaxBytes - OverheadBytes;
+    /// <summary>By the space of a spread topic's partition; "" for the connection's own.</summary>
+    private readonly Dictionary<string, ProduceQueue> _queues = [];
 
     public static async Task<InitProducerIdResponse> InitAsync(Session session, InitProducerIdRequest request) =>
         request.Transaction is { Length: > 0 }
@@ -60,97 +51,12 @@ internal sealed class ProduceApi(Session session)
             return Task.FromResult(refusal);
         }
 
-        var waiting = new Waiting(topic, batch);
-        lock (_waiting)
+        var (space, partition) = session.Cluster.PlaceOf(topic, batch.Index);
+        if (!_queues.TryGetValue(space ?? "", out var queue))
         {
-            _waiting.Enqueue(waiting);
-            if (!_isStoring)
-            {
-                _isStoring = true;
-                _ = Task.Run(StoreAllAsync);
-            }
+            _queues[space ?? ""] = queue = new(session, space);
         }
 
-        return waiting.Task;
-    }
-
-    /// <summary>Batches are unpacked only as they fill a command, so a small request cannot take much memory.</summary>
-    private async Task StoreAllAsync()
-    {
-        List<(Waiting Waiting, ProducedRecords Records)> command = [];
-        for (var bytes = 0; ;)
-        {
-            var next = Next(mayEnd: command.Count == 0);
-            var records = next is null ? null : Read(next);
-            if (next is null && command.Count == 0)
-            {
-                return;
-            }
-
-            if (command.Count > 0 && (next is null || bytes + records?.Length > MaxBytes))
-            {
-                await StoreAsync(command);
-                (command, bytes) = ([], 0);
-            }
-
-            if (records is not null)
-            {
-                command.Add((next!, records));
-                bytes += records.Length;
-            }
-        }
-    }
-
-    private Waiting? Next(bool mayEnd)
-    {
-        lock (_waiting)
-        {
-            _isStoring = _waiting.TryDequeue(out var next) || !mayEnd;
-            return next;
-        }
-    }
-
-    private ProducedRecords? Read(Waiting waiting)
-    {
-        try
-        {
-            return ProducedRecords.Read(waiting.Topic, waiting.Batch, MaxBytes);
-        }
-        catch (Exception cause)
-        {
-            waiting.Fail(cause);
-            return null;
-        }
-    }
-
-    private async Task StoreAsync(List<(Waiting Waiting, ProducedRecords Records)> command)
-    {
-        try
-        {
-            ReadOnlyMemory<byte>[] content = [.. command.SelectMany(each => new[] { each.Records.Head, each.Records.Records })];
-            var outcomes = await session.Cluster.ExecuteAsync<Outcomes>(KafkaModule.ProduceKind, content, CancellationToken.None);
-            foreach (var (each, outcome) in command.Zip(outcomes.Parts))
-            {
-                each.Waiting.SetResult(outcome);
-            }
-        }
-        catch (Exception cause)
-        {
-            // A full disk or heap can pass, so the producer should try again.
-            var failure = cause is KafkaException { Error: KafkaError.PolicyViolation }
-                ? new KafkaException(KafkaError.StorageError, cause.Message)
-                : cause;
-            command.ForEach(each => each.Waiting.Fail(failure));
-        }
-    }
-
-    private sealed class Waiting(string topic, PartitionRecords batch)
-        : TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously)
-    {
-        public string Topic => topic;
-
-        public PartitionRecords Batch => batch;
-
-        public void Fail(Exception cause) => _ = cause is KafkaException refusal ? TrySetResult(refusal.Outcome) : TrySetException(cause);
+        return queue.Add(topic, batch with { Index = partition });
     }
 }

@@ -7,7 +7,7 @@ using ActorCluster.Machine;
 
 namespace ActorCluster.Kafka.Apis;
 
-/// <summary>Creates, grows, trims and deletes topics. Every member holds every partition, so replica settings have no effect.</summary>
+/// <summary>Creates, grows, trims and deletes topics. Spaces decide where partitions are, so replica settings have no effect.</summary>
 internal static class TopicsApi
 {
     public static async Task<CreateTopicsResponse> CreateAsync(Session session, CreateTopicsRequest request) =>

@@ -41,7 +41,7 @@ internal sealed class BrokerDirectory(ClusterNode node)
     }
 
     /// <summary>The number in a name like n2; otherwise a hash of the name.</summary>
-    private static int IdOf(NodeId member) => member.Name is ['n', >= '1' and <= '9', ..] && int.TryParse(member.Name[1..], out var number)
+    public static int IdOf(NodeId member) => member.Name is ['n', >= '1' and <= '9', ..] && int.TryParse(member.Name[1..], out var number)
         ? number
         : Murmur2.Of(Encoding.UTF8.GetBytes(member.Name)) | HashedIds;
 

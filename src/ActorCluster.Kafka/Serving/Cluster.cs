@@ -1,25 +1,44 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Runtime;
+using Akka.Actor;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Kafka.Serving;
 
-/// <summary>The replicated state for all connections of a listener. Its failures are <see cref="KafkaException"/>s.</summary>
-internal sealed class Cluster(ClusterNode node)
+/// <summary>The replicated state of one space, for all connections to it. Its failures are <see cref="KafkaException"/>s.</summary>
+internal sealed class Cluster
 {
-    public ClusterNode Node => node;
+    private static readonly ConditionalWeakTable<ClusterNode, Lazy<Cluster>> All = [];
 
-    public TimeProvider Time { get; } = new SchedulerTime(node.System.Scheduler);
+    private Cluster(ClusterNode node)
+    {
+        (Node, Time, Brokers) = (node, new SchedulerTime(node.System.Scheduler), new(node));
+        node.Scope.Events.Subscribe(
+            node.Scope.ActorOf(Props.Create<GroupChangesActor>(GroupChanges), "actorcluster-kafka"), typeof(KafkaGroupChanged));
+    }
 
-    public BrokerDirectory Brokers { get; } = new(node);
+    public ClusterNode Node { get; }
+
+    public TimeProvider Time { get; }
+
+    public BrokerDirectory Brokers { get; }
 
     /// <summary>Raised with a group's name when its state or generation changes.</summary>
     public Signals GroupChanges { get; } = new();
 
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public static Cluster Of(ClusterNode node) => All.GetValue(node, static node => new(() => new(node))).Value;
+
+    /// <summary>The space of a spread topic's partition, and the partition's number there. The space is null for any other.</summary>
+    public (string? Space, int Partition) PlaceOf(string topic, int partition) =>
+        partition >= 0 && Node.View.Counts?.SpreadOf(topic) is [_, ..] spaces
+            ? (spaces[partition % spaces.Count], partition / spaces.Count)
+            : (null, partition);
 
     public Task<T> ExecuteAsync<T>(KafkaOperation operation, CancellationToken cancellation) =>
         ExecuteAsync<T>(KafkaModule.ChangeKind, [KafkaCoding.Encode(operation)], cancellation);
@@ -30,7 +49,7 @@ internal sealed class Cluster(ClusterNode node)
 
     public async Task<Machine.Wire.OperationResult> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
-        var answer = await node.ExecuteAsync(command, cancellation);
+        var answer = await Node.ExecuteAsync(command, cancellation);
         return answer.Failure is { } failure ? throw new KafkaException(ErrorOf(failure.Code), failure.Message) : answer.Results[0];
     }
 
@@ -41,7 +60,7 @@ internal sealed class Cluster(ClusterNode node)
     {
         try
         {
-            var answer = await node.ReadAsync(query, level, cancellation);
+            var answer = await Node.ReadAsync(query, level, cancellation);
             return answer.Result is Found<T> found ? found.Value : throw new ReadUnavailableException($"{answer.Rejection?.Message}");
         }
         catch (ReadUnavailableException cause)
@@ -59,4 +78,9 @@ internal sealed class Cluster(ClusterNode node)
         Code.NoSpace => KafkaError.PolicyViolation,
         _ => KafkaError.InvalidRequest,
     };
+
+    private sealed class GroupChangesActor(Signals signals) : UntypedActor
+    {
+        protected override void OnReceive(object message) => signals.Raise(((KafkaGroupChanged)message).Group);
+    }
 }

@@ -4,6 +4,7 @@ using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Spaces;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Modules;
 
@@ -13,16 +14,22 @@ namespace ActorCluster.Kafka.Serving;
 /// A connection's user. The password is kept and checked again whenever users or roles change, because a connection can last for months,
 /// and may have begun before authentication was turned on.
 /// </summary>
-internal sealed class Session(Cluster cluster, string host, Action abort, CancellationToken closed)
+internal sealed class Session(Cluster cluster, string host, Action abort, CancellationToken closed) : IDisposable
 {
-    private (string User, string Password)? _credentials;
     private AppliedAuth? _checked;
     private Grants? _grants;
     private MemoryBudget.Claim? _response;
 
     public Cluster Cluster => cluster;
 
+    public SpreadParts Parts { get; } = new(cluster);
+
     public string Host => host;
+
+    public (string User, string Password)? Credentials { get; set; }
+
+    /// <summary>The user's default space, if that is not the one that this session serves. The connection must then go there.</summary>
+    public string? OtherSpace { get; private set; }
 
     /// <summary>The client has gone, or the listener stops.</summary>
     public CancellationToken Closed => closed;
@@ -36,7 +43,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     /// <summary>A login has failed. The connection ends after the response that says so.</summary>
     public bool IsRefused { get; set; }
 
-    public bool HasLogin => _credentials is not null;
+    public bool HasLogin => Credentials is not null;
 
     public bool IsRoot => _grants?.IsRoot != false;
 
@@ -45,31 +52,37 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     public Task LogInAsync(ReadOnlyMemory<byte> token)
     {
         var parts = Encoding.UTF8.GetString(token.Span).Split('\0', 3);
-        _credentials = parts is [var identity, var user, var password] && (identity == "" || identity == user)
+        Credentials = parts is [var identity, var user, var password] && (identity == "" || identity == user)
             ? (user, password)
             : throw new AuthenticationException("the token is not of SASL/PLAIN, or names two users");
         _checked = null;
-        return AdmitAsync();
+        return AdmitAsync(isLogin: true);
     }
 
     /// <summary>Brings the permissions up to date for the next request.</summary>
     /// <exception cref="AuthenticationException">The connection has no valid login.</exception>
     /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
-    public async Task AdmitAsync()
+    public async Task AdmitAsync(bool isLogin = false)
     {
         var node = cluster.Node;
         if (!node.Gate.IsOpen)
         {
-            await node.CatchUpAsync(Consistency.Lease, CancellationToken.None);
+            await node.Gate.RefreshAsync(Consistency.Lease, isDiagnosis: false, CancellationToken.None);
         }
 
         var auth = node.View.Auth.Current;
         if (auth != _checked)
         {
             _grants = auth.State.IsEnabled ? auth.GrantsOf(await VerifyAsync(auth.State)) : null;
+            var space = SpaceRoles.DefaultSpaceOf(auth.State, Credentials?.User);
+            OtherSpace = space == (node.Scope.Space ?? Space.Default) ? null
+                : isLogin && node.IsRoot ? space
+                : throw new AuthenticationException($"the default space of {Credentials?.User} has changed");
             _checked = auth;
         }
     }
+
+    public void Dispose() => Parts.Dispose();
 
     /// <summary>Waits for room for a large response. A client that does not read it is aborted when others need the room.</summary>
     public async Task ReserveResponseAsync(long bytes) =>
@@ -101,7 +114,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     {
         if (!IsRoot)
         {
-            throw new KafkaException(KafkaError.TopicAuthorizationFailed, $"{_credentials?.User} needs the role root");
+            throw new KafkaException(KafkaError.TopicAuthorizationFailed, $"{Credentials?.User} needs the role root");
         }
     }
 
@@ -109,7 +122,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
 
     private async Task<string> VerifyAsync(AuthState state)
     {
-        var (user, password) = _credentials ?? throw new AuthenticationException("authentication is on: log in with SASL/PLAIN");
+        var (user, password) = Credentials ?? throw new AuthenticationException("authentication is on: log in with SASL/PLAIN");
         try
         {
             return (await cluster.Node.Gate.Logins.ByPasswordAsync(user, password, state, closed)).User;

@@ -12,6 +12,8 @@ namespace ActorCluster.Server.Cli;
 /// <summary>How a command ends: expected failures become one clear line on standard error and an exit code that is not 0.</summary>
 internal static partial class CommandRun
 {
+    private const string SpaceVariable = "ACTORCLUSTER_SPACE";
+
     /// <summary>Where the cluster is.</summary>
     public static Option<string?> EndpointsOption() => new("--endpoints", "-e")
     {
@@ -38,13 +40,20 @@ internal static partial class CommandRun
         };
         command.Options.Add(endpoints);
         command.Options.Add(timeout);
+        var space = new Option<string?>("--space")
+        {
+            Description = $"The space to use. Default: ${SpaceVariable}, else the user's default space",
+            HelpName = "NAME",
+        };
+        command.Options.Add(space);
         var credentials = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => GuardAsync(async () =>
         {
             var answersWithin = parsed.GetValue(timeout) is { Ticks: > 0 } given ? given : (TimeSpan?)null;
             using var client = ClusterCalls.Probing(
                 KnownEndpoints.Resolve(parsed.GetValue(endpoints)), credentials.Read(parsed), answersWithin);
-            return await action(client, parsed, cancellation);
+            var named = parsed.GetValue(space) ?? (Environment.GetEnvironmentVariable(SpaceVariable) is { Length: > 0 } set ? set : null);
+            return await action(client.InSpace(named), parsed, cancellation);
         }));
     }
 

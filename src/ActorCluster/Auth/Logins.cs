@@ -56,6 +56,24 @@ internal sealed class Logins(Passwords passwords, Tokens tokens)
         return new(Login.Of(name, state) ?? throw AccessRefusedException.Denied($"the certificate names '{name}', who is no user"));
     }
 
+    /// <summary>The user that a request names, without a check of the password; null if it names none.</summary>
+    public string? ClaimedBy(HttpContext context, X509Certificate2? certificate, AuthState state)
+    {
+        var headers = context.Request.Headers;
+        var given = new[] { "Grpc-Metadata-token", "token", "Grpc-Metadata-authorization", "authorization" }
+            .Select(name => headers[name].ToString()).FirstOrDefault(value => value.Length > 0, "");
+        if (given.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
+        {
+            return Base64.IsValid(given.AsSpan(Basic.Length))
+                ? Encoding.UTF8.GetString(Convert.FromBase64String(given[Basic.Length..])).Split(':')[0]
+                : null;
+        }
+
+        return given.Length > 0
+            ? tokens.Check(given.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? given[Bearer.Length..] : given, state)?.User
+            : certificate is null ? null : TlsHandshakes.CommonNameOf(certificate);
+    }
+
     /// <exception cref="AccessRefusedException">The user or the password is wrong.</exception>
     public async ValueTask<Login> ByPasswordAsync(string user, string password, AuthState state, CancellationToken cancellation)
     {

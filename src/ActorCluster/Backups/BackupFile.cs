@@ -77,6 +77,9 @@ public sealed class BackupFile
 
     internal StateBeginning Beginning { get; }
 
+    /// <summary>Where the side records begin.</summary>
+    internal long StateBytes => _stateBytes;
+
     /// <exception cref="FormatException">The path names a folder or a pipe.</exception>
     internal static FileStream Open(string path)
     {
@@ -154,7 +157,8 @@ public sealed class BackupFile
         return header.Length + BinaryPrimitives.ReadInt32LittleEndian(header[1..]);
     }
 
-    private IEnumerable<ReadOnlyMemory<byte>> Read(long from, long to)
+    /// <summary>Each piece is good until the next is read.</summary>
+    internal IEnumerable<ReadOnlyMemory<byte>> Read(long from, long to)
     {
         using var file = File.OpenRead(_path);
         var buffer = new byte[1 << 20];

@@ -74,9 +74,12 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
             return null;
         }
 
-        var side = backup.SideBlocks().Select(SideRecord.Decode);
-        new RestoredRegisters(settings).Write(side, members);
-        restoreShared?.Invoke(side);
+        if (settings.Replica is null)
+        {
+            var side = backup.SideBlocks().Select(SideRecord.Decode).Where(each => each.Kind is not (SideKind.Space or SideKind.SpaceBump));
+            new RestoredRegisters(settings).Write(side, members);
+            restoreShared?.Invoke(side);
+        }
 
         var id = SnapshotId;
         using var part = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(settings))).Restore(id);
@@ -89,6 +92,6 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
         return [.. founding, new HardStateChanged(new HardState(id.Last.Term, null)), new SnapshotInstalled(id, members)];
     }
 
-    private static string PathOf(NodeSettings settings) =>
-        Path.Combine(Path.GetDirectoryName(settings.DataDirectory)!, BackupFile.RestoreName);
+    public static string PathOf(NodeSettings settings) => Path.Combine(
+        settings.Replica is null ? Path.GetDirectoryName(settings.DataDirectory)! : settings.DataDirectory, BackupFile.RestoreName);
 }

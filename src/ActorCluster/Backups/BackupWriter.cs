@@ -6,12 +6,13 @@ namespace ActorCluster.Backups;
 /// <summary>Makes the bytes of a <see cref="BackupFile"/> from a node's state, while the node goes on.</summary>
 internal static class BackupWriter
 {
-    public static async Task WriteAsync(IReplica replica, Func<ReadOnlyMemory<byte>, Task> write, IEnumerable<SideRecord>? side = null)
+    public static async Task WriteAsync(
+        IReplica replica, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side = null)
     {
         var copy = new StateCopy();
         try
         {
-            await WriteAsync(NextAsync, write, side ?? []);
+            await WriteAsync(NextAsync, write, side);
         }
         finally
         {
@@ -24,14 +25,17 @@ internal static class BackupWriter
     }
 
     /// <summary>The same for a state that no node has.</summary>
-    public static Task WriteAsync(ReplicatedState state, Func<ReadOnlyMemory<byte>, Task> write) => WriteAsync(BlocksOf(state), write);
+    public static Task WriteAsync(
+        ReplicatedState state, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side = null) =>
+        WriteAsync(BlocksOf(state), write, side);
 
     /// <summary>The same for a serialized state, which side records may follow.</summary>
-    public static async Task WriteAsync(IEnumerable<ReadOnlyMemory<byte>> blocks, Func<ReadOnlyMemory<byte>, Task> write)
+    public static async Task WriteAsync(
+        IEnumerable<ReadOnlyMemory<byte>> blocks, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side = null)
     {
         using var source = blocks.GetEnumerator();
         await WriteAsync(
-            () => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(source.MoveNext() ? [source.Current] : []), write, []);
+            () => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(source.MoveNext() ? [source.Current] : []), write, side);
     }
 
     public static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplicatedState state)
@@ -44,7 +48,7 @@ internal static class BackupWriter
     }
 
     private static async Task WriteAsync(
-        Func<Task<IReadOnlyList<ReadOnlyMemory<byte>>>> next, Func<ReadOnlyMemory<byte>, Task> write, IEnumerable<SideRecord> side)
+        Func<Task<IReadOnlyList<ReadOnlyMemory<byte>>>> next, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side)
     {
         var (length, stateLength) = (0L, 0L);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -57,7 +61,7 @@ internal static class BackupWriter
             }
         }
 
-        foreach (var record in side)
+        await foreach (var record in side ?? AsyncEnumerable.Empty<SideRecord>())
         {
             await AppendAsync(record.Encode());
         }

@@ -60,9 +60,25 @@ internal sealed record RestoreSource(
         0 => Blocks,
         > 0 when revisions <= RevisionBump.MaxRevision - Revision =>
             RevisionBump.Apply(Blocks.Where(block => !SideRecord.IsOne(block)), new(Revision + revisions))
-                .Concat(SideBlocks),
+                .Concat(SideBlocksBumpedBy(revisions)),
         _ => throw new FormatException($"--bump-revision must be between 0 and {RevisionBump.MaxRevision - Revision}"),
     };
+
+    /// <summary>A space's revision is raised when a node extracts its backup.</summary>
+    private IEnumerable<ReadOnlyMemory<byte>> SideBlocksBumpedBy(long revisions)
+    {
+        var hasSpaces = false;
+        foreach (var block in SideBlocks)
+        {
+            hasSpaces |= (SideKind)block.Span[0] == SideKind.Space;
+            yield return block;
+        }
+
+        if (hasSpaces)
+        {
+            yield return new SideRecord(SideKind.SpaceBump, "", revisions, default).Encode();
+        }
+    }
 
     private static RestoreSource OpenManifest(string path)
     {

@@ -11,6 +11,12 @@ internal enum SideKind : byte
 
     /// <summary>The highest version of any deleted register.</summary>
     RegisterFloor = 0x83,
+
+    /// <summary>The next piece of a space's own backup. The version is the space's ID.</summary>
+    Space = 0x84,
+
+    /// <summary>The version is how far a restore raises each space's revision.</summary>
+    SpaceBump = 0x85,
 }
 
 /// <summary>A backup's record of data beside the log. It is framed like a block of the state, with a kind that no block has.</summary>

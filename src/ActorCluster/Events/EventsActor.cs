@@ -16,7 +16,7 @@ internal sealed class EventsActor : ReceiveActor
     /// <param name="signals">What <see cref="Topics"/> waits on.</param>
     public static Props Props(Signals signals) => Akka.Actor.Props.Create(() => new EventsActor(signals));
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(TopicAdvanced));
+    protected override void PreStart() => LogScope.Of(Context).Events.Subscribe(Self, typeof(TopicAdvanced));
 
-    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+    protected override void PostStop() => LogScope.Of(Context).Events.Unsubscribe(Self);
 }

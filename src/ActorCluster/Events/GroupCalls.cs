@@ -27,6 +27,9 @@ internal sealed class GroupCalls(
     /// <summary>Whether <see cref="LogFormat.RevisedReceives"/> may be used; null: never.</summary>
     public MemberConsent? RevisedReceives { get; set; }
 
+    /// <inheritdoc cref="LogScope.KeyPrefix"/>
+    public string KeyPrefix { get; set; } = "";
+
     public WebhookSecrets Secrets { get; } = new(settings.Secrets);
 
     /// <summary>For the requests of all web hooks.</summary>

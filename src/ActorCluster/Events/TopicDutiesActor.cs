@@ -73,12 +73,12 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
         _isLeader = isLeader;
         if (isLeader)
         {
-            Context.System.EventStream.Subscribe(Self, typeof(TopicAdvanced));
+            LogScope.Of(Context).Events.Subscribe(Self, typeof(TopicAdvanced));
             LookAfter(AfterNews);
         }
         else
         {
-            Context.System.EventStream.Unsubscribe(Self, typeof(TopicAdvanced));
+            LogScope.Of(Context).Events.Unsubscribe(Self, typeof(TopicAdvanced));
             _calls.WebhookTroubles.Pauses = [];
             RunSenders([]);
         }

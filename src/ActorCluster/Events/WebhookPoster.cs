@@ -33,7 +33,7 @@ internal sealed class WebhookPoster(GroupCalls calls, HttpClient http)
 
         async Task<HttpResponseMessage> SendAsync(byte[][] signing)
         {
-            using var request = WebhookRequests.Of(group, each, signing, calls.Time.GetUtcNow());
+            using var request = WebhookRequests.Of(group, each, signing, calls.Time.GetUtcNow(), calls.KeyPrefix);
             var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
             if (response.IsSuccessStatusCode && keys.Length > 1)
             {

@@ -16,7 +16,7 @@ internal static class WebhookRequests
         ? null
         : new(RejectionReason.Invalid, "a web hook's URL must begin with http:// or https:// and a host, without a user or password");
 
-    public static HttpRequestMessage Of(WebhookGroup group, DeliveredEvent each, byte[][] keys, DateTimeOffset now)
+    public static HttpRequestMessage Of(WebhookGroup group, DeliveredEvent each, byte[][] keys, DateTimeOffset now, string idPrefix)
     {
         var body = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(body, EventJson.Writing))
@@ -31,7 +31,7 @@ internal static class WebhookRequests
             }
         }
 
-        var id = $"{group.Topic}/{group.Group}/{each.Event.Offset}";
+        var id = $"{idPrefix}{group.Topic}/{group.Group}/{each.Event.Offset}";
         var timestamp = now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
         var request = new HttpRequestMessage(HttpMethod.Post, group.Webhook.Url);
         request.Content = new ReadOnlyMemoryContent(body.WrittenMemory);

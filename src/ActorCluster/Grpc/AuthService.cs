@@ -32,7 +32,9 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     }
 
     public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeAsync(new() { Kind = Kind.Disable }, context) };
+        node.View.Auth.Current.HasDefaultSpaces
+            ? throw WithoutLogins("take the users' default spaces away first")
+            : new() { Header = await ChangeAsync(new() { Kind = Kind.Disable }, context) };
 
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
     {
@@ -93,7 +95,9 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     }
 
     public override async Task<AuthUserGrantRoleResponse> UserGrantRole(AuthUserGrantRoleRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeAsync(new() { Kind = Kind.GrantRole, User = request.User, Role = request.Role }, context) };
+        Core.Spaces.SpaceRoles.NamesDefaultSpace(request.Role) && !(await ReadAsync(context)).State.IsEnabled
+            ? throw WithoutLogins("turn it on first")
+            : new() { Header = await ChangeAsync(new() { Kind = Kind.GrantRole, User = request.User, Role = request.Role }, context) };
 
     public override async Task<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, ServerCallContext context)
     {
@@ -137,6 +141,10 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         var change = new ChangeAuth { Kind = Kind.RevokePermission, Role = request.Role, Permission = permission };
         return new() { Header = await ChangeAsync(change, context) };
     }
+
+    private static GrpcException WithoutLogins(string remedy) => new(
+        GrpcStatusCode.FailedPrecondition,
+        $"while authentication is off, etcd's clients name no user, and would not reach their default space: {remedy}");
 
     private async Task<ByteString> HashAsync(string password, string hashed, ServerCallContext context) =>
         ByteString.CopyFrom(await node.Gate.Passwords.HashAsync(password, hashed, context.CancellationToken));

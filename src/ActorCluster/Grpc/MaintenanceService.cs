@@ -118,7 +118,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         }
 
         await RequireRootAsync();
-        var (side, _, warning) = await SideData.ReadAsync(node, stalled.Token);
+        var (side, _, warning) = await SideData.ReadAsync(node, stalled.Token, allowsStale: !LongCalls.NeedsLeader(context));
         await BackupWriter.WriteAsync(node, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)

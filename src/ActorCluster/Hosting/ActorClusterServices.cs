@@ -70,6 +70,8 @@ public static class ActorClusterServices
             ?? throw new InvalidOperationException("MapActorCluster needs a node: call builder.Services.AddActorCluster() before builder.Build()");
         var group = HttpApi.MapUnder(routes, prefix, hosted.Node);
         PageRoutes.Map(group, hosted.Node, ownsRoot: prefix.Trim('/').Length > 0);
-        return HttpGuard.Protect(group, hosted.Node);
+        HttpGuard.Protect(group, hosted.Node);
+        new Spaces.SpaceRouter(hosted.Node.Spaces!).Route(group);
+        return group;
     }
 }

@@ -40,6 +40,12 @@ internal static class ClientPipeline
         var grpc = new GrpcEndpoint(
             KvService.Of(node), KvService.ReadsOf(node), largest, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
         web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
+        if (node.Spaces is { } spaces)
+        {
+            Spaces.HttpRelay.Offer(node);
+            web.Use(new Spaces.SpaceRouter(spaces).PassAsync);
+        }
+
         web.Use(JsonGateway.AnswerAsync);
         web.Use(new GrpcGuard(node, largest).PassAsync);
         web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));

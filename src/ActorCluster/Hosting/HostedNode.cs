@@ -42,6 +42,7 @@ internal sealed class HostedNode : IAsyncDisposable
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
         Node = ClusterNode.Start(settings, node, null, sagas, projections, setups);
+        Spaces.HttpRelay.Offer(Node);
     }
 
     public ClusterNode Node { get; }

@@ -84,6 +84,8 @@ internal static class HttpApi
         new SharedApi(node).Map(web);
         new BreakersApi(node).Map(web);
         new Time.TimeApi(node).Map(web);
+        new Spaces.SpacesApi(node).Map(web);
+        new Spaces.ForwardsApi(node).Map(web);
         web.Route("POST", "/v1/commands", new CommandsApi(node).ExecuteAsync, Request(CheckCommandAsync),
             new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
     }

@@ -11,7 +11,7 @@ internal static class OperationCatalog
     private static readonly IFeatureModule[] All =
     [
         new KeyModule(), new EventModule(), new SagaModule(), new ActorStoreModule(), new AuthModule(), new FormatModule(),
-        new TimeModule(), new WorkflowModule(), new ScheduleModule(), new SubscriptionModule(), new KafkaModule(),
+        new TimeModule(), new WorkflowModule(), new ScheduleModule(), new SubscriptionModule(), new KafkaModule(), new SpaceModule(),
     ];
 
     private static readonly Dictionary<int, OperationKind> ByNumber = All.SelectMany(each => each.Kinds).ToDictionary(kind => kind.Number);

@@ -13,20 +13,23 @@ internal delegate ValueTask AccessCheck(Caller caller);
 /// <summary>
 /// Admits requests by users and roles that are as fresh as the request's own data. For a request that needs a leader, the node first
 /// catches up with the leader, so a permission that was revoked anywhere is revoked here. Other requests use what this node has applied.
+/// So do all requests to a space, which must not depend on the default log's majority.
 /// </summary>
 internal sealed class AccessGate
 {
     private static readonly TimeSpan SecondLookWithin = TimeSpan.FromSeconds(1);
 
     private readonly ClusterNode _node;
+    private readonly ClusterNode _replica;
     private readonly AuthView _view;
 
     public AccessGate(ClusterNode node)
     {
-        (_node, _view) = (node, node.View.Auth);
-        Passwords = new Passwords(node.Settings.Auth.BcryptCost);
-        Tokens = new Tokens(node.Settings.Auth.TokenTtl, new SchedulerTime(node.System.Scheduler));
-        Logins = new Logins(Passwords, Tokens);
+        (_node, _replica, _view) = (node.Root, node, node.View.Auth);
+        var shared = node.IsRoot ? null : node.Root.Gate;
+        Passwords = shared?.Passwords ?? new Passwords(node.Settings.Auth.BcryptCost);
+        Tokens = shared?.Tokens ?? new Tokens(node.Settings.Auth.TokenTtl, new SchedulerTime(node.System.Scheduler));
+        Logins = shared?.Logins ?? new Logins(Passwords, Tokens);
     }
 
     public Passwords Passwords { get; }
@@ -73,25 +76,36 @@ internal sealed class AccessGate
     public async ValueTask AdmitAsync(
         HttpContext context, X509Certificate2? certificate, ReadDemand level, AccessCheck check, bool isDiagnosis = false)
     {
-        level = level.Consistency == Consistency.Linearizable ? level with { Consistency = Consistency.Lease } : level;
+        level = await RefreshAsync(level, isDiagnosis, context.RequestAborted);
+        await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
+        {
+            var caller = new Caller(await Logins.OfAsync(context, certificate, auth.State), auth, _replica, context.RequestAborted);
+            Spaces.SpaceChoice.Confirm(context, auth, caller.Login.User, _replica.Scope.Space);
+            await (caller.Grants.IsRoot ? default : check(caller));
+            context.Features.Set(caller);
+        });
+    }
+
+    /// <summary>Makes the users and roles fresh enough for a request, and returns the level that they then have.</summary>
+    /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
+    public async ValueTask<ReadDemand> RefreshAsync(ReadDemand level, bool isDiagnosis, CancellationToken cancellation)
+    {
+        level = !_replica.IsRoot ? Consistency.Local
+            : level.Consistency == Consistency.Linearizable ? level with { Consistency = Consistency.Lease }
+            : level;
         if (level.Consistency != Consistency.Lease && !_node.WhenServing.IsCompletedSuccessfully)
         {
             // A local read waits for the disk.
-            await _node.CatchUpAsync(Consistency.Local, context.RequestAborted);
+            await _node.CatchUpAsync(Consistency.Local, cancellation);
             level = isDiagnosis || await _view.WhenRecovered ? level : Consistency.Lease;
         }
 
         if (level != Consistency.Local)
         {
-            await _node.CatchUpAsync(level, context.RequestAborted);
+            await _node.CatchUpAsync(level, cancellation);
         }
 
-        await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
-        {
-            var caller = new Caller(await Logins.OfAsync(context, certificate, auth.State), auth, _node, context.RequestAborted);
-            await (caller.Grants.IsRoot ? default : check(caller));
-            context.Features.Set(caller);
-        });
+        return level;
     }
 
     /// <summary>Checks one message of a stream. Its caller's token may have expired since the stream was admitted.</summary>
@@ -101,7 +115,7 @@ internal sealed class AccessGate
         var login = stream.Features.Get<Caller>()?.Login
             ?? throw stream.Features.Get<AccessRefusedException>() ?? AccessRefusedException.NoUser();
         var caller = login.HoldsIn(auth.State)
-            ? new Caller(login, auth, _node, stream.RequestAborted)
+            ? new Caller(login, auth, _replica, stream.RequestAborted)
             : throw AccessRefusedException.InvalidToken();
         return caller.Grants.IsRoot ? default : check(caller);
     });

@@ -11,12 +11,17 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
 
     public void Start()
     {
-        _ = node.Checkup.RunAsync(node.System.WhenTerminated);
+        if (node.IsRoot)
+        {
+            _ = node.Checkup.RunAsync(node.Scope.WhenStopped);
+            _ = WarmUpAsync();
+            _ = node.ScheduledBackups?.RunAsync();
+            _ = PublishMetricsAsync();
+            _ = AskForConsentAsync();
+            node.Spaces?.Start();
+        }
+
         _ = new Upkeep.UpkeepTasks(node).RunAsync();
-        _ = WarmUpAsync();
-        _ = node.ScheduledBackups?.RunAsync();
-        _ = PublishMetricsAsync();
-        _ = AskForConsentAsync();
         _ = node.Log.SurveyFormatsAsync(node.WhenServing);
         _ = ReportPositionsAsync();
         _ = new SagaHandover(node).RunAsync();
@@ -49,7 +54,7 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
     {
         var consent = node.TopicService.Calls.RevisedReceives!;
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        while (await timer.WaitForNextTickAsync() && !node.System.WhenTerminated.IsCompleted)
+        while (await timer.WaitForNextTickAsync() && !node.Scope.WhenStopped.IsCompleted)
         {
             if (node.View.Counts?.Groups > 0 && await consent.IsGivenAsync(awaitsFirstAnswer: false, CancellationToken.None))
             {
@@ -69,7 +74,7 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
     {
         await Task.WhenAny(node.WhenServing, node.WhenTerminated);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        for (var hasFailed = false; !node.System.WhenTerminated.IsCompleted; await timer.WaitForNextTickAsync())
+        for (var hasFailed = false; !node.Scope.WhenStopped.IsCompleted; await timer.WaitForNextTickAsync())
         {
             try
             {

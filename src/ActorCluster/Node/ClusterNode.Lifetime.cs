@@ -87,9 +87,7 @@ public sealed partial class ClusterNode
             // Start these actors before the node, which may terminate the system as soon as it has read its data.
             ClusterNode? node = null;
             features.StartShared(system, () => node?.Members ?? Configuration.None, () => node?.View.MemberId ?? 0);
-            system.ActorOf(ReportActor.Props(() => node), ReportActor.Name);
-            system.ActorOf(ControlActor.Props(() => node), ControlActor.Name);
-            system.ActorOf(Upkeep.UpkeepActor.Props(() => node), Upkeep.UpkeepActor.Name);
+            StartPeerActors(LogScope.Of(system), () => node);
             system.ActorOf(Rejoin.RejoinActor.Props(() => node), Rejoin.RejoinActor.Name);
             node = new ClusterNode(
                 settings,
@@ -122,6 +120,14 @@ public sealed partial class ClusterNode
     /// </summary>
     public Task StopAsync() => LazyInitializer.EnsureInitialized(ref _stopping, () => Task.Run(StopOnceAsync));
 
+    /// <summary>Starts the actors that answer a log's other members.</summary>
+    internal static void StartPeerActors(LogScope scope, Func<ClusterNode?> started)
+    {
+        scope.ActorOf(ReportActor.Props(started), ReportActor.Name);
+        scope.ActorOf(ControlActor.Props(started), ControlActor.Name);
+        scope.ActorOf(Upkeep.UpkeepActor.Props(started), Upkeep.UpkeepActor.Name);
+    }
+
     private async Task StopOnceAsync()
     {
         await StepAsideAsync();
@@ -150,7 +156,8 @@ public sealed partial class ClusterNode
         using (claim)
         using (stores)
         {
-            await mark.RunAsync(System.WhenTerminated);
+            await mark.RunAsync(Scope.WhenStopped);
+            await (Spaces?.WhenEnded ?? Task.CompletedTask);
         }
     }
 }

@@ -48,6 +48,11 @@ public sealed partial class ClusterNode
             return Task.FromResult(new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.InUse, taken, Members));
         }
 
+        if (change is ConfigurationChange.Remove(var leaving) && Spaces?.ObjectionToRemoval(leaving) is { } objection)
+        {
+            return Task.FromResult(new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.InUse, objection, Members));
+        }
+
         return change is ConfigurationChange.Remove removal
             ? new MemberRemoval(this, _features).RemoveAsync(removal, cancellationToken)
             : Log.ChangeAsync(change, cancellationToken);
@@ -60,9 +65,12 @@ public sealed partial class ClusterNode
     public async Task StepAsideAsync()
     {
         Volatile.Write(ref _asideUntilMs, Environment.TickCount64 + StaysAsideMs);
+        var ofSpaces = Task.WhenAll(Spaces?.Awake.Select(replica => replica.StepAsideAsync()) ?? []);
         if (View.Member.Leader == Name && View.Member.Configuration.Voters.Count > 1)
         {
             await TransferLeadershipAsync(null);
         }
+
+        await ofSpaces;
     }
 }

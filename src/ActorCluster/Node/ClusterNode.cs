@@ -44,6 +44,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     /// The lock on the data folder, held until the actors have stopped; null if no other process could take the folder.
     /// </param>
     /// <param name="wake">Tells the role's actor that client requests are waiting. If null, the actor is told at once.</param>
+    /// <param name="home">Makes this a space's replica on another node; null for that node itself, which has the default log.</param>
     internal ClusterNode(
         NodeSettings settings,
         NodeFeatures features,
@@ -53,17 +54,21 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         ISnapshotFolder snapshots,
         MemberLookup? lookup,
         IDisposable? claim = null,
-        Action<IActorRef>? wake = null)
+        Action<IActorRef>? wake = null,
+        Spaces.ReplicaHome? home = null)
     {
-        _features = features;
-        Keys = new KeyValueStore(this);
+        (_features, Root, Scope) = (features, home?.Root ?? this, home?.Scope ?? LogScope.Of(system));
+        (Keys, Forwarders) = (new KeyValueStore(this), new(this));
         Settings = settings;
         System = system;
         _clusterIdFromNames = StableId.Of([settings.ClusterName, .. settings.Members.Select(member => member.Name.Name)]);
-        _fault = new NodeFault(system);
+        _fault = new NodeFault(Scope);
         var formats = new MemberFormats(this);
         Log = new ReplicatedLog(new LogHost(settings, system, _fault, peers, random, snapshots)
         {
+            Scope = Scope,
+            Auth = home is null ? new() : new(Root.View.Auth, Scope.Space!),
+            QuotaProblem = home?.QuotaProblem,
             Lookup = lookup,
             HasOwnFolder = claim is not null,
             Time = claim is null ? new SchedulerTime(system.Scheduler) : TimeProvider.System,
@@ -74,28 +79,46 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
         });
         var clock = ClusterClock.Of(system.Scheduler);
         var stall = new ApplyStall(View, () => _ = StepAsideAsync());
-        Checkup = new NodeCheckup(settings, system.Log)
-        {
-            OtherWarnings = () => [.. clock.Warnings(View.Machine.UnixMs), .. features.Check(), .. stall.Check(), .. Damage()],
-        };
+        CheckLog = () => [.. clock.Warnings(View.Machine.UnixMs), .. features.Check(), .. stall.Check(), .. Damage()];
+        Checkup = home?.Root.Checkup ?? new NodeCheckup(settings, system.Log) { OtherWarnings = CheckLog };
         ScheduledBackups = settings.Backups is { } backups ? new ScheduledBackups(this, backups) : null;
         Gate = new AccessGate(this);
         Leases = new KeyLeases(this, View.LeaseDeadlines, new SchedulerTime(system.Scheduler));
-        Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
-        Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
+        Uploads = home?.Root.Uploads ?? new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
+        Subscribers = home?.Root.Subscribers ?? new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
         Metrics = new NodeMetrics(this, View, Log.Requests, features);
-        system.RegisterOnTermination(Metrics.Dispose);
-        _features.Start(system, this);
+        Scope.OnStop(Metrics.Dispose);
+        _features.Start(Scope, this);
         var refusals = _refusals = new RefusalLog(Akka.Event.Logging.GetLogger(system, typeof(RefusalLog)));
         (Topics, Sagas) = (new Topics(TopicService, refusals) { Values = Values }, new SagaClient(SagaService, refusals));
         (Registers, ReadModels) = (new NodeRegisters(RegisterService, refusals), new ReadModelQueries(QueryService, refusals));
-        _features.StartRegisters(system, View, _fault, Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
+        if (IsRoot)
+        {
+            _features.StartRegisters(system, View, _fault, Peers, peers, () => WhenServing is { IsCompletedSuccessfully: true }, random);
+            Spaces = claim is null ? null : new Spaces.NodeSpaces(this, features, peers);
+        }
+
         Log.Start();
         WhenTerminated = claim is null ? system.WhenTerminated : ReleaseAsync(claim, snapshots.Stores, Log.Mark!);
         WhenServing = Log.WaitUntilServingAsync();
 
         string[] Damage() => View.Damage.Problem is { } problem ? [$"{problem}, and is not repaired yet"] : [];
     }
+
+    /// <summary>The node itself, if this object is its replica of a space.</summary>
+    internal ClusterNode Root { get; }
+
+    internal bool IsRoot => Root == this;
+
+    internal LogScope Scope { get; }
+
+    /// <summary>Null for a space's replica, and for a simulated node.</summary>
+    internal Spaces.NodeSpaces? Spaces { get; }
+
+    internal Spaces.Forwarders Forwarders { get; }
+
+    /// <summary>Finds the problems of this log that raise no error. For one thread at a time.</summary>
+    internal Func<IEnumerable<string>> CheckLog { get; }
 
     /// <summary>This node's replica of the cluster's log.</summary>
     internal ReplicatedLog Log { get; }

@@ -75,7 +75,7 @@ internal sealed class ControlActor(Func<ClusterNode?> started) : UntypedActor
 
         try
         {
-            return JsonSerializer.Deserialize<T>(await node.System.ActorSelection($"{address}/user/{Name}")
+            return JsonSerializer.Deserialize<T>(await node.System.ActorSelection($"{address}{node.Scope.PathOf(Name)}")
                 .Ask<byte[]>(JsonSerializer.SerializeToUtf8Bytes(request), node.Settings.Requests.Timeout, cancellation));
         }
         catch (AskTimeoutException)

@@ -38,13 +38,13 @@ internal sealed class MemberRemoval(ClusterNode node, NodeFeatures features)
     private async Task<MembershipAnswer> PrepareAndRemoveAsync(
         ConfigurationChange.Remove change, ulong? id, CancellationToken cancellationToken)
     {
-        if (Members.Find(change.Name) is not null && await features.PrepareRemovalAsync(node.System, change.Name) is { } problem)
+        if (Members.Find(change.Name) is not null && await features.PrepareRemovalAsync(node.Scope, change.Name) is { } problem)
         {
             // This refusal is UNAVAILABLE on the wire, so 'member repair' asks another member.
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);
         }
 
-        if (!await node.RegisterService.MoveAsync())
+        if (node.IsRoot && !await node.RegisterService.MoveAsync())
         {
             const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
                 + "repeat it once a majority runs with this version and has had time to copy them";

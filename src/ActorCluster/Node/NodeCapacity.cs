@@ -43,6 +43,9 @@ internal sealed class NodeCapacity(
     /// <summary>Returns why the heap has no room for events and sagas; null if there is room.</summary>
     public Func<string?> HeapProblem { get; init; } = () => null;
 
+    /// <summary>Returns why a space takes no more data; null if it does.</summary>
+    public Func<string?>? QuotaProblem { get; init; }
+
     public Upkeep.DiskReserve? Disk { get; init; }
 
     /// <summary>Why the node takes no new data of any kind; null if it does.</summary>
@@ -64,7 +67,7 @@ internal sealed class NodeCapacity(
     /// <summary>Returns one warning for each limit that is reached.</summary>
     public IEnumerable<string> Warnings() =>
         new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
-            .Prepend(KeysProblem).Append(Disk?.GrowthProblem ?? Disk?.EventsProblem).OfType<string>();
+            .Prepend(KeysProblem).Append(Disk?.GrowthProblem ?? Disk?.EventsProblem).Append(QuotaProblem?.Invoke()).OfType<string>();
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation)
     {
@@ -72,6 +75,11 @@ internal sealed class NodeCapacity(
         if (Disk?.EventsProblem is { } lowDisk && RefusalOnLowDisk(command, lowDisk) is { } refusal)
         {
             return Task.FromResult(Failures.Of(Code.NoSpace, refusal));
+        }
+
+        if (RefusalOverQuota(command) is { } overQuota)
+        {
+            return Task.FromResult(Failures.Of(Code.NoSpace, overQuota));
         }
 
         // Skip the checks if all limits are far away. An operation adds at most one topic, group or saga each, and the
@@ -107,7 +115,14 @@ internal sealed class NodeCapacity(
         (Disk?.EventsProblem is { } lowDisk ? RefusalOnLowDisk(command, lowDisk) : null)
             ?? (command.Operations.Any(each => each.Cost.NeedsHeap) ? HeapProblem() : null)
             ?? (command.Operations.Any(each => each.Cost.NeedsKeySpace) ? KeysProblem : null)
+            ?? RefusalOverQuota(command)
             ?? Problem(GrowthBy(command, newSagas: 0));
+
+    private string? RefusalOverQuota(ParsedCommand command) =>
+        QuotaProblem?.Invoke() is { } problem && !command.Operations[0].Cost.ContinuesSaga
+        && command.Operations.Any(each => each.Cost is { NeedsHeap: true } or { NeedsKeySpace: true })
+            ? problem
+            : null;
 
     private string? RefusalOnLowDisk(ParsedCommand command, string ofEvents) => command.Operations[0].Cost.ContinuesSaga ? null
         : command.Operations.Any(each => each.Cost is { NeedsHeap: true, Topic: not null }) ? ofEvents

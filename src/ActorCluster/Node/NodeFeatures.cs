@@ -68,6 +68,13 @@ internal sealed class NodeFeatures
         _registry.AddFiles(settings.Sagas);
     }
 
+    /// <summary>The features of a space's replica. They have the node's definitions, connections and circuit breakers.</summary>
+    public NodeFeatures(NodeSettings settings, NodeFeatures ofNode)
+    {
+        (_settings, Values, Breakers, Registers) = (settings, ofNode.Values, ofNode.Breakers, ofNode.Registers);
+        (_models, _http, _registry) = (ofNode._models, ofNode._http, ofNode._registry);
+    }
+
     /// <summary>The file of <see cref="FatalCalls"/>; null in simulations.</summary>
     public string? CallsFile { get; init; }
 
@@ -99,18 +106,21 @@ internal sealed class NodeFeatures
     /// <summary>
     /// Starts the features' actors. Call this before starting the log's actors, so that the features miss no notification.
     /// </summary>
-    public void Start(ActorSystem system, ClusterNode replica)
+    public void Start(LogScope scope, ClusterNode replica)
     {
+        var system = scope.System;
         var time = new SchedulerTime(system.Scheduler);
         var topicTime = (TimeSetup.Find(system) as Client.SkippingTime)?.ForPolling ?? time;
         _topics = new TopicService(replica, _topicSignals, _settings.Events, topicTime, _settings.Memory.TransferBytes);
         _topics.Calls.RevisedReceives = new MemberConsent(() => replica.HasConsentAsync(Machine.LogFormat.RevisedReceives), time);
         _topics.Calls.IsFormatAgreed = () => replica.View.Counts?.AgreedFormat >= Machine.LogFormat.CheckedOutcomes;
+        _topics.Calls.KeyPrefix = scope.KeyPrefix;
         _topics.Calls.Warn = warning => system.Log.Warning("{0}", warning);
         var log = Akka.Event.Logging.GetLogger(system, typeof(CodeCalls));
         var warnings = new SagaWarnings(time, log);
         var calls = new CodeCalls(log)
         {
+            KeyPrefix = scope.KeyPrefix,
             AskMembers = () => ReportActor.AskForActionsAsync(replica),
             Fatal = CallsFile is null ? null : new FatalCalls(CallsFile, warnings, time, log),
             Start = system.Settings.Setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
@@ -121,35 +131,31 @@ internal sealed class NodeFeatures
             Auth = () => replica.View.Auth.Current.State,
             Calls = calls,
             Warnings = warnings,
-            Memory = new MemoryBudget(_settings.Memory.TransferBytes, time),
-            Connections = new MemoryBudget(OpenFiles.ForCalls, time),
+            Memory = replica.IsRoot ? new MemoryBudget(_settings.Memory.TransferBytes, time) : replica.Root.SagaService.Memory,
+            Connections = replica.IsRoot ? new MemoryBudget(OpenFiles.ForCalls, time) : replica.Root.SagaService.Connections,
             CapacityProblem = () => replica.SagasProblem,
         };
-        foreach (var name in _registry.All.Where(definition => definition.TrustsInput).Select(definition => definition.Name).Distinct())
+        if (replica.IsRoot)
         {
-            log.Warning("Saga definition {0} builds keys from its input, so any starter can write them. Set its runAs.", name);
+            StartNodeParts(system, replica, log);
         }
 
-        Registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblem;
-        _shared?.GrowthProblem = Registers.GrowthProblem;
-        system.RegisterOnTermination(_topicSignals.Close);
-        system.RegisterOnTermination(_sagaSignals.Close);
-        system.RegisterOnTermination(() => calls.Fatal?.Close());
-        system.RegisterOnTermination(_http.Dispose);
-        Breakers.Start(system, _settings.Breakers);
-        Subscribe<TopicAdvanced>(system.ActorOf(EventsActor.Props(_topicSignals), EventsActor.Name));
-        Subscribe<LeadershipChanged>(system.ActorOf(TopicDutiesActor.Props(_topics, _http, Breakers), TopicDutiesActor.Name));
-        var sagasActor = system.ActorOf(
+        scope.OnStop(_topicSignals.Close);
+        scope.OnStop(_sagaSignals.Close);
+        scope.OnStop(() => calls.Fatal?.Close());
+        Subscribe<TopicAdvanced>(scope.ActorOf(EventsActor.Props(_topicSignals), EventsActor.Name));
+        Subscribe<LeadershipChanged>(scope.ActorOf(TopicDutiesActor.Props(_topics, _http, Breakers), TopicDutiesActor.Name));
+        var sagasActor = scope.ActorOf(
             SagasActor.Props(replica.ForSagas, _registry, _settings.Sagas, _sagaSignals, _sagas, Breakers), SagasActor.Name);
         Subscribe<LeadershipChanged>(sagasActor);
         Subscribe<SagaTouched>(sagasActor);
-        StartWorkflows(system, replica, topicTime);
-        StartSchedules(system, replica, time);
-        StartSubscriptions(system, replica);
+        StartWorkflows(scope, replica, topicTime);
+        StartSchedules(scope, replica, time);
+        StartSubscriptions(scope, replica);
         if (_settings.Keys.KeepRevisions > 0)
         {
             Subscribe<LeadershipChanged>(
-                system.ActorOf(Props.Create(() => new CompactionActor(replica, _settings.Keys.KeepRevisions, null)), CompactionActor.Name));
+                scope.ActorOf(Props.Create(() => new CompactionActor(replica, _settings.Keys.KeepRevisions, null)), CompactionActor.Name));
         }
 
         var databaseFile = DataDirectory.ReadModelsFile(_settings);
@@ -172,19 +178,14 @@ internal sealed class NodeFeatures
                 .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
         };
         Positions = new PositionReporter(parts);
-        foreach (var warning in ClassWarnings())
-        {
-            system.Log.Warning("{0}", warning);
-        }
-
-        _readModels = new QueryService(databaseFile, _settings.Queries.Timeout ?? _settings.Requests.Timeout, parts, system)
+        _readModels = new QueryService(databaseFile, _settings.Queries.Timeout ?? _settings.Requests.Timeout, parts, scope)
         {
             MaxBytes = _settings.Memory.RowBytes,
         };
-        system.ActorOf(ReadModelsActor.Props(parts, databaseFile), ReadModelsActor.Name);
+        scope.ActorOf(ReadModelsActor.Props(parts, databaseFile), ReadModelsActor.Name);
 
         // The actors also subscribe themselves when they start, but that may be after the first notification.
-        void Subscribe<T>(IActorRef actor) => system.EventStream.Subscribe(actor, typeof(T));
+        void Subscribe<T>(IActorRef actor) => scope.Events.Subscribe(actor, typeof(T));
     }
 
     /// <summary>Returns warnings for the node's regular checkup.</summary>
@@ -206,18 +207,20 @@ internal sealed class NodeFeatures
 
     /// <summary>Copies a leaving member's shared data, and checks that another member has its tables of read models.</summary>
     /// <returns>Why the member cannot be removed yet; null if it can.</returns>
-    public async Task<string?> PrepareRemovalAsync(ActorSystem system, NodeId leaving)
+    public async Task<string?> PrepareRemovalAsync(LogScope scope, NodeId leaving)
     {
         if (_sharedParts is null)
         {
-            return null;
+            return scope.Space is not null && _models.Count > 0
+                ? await ReadModels.Controls.ObjectionToRemovalAsync(leaving, _settings.Requests.Timeout / 2)
+                : null;
         }
 
         // Asking a dead member takes time, so ask only if there may be tables. If this node joined later, its settings may lack read models
         // that the other members have.
         var mayHaveTables = _models.Count > 0 || !_sharedParts.IsFounder;
         var problems = await Task.WhenAll(
-            new SharedTransfer(_sharedParts, system).HandOverAsync(leaving),
+            new SharedTransfer(_sharedParts, scope.System).HandOverAsync(leaving),
             mayHaveTables
                 ? ReadModels.Controls.ObjectionToRemovalAsync(leaving, _settings.Requests.Timeout / 2)
                 : Task.FromResult<string?>(null));
@@ -246,34 +249,53 @@ internal sealed class NodeFeatures
         system.RegisterOnTermination(Registers.Close);
     }
 
-    private void StartWorkflows(ActorSystem system, ClusterNode node, TimeProvider time)
+    /// <summary>Starts the parts that a node has once, whatever spaces it holds.</summary>
+    private void StartNodeParts(ActorSystem system, ClusterNode node, ILoggingAdapter log)
+    {
+        foreach (var name in _registry.All.Where(definition => definition.TrustsInput).Select(definition => definition.Name).Distinct())
+        {
+            log.Warning("Saga definition {0} builds keys from its input, so any starter can write them. Set its runAs.", name);
+        }
+
+        foreach (var warning in ClassWarnings())
+        {
+            system.Log.Warning("{0}", warning);
+        }
+
+        Registers.GrowthProblem = () => node.Log.Admission.Capacity.GrowthProblem;
+        _shared?.GrowthProblem = Registers.GrowthProblem;
+        system.RegisterOnTermination(_http.Dispose);
+        Breakers.Start(system, _settings.Breakers);
+    }
+
+    private void StartWorkflows(LogScope scope, ClusterNode node, TimeProvider time)
     {
         Workflows = new WorkflowService(node.Log, _settings, time, Breakers);
-        system.RegisterOnTermination(Workflows.Changes.Close);
-        var actor = system.ActorOf(WorkflowsActor.Props(Workflows), WorkflowsActor.Name);
+        scope.OnStop(Workflows.Changes.Close);
+        var actor = scope.ActorOf(WorkflowsActor.Props(Workflows), WorkflowsActor.Name);
         foreach (var type in WorkflowsActor.Subscriptions)
         {
-            system.EventStream.Subscribe(actor, type);
+            scope.Events.Subscribe(actor, type);
         }
     }
 
-    private void StartSchedules(ActorSystem system, ClusterNode node, TimeProvider time)
+    private void StartSchedules(LogScope scope, ClusterNode node, TimeProvider time)
     {
         var actions = new ScheduleActions(node, Sagas, Workflows, time);
-        var log = Logging.GetLogger(system, typeof(ScheduleRunner));
+        var log = Logging.GetLogger(scope.System, typeof(ScheduleRunner));
         var runner = new ScheduleRunner(node, actions, () => node.View.Auth.Current.State, time, log);
         Schedules = new ScheduleService(node, actions, runner, time);
-        var actor = system.ActorOf(SchedulesActor.Props(runner), SchedulesActor.Name);
-        system.EventStream.Subscribe(actor, typeof(LeadershipChanged));
-        system.EventStream.Subscribe(actor, typeof(Core.Schedules.SchedulesTouched));
+        var actor = scope.ActorOf(SchedulesActor.Props(runner), SchedulesActor.Name);
+        scope.Events.Subscribe(actor, typeof(LeadershipChanged));
+        scope.Events.Subscribe(actor, typeof(Core.Schedules.SchedulesTouched));
     }
 
-    private void StartSubscriptions(ActorSystem system, ClusterNode node)
+    private void StartSubscriptions(LogScope scope, ClusterNode node)
     {
         var member = new SubscriptionMember(Topics.Calls, Workflows.CheckPayload, () => node.View.Auth.Current.State);
-        var actor = system.ActorOf(SubscriptionsActor.Props(member), SubscriptionsActor.Name);
-        system.EventStream.Subscribe(actor, typeof(LeadershipChanged));
-        system.EventStream.Subscribe(actor, typeof(Core.Subscriptions.SubscriptionsTouched));
+        var actor = scope.ActorOf(SubscriptionsActor.Props(member), SubscriptionsActor.Name);
+        scope.Events.Subscribe(actor, typeof(LeadershipChanged));
+        scope.Events.Subscribe(actor, typeof(Core.Subscriptions.SubscriptionsTouched));
     }
 
     private static InvalidOperationException NotStarted() => new("the node is not started yet");

@@ -30,15 +30,16 @@ internal sealed class NodeMetrics : IDisposable
     public NodeMetrics(ClusterNode node, NodeView view, InFlightRequests requests, NodeFeatures features)
     {
         (_node, _view, _requests, _features) = (node, view, requests, features);
+        (Grpc, Http) = node.IsRoot ? (new(), new()) : (node.Root.Metrics.Grpc, node.Root.Metrics.Http);
         _tag = new Tag("node", node.Name.Name);
         _metrics = new Lazy<IReadOnlyList<Metric>>(All);
     }
 
     /// <summary>Requests to etcd's interface.</summary>
-    public RequestDurations Grpc { get; } = new();
+    public RequestDurations Grpc { get; }
 
     /// <summary>Requests to the routes under <c>/v1</c>.</summary>
-    public RequestDurations Http { get; } = new();
+    public RequestDurations Http { get; }
 
     /// <summary>
     /// The saga steps that keep failing. Empty if this node is not the leader, because it would not learn of a step's next success.
@@ -138,6 +139,7 @@ internal sealed class NodeMetrics : IDisposable
             () => OfBreakers(breaker => breaker.Slow), "breaker"),
         Counts("breaker.openings", "{opening}", "How often a circuit breaker has opened.",
             () => OfBreakers(breaker => breaker.Openings), "breaker"),
+        .. Spaces.SpaceMetrics.Of(_node),
         Durations("request.duration", "Time to respond to a client's request.", [.. Requests("grpc", Grpc), .. Requests("http", Http)]),
     ];
 

@@ -12,6 +12,7 @@ internal static class NodeWarnings
             .Concat(node.SagaService.Stranded.Warnings(withCauses))
             .Concat(node.SagaService.Warnings?.Current(withCauses) ?? [])
             .Concat(node.ScheduledBackups?.Problem is { } problem ? [withCauses ? problem : "the scheduled backup failed"] : [])
+            .Concat(node.Forwarders.Warnings(withCauses))
             .Concat(features.ClassWarnings())
             .Concat(features.Warnings());
         var checkupWarnings = withCauses ? node.Checkup.Last.Warnings : node.Checkup.Last.PublicWarnings;
@@ -20,7 +21,7 @@ internal static class NodeWarnings
             Warnings =
             [
                 .. status.Warnings, .. checkupWarnings, .. node.Log.Admission.Capacity.Warnings(), .. featureWarnings,
-                .. node.Breakers.Warnings(withCauses),
+                .. node.Breakers.Warnings(withCauses), .. node.Spaces?.Warnings(withCauses) ?? [],
             ],
         };
     }

@@ -57,7 +57,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             return null;
         }
 
-        var path = member == node.Name ? $"/user/{Name}" : $"{address}/user/{Name}";
+        var path = $"{(member == node.Name ? null : address)}{node.Scope.PathOf(Name)}";
         var timeout = question.Move == BreakerMove.None ? ReportWithin : MoveWithin;
         var reply = ScheduledAsk.SendAsync(node.System, path, JsonSerializer.SerializeToUtf8Bytes(question), timeout);
         return await reply.WaitAsync(cancellation) is { } report ? JsonSerializer.Deserialize<MemberReport>(report) : null;
@@ -102,7 +102,7 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             Revision = status.Revision,
             LogFormat = ClusterNode.KnownLogFormat,
             Release = Releases.Own,
-            Kafka = node.View.KafkaAddress,
+            Kafka = node.Root.View.KafkaAddress,
             Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node), .. SkippingModels(node)],
             Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 

@@ -29,7 +29,7 @@ internal sealed class SagaHandover(ClusterNode node)
 
     public async Task RunAsync()
     {
-        var (ended, pause, applied) = (node.System.WhenTerminated, Interval, 0L);
+        var (ended, pause, applied) = (node.Scope.WhenStopped, Interval, 0L);
         while (await Task.WhenAny(ended, Task.Delay(pause)) != ended)
         {
             pause = Interval;

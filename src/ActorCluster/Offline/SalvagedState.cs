@@ -22,8 +22,10 @@ internal static class SalvagedState
     /// <param name="onLoss">
     /// Called with the reason if the recovered state will be older than the node's was. The callback can throw to abort the recovery.
     /// </param>
+    /// <param name="replica">If the folder is that of a space's replica: where its log is.</param>
     /// <exception cref="FormatException">The folder is in use, or does not hold a complete state.</exception>
-    public static ReplicatedState Read(string nodeFolder, Storage.StoreFolder? stores, Action<string> onLoss)
+    public static ReplicatedState Read(
+        string nodeFolder, Storage.StoreFolder? stores, Action<string> onLoss, ReplicaSettings? replica = null)
     {
         if (OfflineDataDirectory.IsInUse(nodeFolder) is true)
         {
@@ -31,7 +33,7 @@ internal static class SalvagedState
         }
 
         var files = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(nodeFolder)) { Stores = stores });
-        var (journal, problem) = JournalIn(nodeFolder);
+        var (journal, problem) = JournalIn(replica?.NodeFolder ?? nodeFolder, replica?.PersistenceId ?? "raft");
         if (journal is null && files.List().Count == 0)
         {
             throw new FormatException(problem);
@@ -52,7 +54,7 @@ internal static class SalvagedState
         return state;
     }
 
-    private static (PersistedState? Journal, string? Problem) JournalIn(string folder)
+    private static (PersistedState? Journal, string? Problem) JournalIn(string folder, string persistenceId)
     {
         var file = DataDirectory.JournalFile(folder);
         if (!DiskPath.Exists(file))
@@ -63,7 +65,7 @@ internal static class SalvagedState
         try
         {
             WriteAheadLogCheck.Run(file);
-            return StoppedJournal.Fold(file, whole => whole) is { Log.Last.Index.Value: > 0 } journal
+            return StoppedJournal.Fold(file, whole => whole, persistenceId) is { Log.Last.Index.Value: > 0 } journal
                 ? (journal, null)
                 : (null, $"{file} has no entries");
         }

@@ -48,14 +48,15 @@ public sealed class StoppedJournal
     }
 
     /// <returns>Null if the journal is empty.</returns>
-    internal static PersistedState? Fold(string file, Func<JournalEvent, JournalEvent> keptOf)
+    internal static PersistedState? Fold(string file, Func<JournalEvent, JournalEvent> keptOf, string persistenceId = "raft")
     {
         var settings = new SqliteConnectionStringBuilder { DataSource = file, Mode = SqliteOpenMode.ReadOnly, Pooling = false };
         using var connection = new SqliteConnection(settings.ConnectionString);
         connection.Open();
         using var command = connection.CreateCommand();
         command.CommandText =
-            "SELECT message, manifest FROM journal WHERE persistence_id = 'raft' AND deleted = 0 ORDER BY sequence_number";
+            "SELECT message, manifest FROM journal WHERE persistence_id = $id AND deleted = 0 ORDER BY sequence_number";
+        command.Parameters.AddWithValue("$id", persistenceId);
         using var rows = command.ExecuteReader();
         var serializer = new JournalSerializer(null!);
         var state = new PersistedState();

@@ -14,6 +14,9 @@ internal sealed record Overview(
     /// <summary>The user who asks, while authentication is on.</summary>
     public string? User { get; init; }
 
+    /// <summary>Whether the dashboard offers the tab of spaces.</summary>
+    public bool HasSpaces { get; init; }
+
     public static Overview Of(
         NodeId node, Configuration configuration, IReadOnlyList<MemberReport> reports, IReadOnlyDictionary<string, int> sagas,
         IEnumerable<GroupPosition> groups)

@@ -16,7 +16,7 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
     private static readonly TimeSpan CompareInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AdoptPause = TimeSpan.FromMilliseconds(50);
 
-    private readonly ReadModelControls _controls = new(parts, Context.System);
+    private readonly ReadModelControls _controls = new(parts, LogScope.Of(Context));
     private readonly CancellationTokenSource _stopping = new();
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -31,13 +31,13 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         var models = parts.Progress.Models;
         if (models.Count > 0)
         {
-            Context.System.EventStream.Subscribe(Self, typeof(TopicAdvanced));
+            LogScope.Of(Context).Events.Subscribe(Self, typeof(TopicAdvanced));
         }
 
         if (models.Any(state => state.Model.Source.Kind == SourceKind.Sagas))
         {
-            Context.System.EventStream.Subscribe(Self, typeof(SagaTouched));
-            Context.System.EventStream.Subscribe(Self, typeof(Contracts.StateReplaced));
+            LogScope.Of(Context).Events.Subscribe(Self, typeof(SagaTouched));
+            LogScope.Of(Context).Events.Subscribe(Self, typeof(Contracts.StateReplaced));
         }
 
         if (parts.Store.IsShared && models.Count > 0)
@@ -69,7 +69,7 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
                 _controls.AnswerAsync(question).PipeTo(Sender, useConfigureAwait: true);
                 break;
             case Adopt:
-                new TableAdoption(parts, databaseFile, Context.System, Context.GetLogger()).RunAsync(_stopping.Token)
+                new TableAdoption(parts, databaseFile, LogScope.Of(Context), Context.GetLogger()).RunAsync(_stopping.Token)
                     .PipeTo(Self, useConfigureAwait: true, success: () => new Adopted(null), failure: cause => new Adopted(cause));
                 break;
             case Adopted(var failure) when failure?.GetBaseException() is ReadUnavailableException:

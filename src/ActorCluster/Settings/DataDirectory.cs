@@ -96,7 +96,8 @@ internal static class DataDirectory
 
     /// <summary>Where the log is kept, for messages.</summary>
     public static string JournalPlace(NodeSettings settings) =>
-        settings.Journal.IsFile ? $"database {JournalFile(settings.DataDirectory)}" : settings.Journal.Provider;
+        settings.Journal.IsFile ? $"database {JournalFile(settings.Replica?.NodeFolder ?? settings.DataDirectory)}"
+        : settings.Journal.Provider;
 
     /// <summary>Where the snapshots of the state are kept.</summary>
     public static string SnapshotsFolder(NodeSettings settings) => SnapshotsFolder(settings.DataDirectory);
@@ -113,12 +114,15 @@ internal static class DataDirectory
     public static string SharedFile(NodeSettings settings) => Path.Combine(settings.DataDirectory, "shared.db");
 
     /// <summary>Empties the folder of the node's stores. Returns null if the node keeps its state in memory.</summary>
-    public static StoreFolder? Stores(NodeSettings settings, ILoggingAdapter log)
+    /// <param name="settings">Those of the node, or of a replica.</param>
+    /// <param name="log">Told of problems.</param>
+    /// <param name="ofNode">For a replica: the folder whose cache it shares.</param>
+    public static StoreFolder? Stores(NodeSettings settings, ILoggingAdapter log, StoreFolder? ofNode = null)
     {
         var (path, nativeBytes) = (Path.Combine(settings.DataDirectory, "store"), settings.Store.MemoryBytes - settings.Store.HeapBytes);
-        var stores = new StoreFolder(path, nativeBytes, text => log.Warning("{0}", text));
+        var stores = new StoreFolder(path, nativeBytes, text => log.Warning("{0}", text), ofNode);
         stores.Clear();
-        if (settings.Store.IsOnDisk && !Rocks.IsAvailable)
+        if (settings.Store.IsOnDisk && !Rocks.IsAvailable && settings.Replica is null)
         {
             log.Warning("RocksDB's native library cannot be loaded, so this node's whole state must fit in memory.");
         }

@@ -57,6 +57,11 @@ public sealed record NodeSettings(
 
     internal BackupSettings? Backups { get; init; }
 
+    internal SpaceSettings Spaces { get; init; } = SpaceSettings.None;
+
+    /// <summary>Null for the default log.</summary>
+    internal ReplicaSettings? Replica { get; init; }
+
     /// <summary>This node's own entry among the members.</summary>
     public MemberSettings Self => Members.Single(member => member.Name == Name);
 

@@ -64,6 +64,7 @@ internal static partial class NodeSettingsReader
             Repair = RepairSettings.Read(reader.Section("repair"), journal),
             Workflows = WorkflowSettings.Read(reader.Section("workflows")),
             Backups = BackupSettings.Read(reader.Section("backups")),
+            Spaces = SpaceSettings.Read(reader.Section("spaces")),
             Actors = ReadActors(reader.Section("actors")),
             Auth = ReadAuth(reader.Section("auth")),
             Tls = ReadTls(reader.Section("tls"), name, config),

@@ -7,7 +7,7 @@ internal sealed record RepairSettings(bool IsAutomatic, long ScrubBytesPerSecond
     public static RepairSettings Off { get; } = new(false, long.MaxValue, Timeout.InfiniteTimeSpan);
 
     /// <summary>Whether a node with an empty folder has the cluster admit it as a new member.</summary>
-    public bool JoinsWhenEmpty { get; private init; }
+    public bool JoinsWhenEmpty { get; init; }
 
     public TimeSpan JoinTimeout { get; private init; }
 

@@ -29,7 +29,7 @@ internal sealed class StateMachineActor(
     private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes, ReaderThreads.Of(Context));
     private readonly KeyUpkeep _keys = new(view, Context.Self);
     private readonly LeaseExpiry _leases = new(view, requests, Context.System.Scheduler, Context.Self);
-    private readonly BatchNotifier _news = new(Context.System.EventStream);
+    private readonly BatchNotifier _news = new(LogScope.Of(Context).Events);
     private readonly Queue<object> _waiting = [];
     private readonly ITimeProvider _clock = Context.System.Scheduler;
     private ReplicatedState _state = new();
@@ -228,7 +228,7 @@ internal sealed class StateMachineActor(
         _keys.Adopt(state.Keys);
         _leases.Replaced(state);
         SayWhatIsApplied();
-        Context.System.EventStream.Publish(new StateReplaced());
+        LogScope.Of(Context).Events.Publish(new StateReplaced());
     }
 
     private void Apply(IReadOnlyList<Entry> entries, bool isReplay)

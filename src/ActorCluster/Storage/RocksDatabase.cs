@@ -42,11 +42,13 @@ internal sealed unsafe class RocksDatabase : NativeHandle
         """;
 
     /// <param name="folder">The database's files.</param>
-    /// <param name="memoryBytes">Half is for the block cache, and at most half for the two write buffers of each family.</param>
-    public RocksDatabase(string folder, long memoryBytes)
+    /// <param name="memoryBytes">At most half is for the two write buffers of each family.</param>
+    /// <param name="blocks">The block cache.</param>
+    public RocksDatabase(string folder, long memoryBytes, BlockCache blocks)
     {
         Folder = folder;
-        var cache = Rocks.CreateCache((nuint)(memoryBytes / 2));
+        using var held = blocks.Hold();
+        var cache = held.Pointer;
         var common = $"{Common} write_buffer_size={Math.Min(memoryBytes / 8, 16 << 20)};";
         var options = stackalloc[] { OptionsOf(common + Scattered, cache), OptionsOf(common + Appended, cache) };
         nint error = 0;
@@ -59,7 +61,6 @@ internal sealed unsafe class RocksDatabase : NativeHandle
 
         Rocks.DestroyOptions(options[0]);
         Rocks.DestroyOptions(options[1]);
-        Rocks.DestroyCache(cache);
         Check(error);
     }
 

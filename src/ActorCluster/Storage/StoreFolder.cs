@@ -9,11 +9,13 @@ namespace ActorCluster.Storage;
 /// <param name="path">The folder.</param>
 /// <param name="memoryBytes">The native memory of each store.</param>
 /// <param name="warn">Reports files that cannot be deleted.</param>
-internal sealed class StoreFolder(string path, long memoryBytes, Action<string> warn) : IDisposable
+/// <param name="cacheOwner">Another folder, whose block cache these stores use too.</param>
+internal sealed class StoreFolder(string path, long memoryBytes, Action<string> warn, StoreFolder? cacheOwner = null) : IDisposable
 {
     private const long OfflineMemoryBytes = 64 << 20;
 
     private readonly ConcurrentDictionary<string, RocksStore> _open = [];
+    private readonly Lazy<BlockCache> _cache = cacheOwner?._cache ?? new(() => new BlockCache(memoryBytes / 2));
 
     public long FileBytes => _open.Values.Sum(store => store.Database.Sum(RocksDatabase.FileBytes));
 
@@ -32,7 +34,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         try
         {
             var bytes = fill?.Invoke(folder) ?? 0;
-            var database = new RocksDatabase(folder, memoryBytes) { Closed = () => Delete(folder) };
+            var database = new RocksDatabase(folder, memoryBytes, _cache.Value) { Closed = () => Delete(folder) };
             return _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
         }
         catch
@@ -47,6 +49,11 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         foreach (var store in _open.Values)
         {
             store.Dispose();
+        }
+
+        if (cacheOwner is null && _cache.IsValueCreated)
+        {
+            _cache.Value.Dispose();
         }
 
         Clear();

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core.Auth;
+using ActorCluster.Core.Spaces;
 
 namespace ActorCluster;
 
@@ -8,14 +9,22 @@ internal sealed class AuthView
 {
     private readonly TaskCompletionSource<bool> _recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile AppliedAuth _current = new(AuthState.Empty);
+    private readonly (AuthView View, string Space)? _source;
 
-    public AppliedAuth Current => _current;
+    public AuthView()
+    {
+    }
+
+    /// <summary>A space's view, which follows the default log instead of its own.</summary>
+    public AuthView(AuthView source, string space) => _source = (source, space);
+
+    public AppliedAuth Current => _source is var (source, space) ? source.Current.Within(space) : _current;
 
     /// <summary>
     /// Ends when the node has read its disk. True: the users and roles are the newest that it has ever heard of. False: only a leader can
     /// say, because the node does not know whether the end of its log is committed.
     /// </summary>
-    public Task<bool> WhenRecovered => _recovered.Task;
+    public Task<bool> WhenRecovered => _source?.View.WhenRecovered ?? _recovered.Task;
 
     public void Recovered(bool isNewest) => _recovered.TrySetResult(isNewest);
 
@@ -31,14 +40,20 @@ internal sealed class AuthView
 }
 
 /// <summary>One state of users and roles, with what was computed from it.</summary>
-internal sealed class AppliedAuth(AuthState state)
+internal sealed class AppliedAuth(AuthState state, Task? whenSourceReplaced = null)
 {
+    private readonly ConcurrentDictionary<string, AppliedAuth> _spaces = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Grants> _grants = new(StringComparer.Ordinal);
     private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public AuthState State => state;
 
-    public Task WhenReplaced => _replaced.Task;
+    public Task WhenReplaced => whenSourceReplaced ?? _replaced.Task;
+
+    public bool HasDefaultSpaces { get; } = SpaceRoles.HasDefaultSpaces(state);
+
+    public AppliedAuth Within(string space) =>
+        _spaces.GetOrAdd(space, static (name, all) => new(SpaceRoles.Within(all.State, name), all.WhenReplaced), this);
 
     /// <param name="user">A user who exists in this state.</param>
     public Grants GrantsOf(string user) => _grants.GetOrAdd(user, static (name, state) => new Grants(state, state.Users[name]), state);

@@ -49,10 +49,16 @@ public sealed record NodeFailure(string What, Exception? Cause, NodeFailureKind 
 /// <summary>
 /// Stops the node permanently if continuing could lose an acknowledged write: a safety invariant is violated, the journal or all snapshots
 /// are damaged, or an actor of the log has failed. Also stops a node that is no longer a member. No actor restarts with a partial state.
+/// A fault of a space stops only that space's replica.
 /// </summary>
-internal sealed class NodeFault(ActorSystem system)
+internal sealed class NodeFault(LogScope scope)
 {
     private NodeFailure? _failure;
+
+    public NodeFault(ActorSystem system)
+        : this(LogScope.Of(system))
+    {
+    }
 
     public NodeFailure? Failure => Volatile.Read(ref _failure);
 
@@ -61,8 +67,8 @@ internal sealed class NodeFault(ActorSystem system)
     {
         if (Interlocked.CompareExchange(ref _failure, new NodeFailure(what, null, kind) { AsksToJoin = true }, null) is null)
         {
-            system.Log.Warning("{0}. It asks to be admitted as a new member.", what);
-            _ = system.Terminate();
+            scope.System.Log.Warning("{0}. It asks to be admitted as a new member.", what);
+            _ = scope.System.Terminate();
         }
     }
 
@@ -78,11 +84,18 @@ internal sealed class NodeFault(ActorSystem system)
 
         what = HeapLimit.IsExhaustedBy(cause) ? $"{what}; {HeapLimit.Exhausted}" : what;
         var first = Interlocked.CompareExchange(ref _failure, new NodeFailure(what, cause, kind), null) is null;
-        if (first)
+        var system = scope.System;
+        if (first && scope.Space is not null)
+        {
+            var level = kind == NodeFailureKind.Removed ? LogLevel.DebugLevel : LogLevel.ErrorLevel;
+            system.Log.Log(level, cause, "This node's replica of space {0} stops: {1}", scope.Space, what);
+            scope.Stop();
+        }
+        else if (first)
         {
             var promise = kind is NodeFailureKind.Broken or NodeFailureKind.Quarantined ? "; nothing that it acknowledged is lost" : "";
             system.Log.Error(cause, "FATAL: {0}. The node stops{1}.", what, promise);
-            _ = system.Terminate();
+            scope.Stop();
         }
         else if (cause is not null)
         {

@@ -117,7 +117,7 @@ internal sealed class NodeView(NodeId name)
     public string? JournalLoss { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Users and roles.</summary>
-    public AuthView Auth { get; } = new();
+    public AuthView Auth { get; init; } = new();
 
     public StateDamage Damage { get; init; } = new();
 

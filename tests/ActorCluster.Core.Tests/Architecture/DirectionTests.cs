@@ -17,6 +17,7 @@ public sealed class DirectionTests
         ["Kv", "Sagas", "ActorStores"],
         ["Workflows"],
         ["Auth", "Kafka", "Linearizability", "Schedules", "Subscriptions"],
+        ["Spaces"],
         ["StateMachine"],
     ];
 

@@ -121,6 +121,16 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 POST /v3/cluster/member/list {}
         200 POST /v3/maintenance/status {}
         409 POST /v1/time/reset {"nowUnixMs": 0}
+        200 PUT /v1/spaces/s {"replicas": 3}
+        200 PUT /v1/spaces/s/quota {"quotaBytes": 1000000}
+        200 GET /v1/spaces
+        200 PUT /v1/topics/copy/forwards/s/source {"fromFirst": true}
+        200 GET /v1/forwards
+        200 DELETE /v1/topics/copy/forwards/s/source
+        200 PUT /v1/topics/wide/spread {"partitions": 2, "spaces": ["s"]}
+        409 PUT /v1/members/n1/drain
+        200 DELETE /v1/members/n1/drain
+        409 DELETE /v1/spaces/s
         200 GET /livez
         ANY GET /readyz
         200 GET /health?serializable=true

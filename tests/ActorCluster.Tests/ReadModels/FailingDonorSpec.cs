@@ -81,7 +81,7 @@ public sealed class FailingDonorSpec : FolderTestKit
             Peers = () => [.. reports.Select(report => (new Core.NodeId(report.Node), (Address?)TestActor.Path.Address))],
         };
         Sys.ActorOf(Props.Create(() => new Member(unanswered, reports)), ReadModelsActor.Name);
-        await new TableAdoption(parts, DatabaseFile, Sys, Log).RunAsync(default).WaitAsync(LocalCluster.Patience);
+        await new TableAdoption(parts, DatabaseFile, LogScope.Of(Sys), Log).RunAsync(default).WaitAsync(LocalCluster.Patience);
     }
 
     private sealed class Member : ReceiveActor

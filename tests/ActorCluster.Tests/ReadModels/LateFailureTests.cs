@@ -23,7 +23,7 @@ public sealed class LateFailureTests : TestKit
         await peer.SettleAsync();
         var address = Sys.ActorOf(ForwardActor.Props(TestActor), ReadModelsActor.Name).Path.Address;
 
-        var skip = new ReadModelControls(asker.Parts with { Peers = () => [(new NodeId("n2"), address)] }, Sys).SkipAsync("m");
+        var skip = new ReadModelControls(asker.Parts with { Peers = () => [(new NodeId("n2"), address)] }, LogScope.Of(Sys)).SkipAsync("m");
         await AnswerAsync();
         there.Publish("x", "1");
         await peer.StepUntilAsync(() => peer.State.Word == "failed");
@@ -38,7 +38,7 @@ public sealed class LateFailureTests : TestKit
         async Task<ModelQuestion> AnswerAsync()
         {
             var json = await ExpectMsgAsync<byte[]>(LocalCluster.Patience);
-            LastSender.Tell(await new ReadModelControls(peer.Parts, Sys).AnswerAsync(json));
+            LastSender.Tell(await new ReadModelControls(peer.Parts, LogScope.Of(Sys)).AnswerAsync(json));
             return JsonSerializer.Deserialize<ModelQuestion>(json)!;
         }
     }

@@ -3,10 +3,13 @@ using ActorCluster.Client.Administration;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster member list|add|promote|remove|update|repair</c>.</summary>
+/// <summary><c>actorcluster member list|add|promote|drain|remove|update|repair</c>.</summary>
 internal static class MemberCommand
 {
-    public static Command Create() => new("member", "Shows and changes the members of the cluster") { List(), Add(), Promote(), Remove(), Update(), RepairCommand.Create() };
+    public static Command Create() => new("member", "Shows and changes the members of the cluster")
+    {
+        List(), Add(), Promote(), DrainCommand.Create(), Remove(), Update(), RepairCommand.Create(),
+    };
 
     private static Command List() => new Command("list", "Shows the members, as a majority knows them")
         .Printing(async (client, _, cancellation) => PrintoutOf(await new MembersClient(client).ListAsync(cancellation)));

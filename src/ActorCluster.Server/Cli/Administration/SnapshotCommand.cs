@@ -38,7 +38,11 @@ internal static class SnapshotCommand
 
     private static Command Salvage()
     {
-        var from = new Option<DirectoryInfo>("--from") { Description = "A stopped node's own folder, such as data/n1", Required = true };
+        var from = new Option<DirectoryInfo[]>("--from")
+        {
+            Description = "A stopped node's own folder, such as data/n1. Repeat it for the spaces that this node does not hold",
+            Required = true,
+        };
         var output = CommandRun.OutputOption();
         var force = new Option<bool>("--force") { Description = "Take an older state if the journal is short, damaged or missing" };
         var command = new Command("salvage", "Makes a backup from one node's folder, if the majority is lost")
@@ -54,10 +58,13 @@ internal static class SnapshotCommand
             }
 
             using var stores = ScratchIn(Path.GetDirectoryName(path)!);
-            var state = SalvagedState.Read(parsed.GetValue(from)!.FullName, stores, loss => Stdio.Error.WriteLine(
-                parsed.GetValue(force) ? $"warning: {loss}" : throw new FormatException($"{loss}. --force takes what is left")));
+            string[] folders = [.. parsed.GetValue(from)!.Select(folder => folder.FullName)];
+            Action<string> onLoss = loss => Stdio.Error.WriteLine(
+                parsed.GetValue(force) ? $"warning: {loss}" : throw new FormatException($"{loss}. --force takes what is left"));
+            var state = SalvagedState.Read(folders[0], stores, onLoss);
+            var spaces = SalvagedSpaces.ReadAsync(state, folders, stores, onLoss);
             var backup = await Interruption.AllowCleanupAsync(
-                stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask())));
+                stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask(), spaces)));
             await Stdio.Error.WriteLineAsync(
                 $"warning: the backup ends in term {state.Applied.Term} with entry {state.Applied.Index}. "
                 + "Later writes are missing, as are registers, shared data and rows whose source is gone");

@@ -32,6 +32,10 @@ internal static class StatusCommand
             {
                 Tables.Print(TableOf(rows));
                 PrintNotes(rows);
+                if (client.Space is not (null or "default"))
+                {
+                    Stdio.Out.WriteLine($"These figures are the default space's. For {client.Space}, add --watch, or run 'space list'.");
+                }
             }
 
             if (rows.Length == 0)

@@ -1,15 +1,18 @@
 using System.CommandLine;
 using ActorCluster.Client.Administration;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Spaces;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster user add|delete|get|list|passwd|grant-role|revoke-role</c>.</summary>
+/// <summary><c>actorcluster user add|delete|get|list|passwd|grant-role|revoke-role|default-space</c>.</summary>
 internal static class UserCommand
 {
     private const string Variable = "ACTORCLUSTER_NEW_PASSWORD";
 
     private static readonly Argument<string> Name = new("name") { Description = "The user" };
     private static readonly Argument<string> Role = new("role") { Description = "The role" };
+    private static readonly Argument<string> SpaceName = new("space") { Description = "The space, or default" };
     private static readonly Option<bool> NoPassword = new("--no-password") { Description = "The user logs in by certificate only" };
     private static readonly Option<string?> PasswordFile = new("--new-password-file")
     {
@@ -50,7 +53,28 @@ internal static class UserCommand
             await auth.RevokeRoleAsync(user, role);
             return $"role {role} revoked from user {user}";
         }),
+        new Command("default-space", "Sends a user's requests to a space unless they name one") { Name, SpaceName }.Changes(SetSpaceAsync),
     };
+
+    /// <summary>The new role comes before the old one goes, so that no request reaches the cluster's default space meanwhile.</summary>
+    private static async Task<string> SetSpaceAsync(IAuthClient auth, ParseResult parsed)
+    {
+        var (user, space) = (parsed.GetValue(Name)!, parsed.GetValue(SpaceName)!);
+        var role = SpaceRoles.DefaultSpacePrefix + SpaceHeader.Checked(space);
+        var earlier = (await auth.GetRolesAsync(user)).Where(held => SpaceRoles.NamesDefaultSpace(held) && held != role).ToList();
+        if (space != Space.Default)
+        {
+            await ((await auth.ListRolesAsync()).Contains(role) ? Task.CompletedTask : auth.AddRoleAsync(role));
+            await auth.GrantRoleAsync(user, role);
+        }
+
+        foreach (var held in earlier)
+        {
+            await auth.RevokeRoleAsync(user, held);
+        }
+
+        return $"user {user} has the default space {space}";
+    }
 
     private static async Task<string> AddAsync(IAuthClient auth, ParseResult parsed)
     {

@@ -27,6 +27,7 @@ internal static class TopicCommand
             .Calling(HttpMethod.Delete, EventOptions.TopicPath, null, _ => Stdio.Out.WriteLine("deleted")),
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
             .Printing(PublishAsync),
+        TopicSpaceCommands.Spread(),
     };
 
     private static Command Configure(string name, string description, HttpMethod method, Action<JsonElement> print)

@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Net;
-using ActorCluster.Auth;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -27,7 +26,6 @@ internal sealed class InProcessCall
         features.Set<IHttpResponseBodyFeature>(this);
         features.Set<IHttpResponseTrailersFeature>(this);
         Context = new DefaultHttpContext(features);
-        OwnCaller.Mark(Context);
     }
 
     public HttpContext Context { get; }

@@ -25,6 +25,9 @@ internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFea
         Body = Reader.AsStream();
     }
 
+    /// <summary>A request whose body arrives while it is answered. The caller sets the other properties.</summary>
+    public InProcessRequest(PipeReader body) => (Protocol, Reader, Body) = (HttpProtocol.Http2, body, body.AsStream());
+
     public PipeReader Reader { get; }
 
     /// <summary>A body that fails at its first read, where each protocol turns the failure into its own refusal.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Auth;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using Akka.Event;
@@ -15,12 +16,17 @@ namespace ActorCluster.Hosting.InProcess;
 internal sealed class InProcessServer
 {
     private static readonly ConditionalWeakTable<ClusterNode, InProcessServer> Servers = [];
+    private static readonly TimeSpan StreamsEndWithin = TimeSpan.FromSeconds(1);
 
     private readonly ClusterNode _node;
     private readonly CancellationTokenSource _stopped = new();
     private readonly Lazy<RequestDelegate> _pipeline;
 
-    private InProcessServer(ClusterNode node) => (_node, _pipeline) = (node, new Lazy<RequestDelegate>(Build));
+    private InProcessServer(ClusterNode node)
+    {
+        (_node, _pipeline) = (node, new Lazy<RequestDelegate>(Build));
+        Spaces.HttpRelay.Offer(node);
+    }
 
     public static InProcessServer Of(ClusterNode node) => Servers.GetValue(node, static node => new InProcessServer(node));
 
@@ -31,20 +37,28 @@ internal sealed class InProcessServer
     /// <exception cref="CallFailedException">The node has stopped. It never comes back, so the call is not repeated.</exception>
     public InProcessCall Begin(HttpRequestMessage request, byte[] body, CancellationToken closed)
     {
-        if (_node.System.WhenTerminated.IsCompleted)
+        if (_node.Scope.WhenStopped.IsCompleted)
         {
             var cause = _node.Failed is { } failure ? $": {failure.What}" : "";
             throw new CallFailedException(ErrorCodes.Unavailable, $"the node '{_node.Name}' in this process has stopped{cause}");
         }
 
         var call = new InProcessCall(new InProcessRequest(request, body, ClientPipeline.MaxBodyBytes(_node)));
+        OwnCaller.Mark(call.Context);
 
         // As over the network, the node must not run in the caller's synchronization context, ambient transaction or culture.
         ThreadPool.UnsafeQueueUserWorkItem(begun => _ = AnswerAsync(begun, closed), call, preferLocal: false);
         return call;
     }
 
-    private async Task AnswerAsync(InProcessCall call, CancellationToken closed)
+    /// <summary>Answers a request that another server has accepted. It is aborted if this node stops.</summary>
+    public async Task AnswerAsync(HttpContext context)
+    {
+        using var atStop = _stopped.Token.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
+        await _pipeline.Value(context);
+    }
+
+    public async Task AnswerAsync(InProcessCall call, CancellationToken closed)
     {
         using var atClose = closed.Register(call.Abort);
         using var atStop = _stopped.Token.Register(call.Abort);
@@ -84,7 +98,14 @@ internal sealed class InProcessServer
 
     private async Task StopWithNodeAsync(WebApplication web)
     {
-        await _node.System.WhenTerminated;
+        await _node.Scope.WhenStopped;
+        if (!_node.IsRoot)
+        {
+            // The node goes on, so its clients should get a status after which they come back, and not a broken stream.
+            web.Lifetime.StopApplication();
+            await Task.Delay(StreamsEndWithin);
+        }
+
         await _stopped.CancelAsync();
         await web.DisposeAsync();
     }

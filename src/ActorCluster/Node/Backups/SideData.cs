@@ -7,17 +7,20 @@ using Microsoft.Data.Sqlite;
 
 namespace ActorCluster;
 
-/// <summary>The registers and shared data for a backup. Trouble with them is a warning, so that the log can still be saved.</summary>
+/// <summary>
+/// The registers, shared data and spaces for a backup. Trouble with the first two is a warning, so that the log can still be saved.
+/// </summary>
 /// <param name="Records">The data.</param>
 /// <param name="Gaps">The registers and shared data that are or may be missing.</param>
 /// <param name="Warning">Names the gaps, and read models that a restore cannot rebuild; empty if there are none.</param>
-internal sealed record SideData(IReadOnlyList<SideRecord> Records, IReadOnlyList<string> Gaps, string Warning)
+internal sealed record SideData(IAsyncEnumerable<SideRecord> Records, IReadOnlyList<string> Gaps, string Warning)
 {
     /// <summary>Also logs the warning, because etcd's clients do not show it.</summary>
-    public static async Task<SideData> ReadAsync(ClusterNode node, CancellationToken token)
+    public static async Task<SideData> ReadAsync(ClusterNode node, CancellationToken token, bool allowsStale = false)
     {
         List<string> gaps = [];
-        List<SideRecord> records = [.. await RegistersAsync(node, gaps, token), .. await SharedAsync(node, gaps, token)];
+        List<SideRecord> own = node.IsRoot ? [.. await RegistersAsync(node, gaps, token), .. await SharedAsync(node, gaps, token)] : [];
+        var records = own.ToAsyncEnumerable().Concat(Spaces.SpaceBackups.ReadAllAsync(node.Spaces, allowsStale, token));
         var rows = (await node.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}");
         if (string.Join(" and ", gaps.Concat(rows)) is not { Length: > 0 } lacking)
         {

@@ -27,6 +27,7 @@ internal sealed class LogAdmission
         {
             Disk = disk,
             HeapProblem = host.HeapProblem,
+            QuotaProblem = host.QuotaProblem,
             KeyRoom = new(host.Settings.Keys.QuotaBytes, host.Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null),
         };
     }
@@ -55,7 +56,10 @@ internal sealed class LogAdmission
         return ParsedCommand.TryParse(bytes, out command, out refusal);
     }
 
-    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) => Capacity.ExecuteAsync(command, token);
+    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>
+        _host.Settings.Replica is not null && command.Has(Machine.Wire.Operation.AuthFieldNumber)
+            ? Task.FromResult(Failures.Invalid($"one command cannot span spaces '{_host.Scope.Space}' and 'default', which has the users"))
+            : Capacity.ExecuteAsync(command, token);
 
     public Task<Answer> ExecuteBeyondQuotaAsync(ReadOnlyMemory<byte> bytes, CancellationToken token) =>
         TryParse(bytes, out var command, out var refusal) ? Upgrades.ExecuteAsync(command, token) : Task.FromResult(refusal);

@@ -10,6 +10,13 @@ namespace ActorCluster;
 internal sealed record LogHost(
     NodeSettings Settings, ActorSystem System, NodeFault Fault, PeerAccess Peers, Random Random, ISnapshotFolder Snapshots)
 {
+    public LogScope Scope { get; init; } = LogScope.Of(System);
+
+    public AuthView Auth { get; init; } = new();
+
+    /// <inheritdoc cref="NodeCapacity.QuotaProblem"/>
+    public Func<string?>? QuotaProblem { get; init; }
+
     /// <summary>Asks an existing cluster for its members; null if this program cannot ask.</summary>
     public MemberLookup? Lookup { get; init; }
 

@@ -34,14 +34,15 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         View = new NodeView(settings.Name)
         {
             KeyCacheBytes = settings.Store.HeapBytes,
+            Auth = host.Auth,
             Damage = new() { IsRepairable = settings.Repair.IsAutomatic },
         };
         Requests = new InFlightRequests(settings, View, system.Scheduler, host.Wake);
         Disk = host.HasOwnFolder ? new(View, () => DiskSpace.Of(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight } : null;
         Admission = new LogAdmission(host, View, Requests, Disk);
-        system.RegisterOnTermination(() => Requests.Close(Failures.Stopped()));
+        host.Scope.OnStop(() => Requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
-        system.RegisterOnTermination(stopping.Cancel);
+        host.Scope.OnStop(stopping.Cancel);
         var bootstrap = new BootstrapParts(settings, fault, peers.Resolve, lookup, stopping.Token)
         {
             ShowObstacle = text => View.BootstrapObstacle = text,
@@ -66,6 +67,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
             peers.Resolve,
             peers.Watcher)
         {
+            Peers = new(settings, peers.Resolve) { Courier = peers.Courier },
             Lookup = lookup is null ? null : asked => lookup(asked, stopping.Token),
             Mark = host.HasOwnFolder ? new AppliedMark(settings.DataDirectory, View, system.Log) : null,
         };
@@ -110,6 +112,9 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 
     public SpareState Spare { get; } = new();
 
+    /// <summary>Whether the files were checked since this replica's start.</summary>
+    public bool HasScrubbed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <inheritdoc cref="LogHost.Time"/>
     public TimeProvider Time => _host.Time;
 
@@ -122,7 +127,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
     {
         View.Replica = this;
         var parts = _parts;
-        _member = System.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
+        _member = _host.Scope.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
     }
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
@@ -169,7 +174,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 
         (View.DropsTail, View.HasSnapshotFailed) = (dropsTail, false);
         while (View.Member.Snapshot.Value < index && View is { HasSnapshotFailed: false, Damage.Fatal: null }
-            && !System.WhenTerminated.IsCompleted)
+            && !_host.Scope.WhenStopped.IsCompleted)
         {
             RequestSnapshot(new(index), rewriteBytes);
             await DelayAsync(SnapshotPollMs, CancellationToken.None);
@@ -189,7 +194,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
     {
         var request = new TransferRequest(to);
         _member.Tell(request, ActorRefs.NoSender);
-        return await Task.WhenAny(request.Task, System.WhenTerminated) == request.Task
+        return await Task.WhenAny(request.Task, _host.Scope.WhenStopped) == request.Task
             ? await request.Task
             : new TransferAnswer(TransferOutcome.NotTaken, null, View.Member.Term);
     }
@@ -205,10 +210,10 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
     /// <summary>Learns the members' releases from the start on, until the log records that all know the latest format.</summary>
     public async Task SurveyFormatsAsync(Task whenServing)
     {
-        await Task.WhenAny(whenServing, System.WhenTerminated);
+        await Task.WhenAny(whenServing, _host.Scope.WhenStopped);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         var hasWarned = false;
-        while (!Admission.Agreement.IsAgreed && !System.WhenTerminated.IsCompleted)
+        while (!Admission.Agreement.IsAgreed && !_host.Scope.WhenStopped.IsCompleted)
         {
             await Admission.Agreement.SurveyAsync(Admission.OtherMembers);
             if (View.Member is { LeaderRules: not null } and ({ Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement }))
@@ -250,7 +255,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
                 await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
                 return;
             }
-            catch (ReadUnavailableException) when (!System.WhenTerminated.IsCompleted && _host.Fault.Failure is null)
+            catch (ReadUnavailableException) when (!_host.Scope.WhenStopped.IsCompleted && _host.Fault.Failure is null)
             {
                 // No majority yet: the other members may still be starting. The next read waits for one again.
             }

@@ -37,7 +37,7 @@ internal sealed record PeerQuestion(PeerTopic Topic, long Number, string Name = 
     public async Task<byte[]?> AskAsync(ClusterNode node, NodeId member, TimeSpan? timeout = null)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(this with { Cluster = node.ClusterId, From = node.Name.Name, To = member.Name });
-        var reply = node.Peers.ActorOf(member, $"/user/{UpkeepActor.Name}") is { } actor
+        var reply = node.Peers.ActorOf(member, node.Scope.PathOf(UpkeepActor.Name)) is { } actor
             ? await ScheduledAsk.SendAsync(node.System, actor, json, timeout ?? DefaultTimeout)
             : null;
         return reply is [_, ..] ? reply : null;

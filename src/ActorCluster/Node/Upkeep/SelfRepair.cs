@@ -38,6 +38,7 @@ internal sealed class SelfRepair(ClusterNode node, NodeFault fault, Cancellation
             var began = node.Log.NowMs;
             _scrubAtMs = began + MinScrubPauseMs;
             await RepairAsync();
+            node.Log.HasScrubbed = true;
             _retryPauseMs = Damage.Problem is null ? 0 : Math.Clamp(2 * _retryPauseMs, 1000, MaxRetryPauseMs);
 
             // A scrub runs for at most a tenth of the time.

@@ -19,7 +19,7 @@ internal sealed class UpkeepTasks(ClusterNode node)
             RepeatAsync("Freeing disk space", TimeSpan.FromSeconds(5), reclaim.RunOnceAsync, stop.Token),
             RepeatAsync("Removing erased events", TimeSpan.FromSeconds(3), erasure.RunOnceAsync, stop.Token),
             RepeatAsync("Comparing states", node.Settings.Repair.CompareEvery, () => StateHash.CompareAsync(node), stop.Token));
-        await node.System.WhenTerminated;
+        await node.Scope.WhenStopped;
         await stop.CancelAsync();
         await all;
     }

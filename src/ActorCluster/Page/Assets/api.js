@@ -3,6 +3,9 @@
 const root = new URL('../../', import.meta.url);
 const tokenKey = `actorcluster-token ${root.pathname}`;
 
+/** The space that the page shows; null for the user's default. */
+export const space = new URLSearchParams(location.search).get('space');
+
 class Refusal extends Error {
   constructor(message, status) {
     super(message.charAt(0).toUpperCase() + message.slice(1));
@@ -32,6 +35,9 @@ async function send(method, route, query, { body, level = 'local', withinMs = 30
   const headers = { 'Accept': 'application/json', 'X-Requested-With': 'page', 'actorcluster-consistency': level };
   if (hasToken()) {
     headers.token = sessionStorage.getItem(tokenKey);
+  }
+  if (space) {
+    headers['actorcluster-space'] = space;
   }
   let response, text;
   try {

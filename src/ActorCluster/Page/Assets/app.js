@@ -4,7 +4,7 @@
 // `head` is shown also while `load` fails. A view without `load` shows the overview's data. A still view is loaded only on request.
 
 import { form } from './actions.js';
-import { hasToken, logIn, logOut } from './api.js';
+import { hasToken, logIn, logOut, space } from './api.js';
 import { breakers } from './breakers.js';
 import { askCluster, cluster, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
@@ -17,12 +17,14 @@ import { query } from './query.js';
 import { saga } from './saga.js';
 import { sagas } from './sagas.js';
 import { schedule, schedules } from './schedules.js';
+import { spaces } from './spaces.js';
 import { stream, topic, topics } from './topics.js';
 import { workflow } from './workflow.js';
 import { workers, workflows } from './workflows.js';
 
 const views = new Map(Object.entries({
   '': overview, keys, key, topics, topic, stream, sagas, saga, workflows, workflow, workers, schedules, schedule, breakers, models, query,
+  spaces,
 }));
 const tabs = ['', 'keys', 'topics', 'sagas', 'workflows', 'schedules', 'breakers', 'models', 'query'];
 const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };
@@ -114,10 +116,11 @@ function drawFrame() {
   const mark = cluster.error ? '(!) ' : count > 0 ? `(${count}) ` : '';
   document.title = `${mark}${shown.values.id ?? shown.values.name ?? shown.view.tab} · ActorCluster`;
   main.classList.toggle('stale', Boolean(cluster.error) && !needsLogin());
-  patch(document.querySelector('nav'), tabs.map(name =>
+  patch(document.querySelector('nav'), [...tabs, ...space || seen?.hasSpaces ? ['spaces'] : []].map(name =>
     h('a', { 'href': address(name), 'aria-current': views.get(name).tab === shown.view.tab && 'page' },
       views.get(name).tab, name === '' && count > 0 && badge(count, 'bad'))));
   patch(document.getElementById('session'), seen && [
+    space && badge(`space ${space}`, 'busy'),
     h('span', {}, seen.user ? `${seen.user} at ${seen.node}` : `at ${seen.node}`),
     h('button', { class: isPaused && 'primary', onclick: togglePause }, isPaused ? 'Resume' : 'Pause'),
     hasToken() && h('button', { onclick: logOut }, 'Log out'),
@@ -131,7 +134,7 @@ function notice(seen) {
     return h('p', { class: 'note bad' },
       seen && !cluster.error.status ? `${seen.node}, which serves this page, does not answer.` : cluster.error.message.replace(/\.?$/, '.'),
       seen && ` This is the state of ${time(cluster.at)}.`,
-      others.map(member => [' ', h('a', { href: `//${member.http}/${location.hash}` }, `Open ${member.name}`)]));
+      others.map(member => [' ', h('a', { href: `//${member.http}/${location.search}${location.hash}` }, `Open ${member.name}`)]));
   }
   return seen && !seen.leader && shown.view !== overview
     && h('p', { class: 'note bad' }, `${seen.concerns[0].text}. What you see may be out of date.`);

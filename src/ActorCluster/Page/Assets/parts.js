@@ -5,13 +5,13 @@ import { h } from './dom.js';
 import { shorten, visible } from './format.js';
 
 const tones = {
-  good: ['completed', 'succeeded', 'closed', 'active', 'started', 'triggered', 'fired'],
-  busy: ['leader', 'running', 'waiting', 'due', 'pending'],
+  good: ['completed', 'succeeded', 'closed', 'active', 'started', 'triggered', 'fired', 'awake', 'up'],
+  busy: ['leader', 'running', 'waiting', 'due', 'pending', 'moving', 'creating', 'restoring'],
   warn: [
     'candidate', 'recovering', 'lagging', 'compensating', 'retry', 'refused', 'halfopen', 'isolated', 'canceled', 'paused', 'missed',
-    'suspended',
+    'suspended', 'leaving', 'draining',
   ],
-  bad: ['unreachable', 'stuck', 'failed', 'open', 'failing', 'parked'],
+  bad: ['unreachable', 'stuck', 'failed', 'open', 'failing', 'parked', 'down', 'unavailable'],
 };
 
 export const toneOf = word => Object.keys(tones).find(tone => tones[tone].includes(word)) ?? 'plain';

@@ -18,9 +18,9 @@ public sealed class ReadModelControls
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
     private readonly ReadModelParts _parts;
-    private readonly ActorSystem _system;
+    private readonly LogScope _scope;
 
-    internal ReadModelControls(ReadModelParts parts, ActorSystem system) => (_parts, _system) = (parts, system);
+    internal ReadModelControls(ReadModelParts parts, LogScope scope) => (_parts, _scope) = (parts, scope);
 
     /// <inheritdoc cref="ReadModelsClient.ListAsync"/>
     public Task<ReadModelReports> ListAsync(CancellationToken cancellationToken = default) =>
@@ -147,8 +147,8 @@ public sealed class ReadModelControls
     {
         try
         {
-            return member is null ? null : JsonSerializer.Deserialize<ModelAnswer>(await _system
-                .ActorSelection($"{member}/user/{ReadModelsActor.Name}")
+            return member is null ? null : JsonSerializer.Deserialize<ModelAnswer>(await _scope.System
+                .ActorSelection($"{member}{_scope.PathOf(ReadModelsActor.Name)}")
                 .Ask<byte[]>(JsonSerializer.SerializeToUtf8Bytes(question), within, cancellation));
         }
         catch (AskTimeoutException)

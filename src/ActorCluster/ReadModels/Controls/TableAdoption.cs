@@ -12,9 +12,9 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 /// <param name="parts">The node's read models.</param>
 /// <param name="databaseFile">This node's read-models.db, which does not exist.</param>
-/// <param name="system">Reaches the other members.</param>
+/// <param name="scope">Reaches the other members.</param>
 /// <param name="log">Hears what became of it.</param>
-internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, ActorSystem system, ILoggingAdapter log)
+internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, LogScope scope, ILoggingAdapter log)
 {
     private const int MaxRounds = 10;
     private const int AttemptsOfMember = 2;
@@ -83,7 +83,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
     private async Task<(IEnumerable<(NodeId Name, Address? Address, long Lacking)> Donors, bool IsAnySilent)> DonorsAsync(
         CancellationToken stop)
     {
-        var all = await new ReadModelControls(parts, system).ListAsync(stop);
+        var all = await new ReadModelControls(parts, scope).ListAsync(stop);
         var (lostThrough, needed) = (new Dictionary<string, long>(), new HashSet<string>());
         foreach (var state in parts.Progress.Models)
         {
@@ -118,8 +118,8 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, A
         var scratch = $"{databaseFile}.incoming";
         try
         {
-            var parent = system.ActorSelection($"{member}/user/{ReadModelsActor.Name}");
-            var donor = await system.ActorSelection($"{member}/user/{ReadModelsActor.Name}/{TableDonorActor.Name}")
+            var parent = scope.System.ActorSelection($"{member}{scope.PathOf(ReadModelsActor.Name)}");
+            var donor = await scope.System.ActorSelection($"{member}{scope.PathOf(ReadModelsActor.Name)}/{TableDonorActor.Name}")
                 .ResolveOne(AnswersWithin, stop);
             var first = await parent.ResolveOne(AnswersWithin, stop);
             if (await ReceiveAsync(donor, async () => first.Equals(await parent.ResolveOne(AnswersWithin, stop)), scratch, stop) is { } why)

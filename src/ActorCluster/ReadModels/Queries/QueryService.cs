@@ -37,8 +37,8 @@ internal sealed class QueryService(string databaseFile, TimeSpan timeout)
     private readonly ReadModelParts? _parts;
 
     /// <summary>Queries that wait for the projections of a node.</summary>
-    public QueryService(string databaseFile, TimeSpan timeout, ReadModelParts parts, ActorSystem system)
-        : this(databaseFile, timeout) => (_parts, Controls) = (parts, new ReadModelControls(parts, system));
+    public QueryService(string databaseFile, TimeSpan timeout, ReadModelParts parts, LogScope scope)
+        : this(databaseFile, timeout) => (_parts, Controls) = (parts, new ReadModelControls(parts, scope));
 
     /// <summary>Shows, rebuilds, pauses and resumes the read models of all members.</summary>
     /// <exception cref="InvalidOperationException">This is a database without its node.</exception>

@@ -191,7 +191,7 @@ internal sealed partial class MemberActor
 
         if (before.Leader != report.Leader || before.Term != report.Term)
         {
-            Context.System.EventStream.Publish(new LeadershipChanged(report.Leader, report.Term, IsLeading));
+            LogScope.Of(Context).Events.Publish(new LeadershipChanged(report.Leader, report.Term, IsLeading));
             HandOnChanges();
         }
 

@@ -22,7 +22,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<NodeId, Parcel> _parcels = [];
+    private readonly Dictionary<NodeId, Unsent> _parcels = [];
     private readonly Dictionary<NodeId, (TimeSpan Pause, TimeSpan NextAt)> _lost = [];
     private Envelope? _lastReply;
     private bool _isFlushDue;
@@ -143,7 +143,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         }
     }
 
-    private static long BytesOf(RaftMessage message)
+    public static long BytesOf(RaftMessage message)
     {
         long bytes = message is SnapshotChunk chunk ? chunk.Length : 0;
         if (message is AppendRequest { Entries: var entries })
@@ -157,7 +157,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         return bytes;
     }
 
-    private void Flush(NodeId to, Parcel parcel)
+    private void Flush(NodeId to, Unsent parcel)
     {
         _parcels.Remove(to);
 
@@ -167,14 +167,14 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
             UnixMs = TimeToTell(),
             Tick = Tick,
         };
-        peers.RoleOf(to)?.Tell(envelope, Role);
+        peers.Send(envelope, Role);
     }
 
-    private Parcel To(NodeId peer)
+    private Unsent To(NodeId peer)
     {
         if (!_parcels.TryGetValue(peer, out var parcel))
         {
-            _parcels[peer] = parcel = new Parcel();
+            _parcels[peer] = parcel = new Unsent();
         }
 
         return parcel;
@@ -198,7 +198,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         return true;
     }
 
-    private sealed class Parcel
+    private sealed class Unsent
     {
         public List<RaftMessage> Messages { get; } = [];
 

@@ -33,6 +33,22 @@ internal sealed class PeerDirectory
         }
     }
 
+    /// <inheritdoc cref="PeerAccess.Courier"/>
+    public Action<PeerEnvelope>? Courier { get; init; }
+
+    /// <summary>Sends an envelope to its receiver's role, if that peer is known.</summary>
+    public void Send(PeerEnvelope envelope, IActorRef role)
+    {
+        if (Courier is { } courier)
+        {
+            courier(envelope);
+        }
+        else
+        {
+            RoleOf(envelope.To)?.Tell(envelope, role);
+        }
+    }
+
     /// <summary>A peer's member actor; null if the peer is unknown.</summary>
     public IActorRef? RefOf(NodeId peer) => _peers.TryGetValue(peer, out var known) ? known.Ref : null;
 

@@ -19,6 +19,7 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
     private static readonly TimeSpan ForgetsAfter = TimeSpan.FromSeconds(5);
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
+    private readonly bool _isOfSpace = LogScope.Of(Context).Space is not null;
     private HashSet<NodeId> _members = [];
     private HashSet<UniqueAddress> _gone = [];
 
@@ -45,6 +46,9 @@ internal sealed class PeerWatcher(PeerDirectory peers, IActorRef member) : Untyp
     {
         switch (message)
         {
+            case Seeds or Members or ThisActorSystemQuarantinedEvent when _isOfSpace:
+                // The default log alone decides who belongs to the cluster.
+                break;
             case Seeds seeds when _cluster.Settings.SeedNodes.IsEmpty:
                 _cluster.JoinSeedNodes(seeds.Addresses);
                 break;

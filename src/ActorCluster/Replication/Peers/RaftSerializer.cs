@@ -18,6 +18,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
     private const string ChangeManifest = "C";
     private const string ChangeReplyManifest = "D";
     private const string BootstrapManifest = "G";
+    private const string ParcelManifest = "P";
 
     /// <inheritdoc />
     public override int Identifier => 4100;
@@ -29,6 +30,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
         ConfigurationRequest => ChangeManifest,
         ConfigurationReply => ChangeReplyManifest,
         FounderMessage => BootstrapManifest,
+        Parcel => ParcelManifest,
         _ => throw new ArgumentOutOfRangeException(nameof(o), o, "not a message between members"),
     };
 
@@ -55,6 +57,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
                 ChangeManifest => ChangeCoding.ReadRequest(ref reader),
                 ChangeReplyManifest => ChangeCoding.ReadReply(ref reader),
                 BootstrapManifest => new FounderMessage(Node(ref reader), BootstrapCoding.Read(ref reader)),
+                ParcelManifest => Parcel.Read(ref reader),
                 _ => throw new FormatException("its kind is not known"),
             };
         }
@@ -70,6 +73,9 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
         {
             case PeerEnvelope envelope:
                 EnvelopeCoding.Write(ref writer, envelope);
+                break;
+            case Parcel parcel:
+                parcel.Write(ref writer);
                 break;
             case ConfigurationRequest request:
                 ChangeCoding.Write(ref writer, request);

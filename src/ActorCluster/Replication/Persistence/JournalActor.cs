@@ -53,7 +53,7 @@ internal sealed class JournalActor(
 
     private Started Started => _recovered!.KnownPeers.Start(start.DataId, start.Nonce);
 
-    public override string PersistenceId => "raft";
+    public override string PersistenceId => settings.Replica?.PersistenceId ?? "raft";
 
     public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
 

@@ -69,6 +69,9 @@ internal sealed class InFlightRequests
     /// <summary>How many commands are not answered yet.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary>The role's actor; null until <see cref="Connect"/>.</summary>
+    public IActorRef? Role => Volatile.Read(ref _role);
+
     /// <summary>Sends requests to these actors from now on, including the requests that already wait.</summary>
     public void Connect(IActorRef role, IActorRef stateMachine)
     {

@@ -44,6 +44,9 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     /// <summary>Whether clients' commands are waiting and can be submitted now.</summary>
     protected abstract bool MaySubmitCommands { get; }
 
+    /// <summary>A node has one clock, which follows the default log.</summary>
+    private bool SetsClock => Parts.Settings.Replica is null;
+
     /// <summary>Whether a step has changed the role.</summary>
     private bool IsOver => !ReferenceEquals(Rules.Role, _played);
 
@@ -137,12 +140,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             var provesLeadership = isLeader && envelope.Messages is [var first and (AppendRequest or SnapshotChunk), ..]
                 && first.Term == Rules.Role!.Term;
             Parts.Peers.Heard(envelope.From, provesLeadership ? null : envelope.Identity.MemberId, Sender);
-            Rules.Clock.Hear(envelope.From, envelope.UnixMs);
-            if (provesLeadership)
-            {
-                // Not with other messages: a leader that has stepped down tells its machine's time.
-                Rules.Clock.Follow(envelope.From);
-            }
+            HearTime(envelope, provesLeadership);
         }
 
         if (envelope.Commands is { } commands)
@@ -153,6 +151,21 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         if (envelope.Refused is { } refused)
         {
             Parts.Requests.Refused(refused);
+        }
+    }
+
+    private void HearTime(PeerEnvelope envelope, bool isFromLeader)
+    {
+        if (!SetsClock)
+        {
+            return;
+        }
+
+        Rules.Clock.Hear(envelope.From, envelope.UnixMs);
+        if (isFromLeader)
+        {
+            // Not with other messages: a leader that has stepped down tells its machine's time.
+            Rules.Clock.Follow(envelope.From);
         }
     }
 
@@ -179,7 +192,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         {
             _shown = shown;
             Rules.Take(shown);
-            if (_played is Leader)
+            if (_played is Leader && SetsClock)
             {
                 var others = _played.Log.Configuration.Voters.Where(voter => voter != Parts.Settings.Name);
                 Rules.Clock.Lead(others, Parts.View.Machine.UnixMs);

@@ -12,6 +12,9 @@ internal sealed class CodeCalls(ILoggingAdapter log)
 {
     private readonly ConcurrentDictionary<Task, bool> _running = new();
 
+    /// <inheritdoc cref="LogScope.KeyPrefix"/>
+    public string KeyPrefix { get; init; } = "";
+
     /// <summary>Null without a host.</summary>
     public ApplicationStart? Start { get; init; }
 

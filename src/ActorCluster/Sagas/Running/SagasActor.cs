@@ -90,14 +90,15 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        Context.System.EventStream.Subscribe(Self, typeof(LeadershipChanged));
-        Context.System.EventStream.Subscribe(Self, typeof(SagaTouched));
-        Context.System.EventStream.Subscribe(Self, typeof(Contracts.StateReplaced));
+        LogScope.Of(Context).Events.Subscribe(Self, typeof(LeadershipChanged));
+        LogScope.Of(Context).Events.Subscribe(Self, typeof(SagaTouched));
+        LogScope.Of(Context).Events.Subscribe(Self, typeof(Contracts.StateReplaced));
         Context.System.EventStream.Subscribe(Self, typeof(BreakerStateChanged));
     }
 
     protected override void PostStop()
     {
+        LogScope.Of(Context).Events.Unsubscribe(Self);
         Context.System.EventStream.Unsubscribe(Self);
         _stopping.Cancel();
     }

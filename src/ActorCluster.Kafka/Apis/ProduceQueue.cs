@@ -1,0 +1,121 @@
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Records;
+using ActorCluster.Kafka.Serving;
+using ActorCluster.Modules;
+
+namespace ActorCluster.Kafka.Apis;
+
+/// <summary>
+/// Stores one connection's batches for one log in their order. Commands can overtake each other during a failover, so only one is under
+/// way, and the batches that arrive meanwhile share the next one.
+/// </summary>
+/// <param name="session">The connection.</param>
+/// <param name="space">The log's space; null for the connection's own.</param>
+internal sealed class ProduceQueue(Session session, string? space)
+{
+    /// <summary>For a batch's topic and numbers, and the command around it.</summary>
+    private const int OverheadBytes = 512;
+
+    private readonly Queue<Waiting> _waiting = [];
+    private bool _isStoring;
+
+    private int MaxBytes => session.Cluster.Node.Settings.Requests.MaxBytes - OverheadBytes;
+
+    public Task<Outcome> Add(string topic, PartitionRecords batch)
+    {
+        var waiting = new Waiting(topic, batch);
+        lock (_waiting)
+        {
+            _waiting.Enqueue(waiting);
+            if (!_isStoring)
+            {
+                _isStoring = true;
+                _ = Task.Run(StoreAllAsync);
+            }
+        }
+
+        return waiting.Task;
+    }
+
+    /// <summary>Batches are unpacked only as they fill a command, so a small request cannot take much memory.</summary>
+    private async Task StoreAllAsync()
+    {
+        List<(Waiting Waiting, ProducedRecords Records)> command = [];
+        for (var bytes = 0; ;)
+        {
+            var next = Next(mayEnd: command.Count == 0);
+            var records = next is null ? null : Read(next);
+            if (next is null && command.Count == 0)
+            {
+                return;
+            }
+
+            if (command.Count > 0 && (next is null || bytes + records?.Length > MaxBytes))
+            {
+                await StoreAsync(command);
+                (command, bytes) = ([], 0);
+            }
+
+            if (records is not null)
+            {
+                command.Add((next!, records));
+                bytes += records.Length;
+            }
+        }
+    }
+
+    private Waiting? Next(bool mayEnd)
+    {
+        lock (_waiting)
+        {
+            _isStoring = _waiting.TryDequeue(out var next) || !mayEnd;
+            return next;
+        }
+    }
+
+    private ProducedRecords? Read(Waiting waiting)
+    {
+        try
+        {
+            return ProducedRecords.Read(waiting.Topic, waiting.Batch, MaxBytes);
+        }
+        catch (Exception cause)
+        {
+            waiting.Fail(cause);
+            return null;
+        }
+    }
+
+    private async Task StoreAsync(List<(Waiting Waiting, ProducedRecords Records)> command)
+    {
+        try
+        {
+            ReadOnlyMemory<byte>[] content = [.. command.SelectMany(each => new[] { each.Records.Head, each.Records.Records })];
+            var cluster = await session.Parts.OfAsync(space);
+            var outcomes = await cluster.ExecuteAsync<Outcomes>(KafkaModule.ProduceKind, content, CancellationToken.None);
+            foreach (var (each, outcome) in command.Zip(outcomes.Parts))
+            {
+                each.Waiting.SetResult(outcome);
+            }
+        }
+        catch (Exception cause)
+        {
+            // A full disk or heap can pass, so the producer should try again.
+            var failure = cause is KafkaException { Error: KafkaError.PolicyViolation }
+                ? new KafkaException(KafkaError.StorageError, cause.Message)
+                : cause;
+            command.ForEach(each => each.Waiting.Fail(failure));
+        }
+    }
+
+    private sealed class Waiting(string topic, PartitionRecords batch)
+        : TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public string Topic => topic;
+
+        public PartitionRecords Batch => batch;
+
+        public void Fail(Exception cause) => _ = cause is KafkaException refusal ? TrySetResult(refusal.Outcome) : TrySetException(cause);
+    }
+}

@@ -1,0 +1,60 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Spaces;
+
+namespace ActorCluster.Kafka.Serving;
+
+/// <summary>The spaces whose partitions of spread topics one connection uses. They stay awake until it ends.</summary>
+internal sealed class SpreadParts(Cluster home) : IDisposable
+{
+    private readonly ConcurrentDictionary<SpaceReplica, ReplicaUse> _used = [];
+
+    /// <summary>This node's replica of a space; the connection's own for null.</summary>
+    /// <exception cref="KafkaException">This node has none, so the client must ask for metadata again.</exception>
+    public async ValueTask<Cluster> OfAsync(string? name)
+    {
+        try
+        {
+            return name is null ? home : Cluster.Of(await UseAsync(name));
+        }
+        catch (ReadUnavailableException cause)
+        {
+            throw new KafkaException(KafkaError.NotLeaderOrFollower, cause.Message);
+        }
+    }
+
+    /// <summary>The brokers that hold a space, its leader first; none if no such broker is known.</summary>
+    public int[] BrokersOf(string name, BrokerAddress[] brokers)
+    {
+        var spaces = home.Node.Spaces!;
+        if (spaces.Plan.Current.Find(name) is not { } space)
+        {
+            return [];
+        }
+
+        var best = spaces.Access.FindServerOf(space);
+        var ids = space.Layout.Replicas.OrderBy(replica => replica.Node != best).Select(replica => BrokerDirectory.IdOf(replica.Node));
+        return [.. ids.Where(id => brokers.Any(broker => broker.Id == id))];
+    }
+
+    public void Dispose() => _used.Values.ToList().ForEach(use => use.Dispose());
+
+    private async ValueTask<ClusterNode> UseAsync(string name)
+    {
+        var spaces = home.Node.Spaces!;
+        var space = await spaces.Plan.FindServedAsync(name, CancellationToken.None);
+        if (space is null || spaces.Access.LocalOf(space) is not { } replica)
+        {
+            throw new ReadUnavailableException($"{home.Node.Name} does not hold space '{name}'");
+        }
+
+        var use = await replica.UseAsync();
+        if (!_used.TryAdd(replica, use))
+        {
+            use.Dispose();
+        }
+
+        return use.Node;
+    }
+}

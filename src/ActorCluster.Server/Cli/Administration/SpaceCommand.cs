@@ -1,0 +1,92 @@
+using System.CommandLine;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Client.Administration;
+using ActorCluster.Client.Wire;
+using ActorCluster.Http;
+using ActorCluster.Http.Spaces;
+
+namespace ActorCluster.Server.Cli;
+
+/// <summary><c>actorcluster space create|list|update|delete</c>.</summary>
+internal static class SpaceCommand
+{
+    private static readonly Argument<string> Name = new("name") { Description = "The space" };
+
+    public static Command Create() => new("space", "Creates, shows and deletes spaces: further logs, each on some of the nodes")
+    {
+        New(),
+        new Command("list", "Shows the spaces, their replicas and the load of each node").Printing(async (client, _, cancellation) =>
+            Printout.Of(await client.SendAsync(new(HttpMethod.Get, "/v1/spaces"), Repetition.Read, cancellation), Print)),
+        Quota(),
+        new Command("delete", "Deletes a space with all its data") { Name }.Printing(async (client, parsed, cancellation) =>
+            await new SpacesClient(client).DeleteAsync(parsed.GetValue(Name)!, cancellation)
+                ? Printout.Done($"space {parsed.GetValue(Name)} deleted")
+                : throw new ActorClusterException(ErrorCodes.NotFound, $"there is no space '{parsed.GetValue(Name)}'")),
+    };
+
+    private static Command New()
+    {
+        var replicas = new Option<int>("--replicas") { Description = "How many nodes hold it: 3 or 5", DefaultValueFactory = _ => 3 };
+        var quota = EventOptions.Text("--quota", "The limit of its keys and events, like 10GiB");
+        var command = new Command("create", "Creates a space, and waits until it serves") { Name, replicas, quota };
+        return command.Printing(async (client, parsed, cancellation) =>
+        {
+            var space = await new SpacesClient(client)
+                .CreateAsync(parsed.GetValue(Name)!, parsed.GetValue(replicas), parsed.Size(quota) ?? 0, cancellation);
+            return new Printout(new { space.Name, space.Nodes }, $"space {space.Name} is on {string.Join(", ", space.Nodes)}");
+        });
+    }
+
+    private static Command Quota()
+    {
+        var quota = EventOptions.Text("--quota", "The limit of its keys and events, like 10GiB; 0 for none");
+        quota.Required = true;
+        return new Command("update", "Changes a space's quota") { Name, quota }.Printing(async (client, parsed, cancellation) =>
+        {
+            await new SpacesClient(client).SetQuotaAsync(parsed.GetValue(Name)!, parsed.Size(quota) ?? 0, cancellation);
+            return Printout.Done($"space {parsed.GetValue(Name)} updated");
+        });
+    }
+
+    private static void Print(JsonElement json)
+    {
+        var (spaces, nodes) = json.Deserialize<SpaceList>(HttpReplies.Json)!;
+        if (spaces.Count == 0)
+        {
+            Stdio.Out.WriteLine("there is only the default space");
+            return;
+        }
+
+        var table = Tables.Of("space", "state", "leader", "nodes", "size", "quota");
+        foreach (var space in spaces)
+        {
+            var replicas = string.Join(", ", space.Replicas.Select(replica => Shown(replica, space)));
+            var (size, quota) = (space.Bytes is { } bytes ? $"{bytes}" : "-", space.QuotaBytes > 0 ? SizeText.Of(space.QuotaBytes) : "-");
+            table.AddTexts(space.Name, space.State, space.Leader ?? "-", replicas, size, quota);
+        }
+
+        Tables.Print(table);
+        table = Tables.Of("node", "zone", "state", "replicas", "leaders");
+        foreach (var node in nodes)
+        {
+            var state = (node.IsUp ? "up" : "down") + (node.IsDraining ? ", draining" : "");
+            table.AddTexts(node.Name, node.Zone, state, $"{node.Replicas}", $"{node.Leaders}");
+        }
+
+        Tables.Print(table);
+        foreach (var (space, warning) in spaces.SelectMany(space => space.Warnings, (space, warning) => (space.Name, warning)))
+        {
+            Stdio.Out.WriteLine($"{space} at {PlainText.OneLine(warning)}");
+        }
+    }
+
+    private static string Shown(ReplicaReply replica, SpaceReply space) => replica switch
+    {
+        { IsLeaving: true } => $"{replica.Node} (leaving)",
+        { Role: "learner" or "recovering" } =>
+            $"{replica.Node} (at entry {replica.Applied} of {space.Replicas.Max(each => each.Applied)})",
+        { Role: "down" or "failed" } => $"{replica.Node} ({replica.Role})",
+        _ => replica.Node,
+    };
+}

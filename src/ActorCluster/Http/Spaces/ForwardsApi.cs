@@ -1,0 +1,90 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Http.Routing;
+using ActorCluster.Machine;
+using ActorCluster.Modules;
+using ActorCluster.Spaces;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.Routing.AccessRule;
+
+namespace ActorCluster.Http.Spaces;
+
+/// <summary>The routes of the rules that forward another space's events into the selected one.</summary>
+internal sealed class ForwardsApi(ClusterNode node)
+{
+    private const string One = "/v1/topics/{topic}/forwards/{space}/{source}";
+
+    private NodeSpaces Spaces => node.Root.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
+
+    private string OwnSpace => node.Scope.Space ?? Space.Default;
+
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.Strict("GET", "/v1/forwards", ListAsync, Root,
+            new("listForwards", "Lists the rules that forward events into this space", typeof(ForwardList)) { IsRead = true });
+        web.Strict("PUT", One, PutAsync, Root,
+            new("addForward", "Copies each event of another space's topic once", typeof(ForwardReply), typeof(ForwardBody))
+            {
+                IsBodyOptional = true,
+            });
+        web.Strict("DELETE", One, DeleteAsync, Root, new("deleteForward", "Ends a forwarding", typeof(ForwardReply)));
+    }
+
+    private static ForwardRule RuleOf(HttpContext context) =>
+        new(context.NameInPath("topic"), context.NameInPath("space"), context.NameInPath("source"), SourceId: 0);
+
+    private static ForwardReply ReplyOf(ForwardRule rule) => new(rule.Topic, rule.SourceSpace, rule.SourceTopic, rule.Position);
+
+    private async Task ListAsync(HttpContext context)
+    {
+        var answer = await node.ReadAsync(context, new ForwardsQuery());
+        await HttpReads.WriteAsync(context, answer, new ForwardList([.. ((FoundForwards)answer.Result!).Rules.Select(ReplyOf)]));
+    }
+
+    private async Task PutAsync(HttpContext context)
+    {
+        var (rule, body) = (RuleOf(context), await context.BodyAsync<ForwardBody>());
+        if ((Names.Check("topic", rule.SourceTopic)?.Message ?? (rule.SourceSpace == OwnSpace ? "name another space" : null)) is { } wrong)
+        {
+            throw new BadRequestException($"the source is invalid: {wrong}");
+        }
+
+        var id = rule.SourceSpace == Space.Default ? 0 : (await Spaces.Plan.FindServedAsync(rule.SourceSpace, context.RequestAborted))?.Id;
+        rule = rule with { SourceId = id ?? throw new BadRequestException($"there is no space '{rule.SourceSpace}'") };
+        rule = await AskSourceAsync(body.FromFirst ? ForwardVerb.BeginAtFirst : ForwardVerb.BeginNow, rule, context.RequestAborted);
+        await ChangeAsync(new PutForward(rule), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, ReplyOf(await FindAsync(rule, context.RequestAborted) ?? rule));
+    }
+
+    private async Task DeleteAsync(HttpContext context)
+    {
+        var rule = await FindAsync(RuleOf(context), context.RequestAborted) ?? RuleOf(context);
+        await ChangeAsync(new DeleteForward(rule), context.RequestAborted);
+        if (rule.SourceId == 0 || Spaces.Plan.Current.Find(rule.SourceSpace)?.Id == rule.SourceId)
+        {
+            await AskSourceAsync(ForwardVerb.End, rule, context.RequestAborted);
+        }
+
+        await HttpReplies.WriteAsync(context, ReplyOf(rule));
+    }
+
+    private async Task<ForwardRule?> FindAsync(ForwardRule like, CancellationToken cancellation) =>
+        ((FoundForwards)(await node.ReadAsync(new ForwardsQuery(), Consistency.Linearizable, cancellation)).Result!).Rules
+            .FirstOrDefault(rule => rule.Key == like.Key);
+
+    private async Task ChangeAsync(ForwardOperation change, CancellationToken cancellation) =>
+        (await node.SubmitAsync(CommandBytes.Of(node.System.Scheduler.Now, SpaceModule.ToWire(change)), cancellation)).EnsureSuccess();
+
+    private async Task<ForwardRule> AskSourceAsync(ForwardVerb verb, ForwardRule rule, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await ForwardSource.AskAsync(Spaces, new(verb, rule, OwnSpace), cancellation)).Rule;
+        }
+        catch (RelayException cause)
+        {
+            throw new ReadUnavailableException($"space '{rule.SourceSpace}' does not answer: {cause.Message}");
+        }
+    }
+}

@@ -1,0 +1,34 @@
+namespace ActorCluster.Http.Spaces;
+
+/// <param name="Replicas">3 or 5.</param>
+/// <param name="QuotaBytes">The limit of its keys and events together; 0 for none.</param>
+internal sealed record NewSpaceBody(int Replicas = 3, long QuotaBytes = 0);
+
+internal sealed record QuotaBody(long QuotaBytes);
+
+internal sealed record SpaceReply(
+    string Name, string State, int ReplicaCount, long QuotaBytes, long? Bytes, string? Leader, IReadOnlyList<ReplicaReply> Replicas,
+    IReadOnlyList<string> Warnings);
+
+/// <param name="Node">The member that holds it.</param>
+/// <param name="Role">leader, follower, candidate, learner, recovering, asleep, failed or down.</param>
+/// <param name="IsLeaving">It is deleted when the move ends.</param>
+/// <param name="Applied">Its last applied entry, which shows the progress of a move.</param>
+internal sealed record ReplicaReply(string Node, string Role, bool IsLeaving, long? Applied);
+
+internal sealed record SpaceNodeReply(string Name, string Zone, bool IsUp, bool IsDraining, int Replicas, int Leaders);
+
+internal sealed record SpaceList(IReadOnlyList<SpaceReply> Spaces, IReadOnlyList<SpaceNodeReply> Nodes);
+
+internal sealed record SpaceDeleted(string Name);
+
+internal sealed record SpreadBody(int Partitions, IReadOnlyList<string> Spaces);
+
+internal sealed record DrainReply(string Member, bool IsDraining);
+
+/// <param name="FromFirst">Whether a new rule begins with the source's first event, instead of the next one.</param>
+internal sealed record ForwardBody(bool FromFirst = false);
+
+internal sealed record ForwardReply(string Topic, string SourceSpace, string SourceTopic, long Position);
+
+internal sealed record ForwardList(IReadOnlyList<ForwardReply> Forwards);

@@ -1,0 +1,128 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Http.Routing;
+using ActorCluster.Spaces;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.Routing.AccessRule;
+
+namespace ActorCluster.Http.Spaces;
+
+/// <summary>The routes that create, show and delete spaces, and drain members.</summary>
+internal sealed class SpacesApi(ClusterNode node)
+{
+    private static readonly TimeSpan CreateWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
+
+    private NodeSpaces Spaces => node.Root.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
+
+    public void Map(IEndpointRouteBuilder web)
+    {
+        web.Strict("GET", "/v1/spaces", ListAsync, Local(Root),
+            new("listSpaces", "Lists the spaces, their replicas and the nodes", typeof(SpaceList)));
+        web.Strict("PUT", "/v1/spaces/{space}", CreateAsync, Root,
+            new("createSpace", "Creates a space, and waits until it serves", typeof(SpaceReply), typeof(NewSpaceBody))
+            {
+                IsBodyOptional = true,
+            });
+        web.Strict("PUT", "/v1/spaces/{space}/quota", SetQuotaAsync, Root,
+            new("setSpaceQuota", "Changes a space's quota", typeof(SpaceReply), typeof(QuotaBody)));
+        web.Strict("DELETE", "/v1/spaces/{space}", DeleteAsync, Root,
+            new("deleteSpace", "Deletes a space with all its data", typeof(SpaceDeleted)));
+        web.Strict("PUT", "/v1/topics/{topic}/spread", SpreadAsync, Root,
+            new("spreadTopic", "Creates a topic whose partitions are in several spaces", typeof(SpreadBody), typeof(SpreadBody)));
+        web.Strict("PUT", "/v1/members/{member}/drain", context => DrainAsync(context, isDraining: true), Root,
+            new("drainMember", "Begins to move a member's replicas to the others", typeof(DrainReply)));
+        web.Strict("DELETE", "/v1/members/{member}/drain", context => DrainAsync(context, isDraining: false), Root,
+            new("cancelDrain", "Lets a member hold replicas again", typeof(DrainReply)));
+    }
+
+    /// <summary>Also answers without a majority, when an operator needs it most.</summary>
+    private async Task ListAsync(HttpContext context)
+    {
+        await node.CatchUpAsync(context.RequestAborted);
+        var plan = await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
+        SpaceReply[] spaces = [.. plan.Spaces.Select(ReplyOf)];
+        var held = spaces.SelectMany(space => space.Replicas).ToLookup(replica => replica.Node);
+        var nodes = Balancer.NodesOf(node, plan, Spaces.Beats).Select(each => new SpaceNodeReply(
+            each.Name.Name, each.Zone, Spaces.Beats.IsUp(each.Name), each.IsDraining, held[each.Name.Name].Count(),
+            spaces.Count(space => space.Leader == each.Name.Name)));
+        await HttpReplies.WriteAsync(context, new SpaceList(spaces, spaces.Length == 0 ? [] : [.. nodes]));
+    }
+
+    private async Task CreateAsync(HttpContext context)
+    {
+        var (name, body) = (context.NameInPath("space"), await context.BodyAsync<NewSpaceBody>());
+        var create = new CreateSpace(name, body.Replicas, body.QuotaBytes, node.Settings.Spaces.MaxCount);
+        await Spaces.Plan.ChangeAsync(create, context.RequestAborted);
+        await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
+        for (var waited = TimeSpan.Zero; !Find(name).Layout.IsServedIn(node.ClusterId); waited += LookAgain)
+        {
+            await Task.Delay(waited < CreateWithin ? LookAgain : throw NotReady(ReplyOf(Find(name))), context.RequestAborted);
+        }
+
+        await HttpReplies.WriteAsync(context, ReplyOf(Find(name)));
+    }
+
+    private async Task SetQuotaAsync(HttpContext context)
+    {
+        var (name, body) = (context.NameInPath("space"), await context.BodyAsync<QuotaBody>());
+        await Spaces.Plan.ChangeAsync(new SetSpaceQuota(name, body.QuotaBytes), context.RequestAborted);
+        await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, ReplyOf(Find(name)));
+    }
+
+    private async Task DeleteAsync(HttpContext context)
+    {
+        var name = context.NameInPath("space");
+        await Spaces.Plan.ChangeAsync(
+            name == Space.Default ? throw new BadRequestException("the default space cannot be deleted") : new DeleteSpace(name),
+            context.RequestAborted);
+        await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new SpaceDeleted(name));
+    }
+
+    private async Task SpreadAsync(HttpContext context)
+    {
+        var body = node.IsRoot ? await context.BodyAsync<SpreadBody>() : throw new BadRequestException("spread it from the default space");
+        await TopicSpreading.CreateAsync(Spaces, new(context.NameInPath("topic"), body.Partitions, body.Spaces), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, body);
+    }
+
+    private async Task DrainAsync(HttpContext context, bool isDraining)
+    {
+        var member = new NodeId(context.NameInPath("member"));
+        var plan = await Spaces.Plan.ReadAsync(Consistency.Linearizable, context.RequestAborted);
+        Rejection? rejection = node.Members.Find(member) is null ? new(RejectionReason.NotFound, $"no member is called {member}")
+            : isDraining && SpaceHealth.ObjectionToDraining(node, plan, member) is { } objection ? new(RejectionReason.Conflict, objection)
+            : null;
+        if (rejection is not null)
+        {
+            await HttpReplies.FailAsync(context, rejection);
+            return;
+        }
+
+        await Spaces.Plan.ChangeAsync(new SetDraining(member.Name, isDraining), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new DrainReply(member.Name, isDraining));
+    }
+
+    private static ReadUnavailableException NotReady(SpaceReply space) =>
+        new($"space '{space.Name}' is recorded, but does not serve yet. {string.Join("; ", space.Warnings)}".TrimEnd());
+
+    private Space Find(string name) =>
+        Spaces.Plan.Current.Find(name) ?? throw new BadRequestException($"space '{name}' was deleted meanwhile");
+
+    private SpaceReply ReplyOf(Space space)
+    {
+        var (layout, beats) = (space.Layout, Spaces.Beats);
+        var reports = layout.All.Where(replica => layout.Cluster == node.ClusterId && layout.At(replica.Node) == replica)
+            .Select(replica => (Replica: replica, Report: beats.Of(replica.Node, layout.Group))).ToList();
+        var replicas = reports.Select(each => new ReplicaReply(
+            each.Replica.Node.Name, each.Report?.Role ?? (beats.IsUp(each.Replica.Node) ? "asleep" : "down"),
+            layout.Leaving.Contains(each.Replica), each.Report?.Applied));
+        var warnings = reports.SelectMany(each => each.Report?.Warnings ?? [], (each, text) => $"{each.Replica.Node}: {text}");
+        return new(
+            space.Name, SpaceHealth.StateOf(Spaces, space), space.ReplicaCount, space.QuotaBytes, reports.Max(each => each.Report?.Bytes),
+            beats.LeaderOf(layout)?.Name, [.. replicas], [.. warnings]);
+    }
+}

@@ -1,0 +1,46 @@
+using ActorCluster.Core.Spaces;
+using Akka.Event;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>At the default log's leader, records the decisions of <see cref="Placement"/>. The spaces' leaders carry them out.</summary>
+internal sealed class Balancer(ClusterNode node, PlanView view, NodeBeats beats)
+{
+    private (SpacePlan? Plan, PlacementNode[] Nodes) _balanced = (null, []);
+
+    public static PlacementNode[] NodesOf(ClusterNode node, SpacePlan plan, NodeBeats beats) =>
+    [
+        .. node.Members.Members.Select(member => member.Name).Select(name =>
+            new PlacementNode(name, beats.ZoneOf(name), beats.Of(name) is { IsAside: false }, plan.Draining.Contains(name))),
+    ];
+
+    public async Task RunOnceAsync()
+    {
+        var plan = view.Current;
+        var nodes = NodesOf(node, plan, beats);
+        if (node.View.Member.LeaderRules is null || !beats.IsComplete || (plan == _balanced.Plan && nodes.SequenceEqual(_balanced.Nodes)))
+        {
+            return;
+        }
+
+        plan = await view.ReadAsync(Consistency.Linearizable);
+        nodes = NodesOf(node, plan, beats);
+        foreach (var gone in plan.Draining.Where(name => node.Members.Find(name) is null))
+        {
+            await view.ChangeAsync(new SetDraining(gone.Name, IsDraining: false));
+        }
+
+        var next = Placement.Next(plan.Spaces, nodes, node.ClusterId, node.Settings.Spaces.MaxMoves);
+        await Task.WhenAll(next.Select(RecordAsync));
+        _balanced = next.Count == 0 ? (plan, nodes) : (null, []);
+    }
+
+    private async Task RecordAsync(Space space)
+    {
+        await view.PlaceAsync(space, space.Layout);
+        if (space.Layout.Stage != SpaceStage.Settled)
+        {
+            node.System.Log.Info("Space {0} goes to {1}", space.Name, string.Join(", ", space.Layout.Replicas.Select(each => each.Node)));
+        }
+    }
+}

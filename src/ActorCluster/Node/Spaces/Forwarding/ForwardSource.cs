@@ -1,0 +1,144 @@
+using System.Text.Json;
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Events;
+using Google.Protobuf;
+
+namespace ActorCluster.Spaces;
+
+internal enum ForwardVerb
+{
+    BeginAtFirst,
+    BeginNow,
+    Fetch,
+    End,
+}
+
+/// <summary>A request to the space that a rule copies from.</summary>
+/// <param name="Verb">What is asked.</param>
+/// <param name="Rule">The rule, with its position.</param>
+/// <param name="TargetSpace">The space that has the rule.</param>
+/// <param name="MaxEvents">The most events that a fetch returns.</param>
+internal sealed record ForwardRequest(ForwardVerb Verb, ForwardRule Rule, string TargetSpace, int MaxEvents = 0);
+
+/// <summary>
+/// The source's side of forwarding. A consumer group there follows the rule's position, so that the source shows its lag, and a topic that
+/// removes consumed events waits for it.
+/// </summary>
+internal static class ForwardSource
+{
+    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns the rule with its next position, and the operations that publish the events up to there.</summary>
+    /// <exception cref="RelayException">The source cannot be reached, or refuses.</exception>
+    /// <exception cref="ReadUnavailableException">The source is gone or not ready.</exception>
+    public static async Task<(ForwardRule Rule, Machine.Wire.Command Publishes)> AskAsync(
+        NodeSpaces spaces, ForwardRequest request, CancellationToken cancellation)
+    {
+        var name = request.Rule.SourceSpace;
+        var source = name == Space.Default ? null : await spaces.Plan.FindServedAsync(name, cancellation);
+        if ((source?.Id ?? 0) != request.Rule.SourceId)
+        {
+            throw new RelayException($"space '{name}' was deleted");
+        }
+
+        using var call = spaces.Access.Open(source, RelayProtocol.Events);
+        await call.SendAsync(JsonSerializer.SerializeToUtf8Bytes(request));
+        var rule = JsonSerializer.Deserialize<ForwardRule>((await call.RequireAsync(cancellation)).Span)!;
+        return (rule, Machine.Wire.Command.Parser.ParseFrom((await call.RequireAsync(cancellation)).Span));
+    }
+
+    /// <summary>Answers <see cref="RelayProtocol.Events"/>.</summary>
+    public static async Task ServeAsync(ClusterNode source, RelayCall call)
+    {
+        var request = JsonSerializer.Deserialize<ForwardRequest>((await call.RequireAsync()).Span)!;
+        var (rule, calls, publishes) = (request.Rule, source.TopicService.Calls, new Machine.Wire.Command());
+        var group = $"forward:{request.TargetSpace}:{(rule.Topic.Length < 100 ? rule.Topic : $"{StableId.Of([rule.Topic]):x}")}";
+        var bounds = await calls.AskAsync<OffsetResult>(new OffsetQuery(rule.SourceTopic, StartAt.Now), Consistency.Lease, call.Aborted);
+        switch (request.Verb)
+        {
+            case ForwardVerb.End when source.View.Counts!.HasGroup(rule.SourceTopic, group):
+                await calls.ChangeAsync(new DeleteGroup(rule.SourceTopic, group), call.Aborted);
+                break;
+            case ForwardVerb.BeginAtFirst or ForwardVerb.BeginNow:
+                rule = rule with { Position = (request.Verb == ForwardVerb.BeginNow ? bounds.Offset : bounds.First).Value - 1 };
+                break;
+            case ForwardVerb.Fetch:
+                await CheckAsync(calls, rule, bounds, call.Aborted);
+                var holding = HoldAsync(source, rule, group, call.Aborted);
+                var events = await FetchAsync(source, request, call.Aborted);
+                await holding;
+                rule = events is [.., var last] ? rule with { Position = last.Offset.Value, PositionUnixMs = last.AtUnixMs } : rule;
+                publishes.Operations.Add(PublishesOf(rule.Topic, events).Select(TopicService.OperationOf));
+                break;
+        }
+
+        await call.SendAsync(JsonSerializer.SerializeToUtf8Bytes(rule));
+        await call.SendAsync(publishes.ToByteArray());
+    }
+
+    private static async Task CheckAsync(GroupCalls calls, ForwardRule rule, OffsetResult bounds, CancellationToken cancellation)
+    {
+        const string Remedy = "delete the rule and add it again to go on";
+        if (bounds.First.Value > rule.Position + 1)
+        {
+            throw new RelayException($"the source has removed its events {rule.Position + 1} to {bounds.First.Value - 1}; {Remedy}");
+        }
+
+        var query = new EventsQuery(rule.SourceTopic, new(Math.Max(1, rule.Position)), 1, 1) { SkipsRemoved = true };
+        var last = rule.PositionUnixMs == 0 ? [] : (await calls.AskAsync<EventsResult>(query, Consistency.Local, cancellation)).Events;
+        if (bounds.Offset.Value <= rule.Position
+            || (last is [var known] && known.Offset.Value == rule.Position && known.AtUnixMs != rule.PositionUnixMs))
+        {
+            throw new RelayException($"the source lacks the forwarded event {rule.Position}, as after a restore; {Remedy}");
+        }
+    }
+
+    private static async Task HoldAsync(ClusterNode source, ForwardRule rule, string group, CancellationToken cancellation)
+    {
+        var (calls, next) = (source.TopicService.Calls, StartAt.Offset(rule.Position + 1));
+        if (!source.View.Counts!.HasGroup(rule.SourceTopic, group))
+        {
+            await calls.ChangeAsync(new ConfigureGroup(rule.SourceTopic, group, GroupOptions.Default, next), cancellation);
+        }
+        else if ((await calls.AskAsync<GroupResult>(new GroupQuery(rule.SourceTopic, group), Consistency.Local, cancellation))
+            .Position.Value != rule.Position)
+        {
+            await calls.ChangeAsync(new SeekGroup(rule.SourceTopic, group, next), cancellation);
+        }
+    }
+
+    private static async Task<IReadOnlyList<Event>> FetchAsync(ClusterNode source, ForwardRequest request, CancellationToken cancellation)
+    {
+        var (topics, rule) = (source.TopicService, request.Rule);
+        var query = new EventsQuery(rule.SourceTopic, new(rule.Position + 1), request.MaxEvents, source.Settings.Requests.MaxBytes / 2);
+        using var news = topics.NewsOf(rule.SourceTopic);
+        if ((await topics.Calls.AskAsync<EventsResult>(query, Consistency.Local, cancellation)).Events is [_, ..] events)
+        {
+            return events;
+        }
+
+        await news.WaitAsync(Wait, topics.Calls.Time, cancellation);
+        return (await topics.Calls.AskAsync<EventsResult>(query, Consistency.Local, cancellation)).Events;
+    }
+
+    /// <summary>Events of one trace share an operation. Message IDs stay behind: they are unique only in their own topic.</summary>
+    private static List<Publish> PublishesOf(string topic, IReadOnlyList<Event> events)
+    {
+        List<Publish> publishes = [];
+        List<NewEvent> run = [];
+        foreach (var each in events.Where(each => !each.IsErased))
+        {
+            if (publishes is not [.., var last] || last.Trace != each.Trace)
+            {
+                publishes.Add(new(topic, run = []) { Trace = each.Trace });
+            }
+
+            var copy = new NewEvent(each.Type, each.Key, each.Data) { Headers = each.Headers, IsBinary = each.IsBinary };
+            run.Add(copy with { ExpiresAfterMs = each.ExpiresAfterMs });
+        }
+
+        return publishes;
+    }
+}

@@ -1,0 +1,94 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.Core.Spaces;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>The regular work of a running replica. As the leader, it makes its group follow the plan.</summary>
+internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, ClusterNode node)
+{
+    /// <summary>Commands wait during a transfer, so one that fails is not repeated at once.</summary>
+    private const long TransferPauseMs = 10_000;
+
+    private static readonly TimeSpan LeaderlessWarningAfter = TimeSpan.FromSeconds(10);
+
+    private readonly Chore _following = new($"Moving space {replica.Space.Name}", node.System.Log);
+    private volatile IReadOnlyList<string> _warnings = [];
+    private long _transferAtMs;
+
+    /// <summary>
+    /// Whether a failed replica should give way to an empty one. That needs the others' majority; without it, the damaged data may be the
+    /// best that is left.
+    /// </summary>
+    public static bool IsReplaceable(NodeSpaces spaces, Space space, NodeFailureKind kind) => space.Layout.IsServedIn(spaces.Root.ClusterId)
+        ? kind is NodeFailureKind.Damaged or NodeFailureKind.Refused or NodeFailureKind.Removed
+            && spaces.Root.Settings.Repair.IsAutomatic && spaces.Beats.LeaderOf(space.Layout) is { } leader && leader != spaces.Root.Name
+        : kind is NodeFailureKind.Refused;
+
+    public ReplicaReport Report()
+    {
+        var member = node.View.Member;
+        var role = member.Configuration.IsLearner(node.Name) ? "learner" : member.Role;
+        var applied = node.View.Machine.Applied.Index.Value;
+        return new(role, member.Term.Value, node.WhenServing.IsCompletedSuccessfully, applied, replica.Sleep.BytesOf(node), _warnings);
+    }
+
+    public async Task RunOnceAsync()
+    {
+        await replica.Sleep.LookAsync(node);
+        var found = node.Checkup.Last;
+        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. node.Breakers.Warnings(node.Gate.ShowsCauses)];
+        string[] leaderless = node.View.WithoutLeader > LeaderlessWarningAfter ? ["it has no leader"] : [];
+        _warnings = [.. leaderless, .. node.Status().Warnings.Concat(node.CheckLog()).Except(ofNode)];
+        await node.Forwarders.FollowAsync(spaces);
+        if (node.View.Member.LeaderRules is not null)
+        {
+            _following.Begin(FollowPlanAsync);
+        }
+    }
+
+    private async Task FollowPlanAsync()
+    {
+        var space = replica.Space;
+        if (space.Layout.Stage == SpaceStage.Settled && ReplicaChanges.IsSettled(node.Members, space.Layout))
+        {
+            await HandOverAsync(space.Layout);
+            return;
+        }
+
+        // An outdated plan would undo a later change. Raft keeps that safe, but it would cost a copy of the data.
+        space = (await spaces.Plan.ReadAsync(Consistency.Linearizable)).Find(space.Name);
+        var members = node.View.CommittedMembers;
+        if (space?.Layout.Group != replica.Space.Layout.Group || members != node.Members)
+        {
+            return;
+        }
+
+        if (ReplicaChanges.Next(members, space.Layout, spaces.Root.Members) is { } change)
+        {
+            // A leader that removed itself would leave its clients' commands with unknown outcomes.
+            await (change is ConfigurationChange.Remove removal && removal.Name == node.Name
+                ? node.TransferLeadershipAsync(spaces.Beats.IsUp(space.Layout.Leader) ? space.Layout.Leader : null)
+                : (Task)node.ChangeMembersAsync(change, CancellationToken.None));
+        }
+        else if (space.Layout.Stage != SpaceStage.Settled && ReplicaChanges.IsSettled(members, space.Layout) && await IsFoundedAsync(space))
+        {
+            await spaces.Plan.PlaceAsync(space, space.Layout.Settled());
+        }
+    }
+
+    /// <summary>A new group agrees on the log format while all its members answer.</summary>
+    private async Task<bool> IsFoundedAsync(Space space) => space.Layout.Stage == SpaceStage.Moving
+        || (node.View.Member.LeaderRules?.Followers.All(follower => follower.Match > LogIndex.Zero) == true
+            && await node.Log.AgreeOnFormatAsync(CancellationToken.None));
+
+    /// <summary>Transfers leadership to the planned leader, if that is in good health.</summary>
+    private async Task HandOverAsync(Layout layout)
+    {
+        if (layout.Leader != node.Name && Environment.TickCount64 >= _transferAtMs && spaces.Beats.Of(layout.Leader) is { IsAside: false }
+            && spaces.Beats.Of(layout.Leader, layout.Group) is { IsServing: true, Warnings: [] })
+        {
+            _transferAtMs = Environment.TickCount64 + TransferPauseMs;
+            await node.TransferLeadershipAsync(layout.Leader);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core.Spaces;
+using Akka.Event;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>Keeps this node's replicas and their folders in line with the plan. Any thread may read; one at a time may tick.</summary>
+internal sealed class LocalReplicas(NodeSpaces spaces)
+{
+    /// <summary>How many sleeping replicas are woken at once to be checked.</summary>
+    private const int MaxChecks = 2;
+
+    private readonly ConcurrentDictionary<ulong, SpaceReplica> _byGroup = [];
+    private readonly Chore _cleaning = new("Deleting the replicas that this node no longer holds", spaces.Root.System.Log);
+    private readonly List<Task> _retiring = [];
+    private (SpacePlan? Plan, bool IsConfirmed) _followed;
+    private int _retirements = 1;
+    private int _cleanedRetirements;
+
+    public IEnumerable<SpaceReplica> All => _byGroup.Select(each => each.Value);
+
+    /// <summary>Whether no folder waits for its deletion.</summary>
+    public bool IsClean => Volatile.Read(ref _cleanedRetirements) == _retirements;
+
+    private ClusterNode Root => spaces.Root;
+
+    public SpaceReplica? Find(ulong group) => _byGroup.TryGetValue(group, out var replica) ? replica : null;
+
+    public void Tick()
+    {
+        var isConfirmed = spaces.Plan.IsConfirmed;
+        if (_followed.Plan != spaces.Plan.Current || _followed.IsConfirmed != isConfirmed)
+        {
+            _followed = (spaces.Plan.Current, isConfirmed);
+            Follow(_followed.Plan, isConfirmed);
+        }
+
+        var checks = All.Count(replica => replica is { Sleep.IsChecking: true, Node: not null });
+        foreach (var replica in All)
+        {
+            if (replica is { Sleep.IsCheckDue: true, Node: null } && checks++ < MaxChecks)
+            {
+                replica.Sleep.BeginCheck();
+            }
+
+            replica.Tick();
+        }
+
+        _retiring.RemoveAll(task => task.IsCompleted);
+        if (isConfirmed && _retiring.Count == 0 && !IsClean)
+        {
+            var retirements = _retirements;
+            _cleaning.Begin(() => CleanAsync(retirements));
+        }
+    }
+
+    public Task RetireAllAsync() => Task.WhenAll([.. _retiring, .. All.Select(replica => replica.RetireAsync())]);
+
+    private void Follow(SpacePlan plan, bool isConfirmed)
+    {
+        var held = plan.Spaces.Where(space => space.Layout.Cluster == Root.ClusterId && space.Layout.At(Root.Name) is not null)
+            .ToDictionary(space => space.Layout.Group, space => (Space: space, Folder: FolderOf(space, space.Layout.At(Root.Name)!.Value)));
+        Dictionary<ulong, Task> stopping = [];
+        foreach (var (group, replica) in _byGroup)
+        {
+            var (space, folder) = held.GetValueOrDefault(group);
+            _retirements += folder != replica.Folder || space.Layout.Leaving.Count < replica.Space.Layout.Leaving.Count ? 1 : 0;
+            if (folder == replica.Folder)
+            {
+                replica.Space = space;
+            }
+            else
+            {
+                _byGroup.TryRemove(group, out _);
+                _retiring.Add(stopping[group] = replica.RetireAsync());
+            }
+        }
+
+        foreach (var (group, (space, folder)) in held.Where(each => Find(each.Key) is null && (isConfirmed || each.Value.Folder.Exists)))
+        {
+            _byGroup[group] = new(spaces, space, folder, stopping.GetValueOrDefault(group, Task.CompletedTask));
+        }
+    }
+
+    /// <summary>Lists the folders before it reads the plan, so a folder that the plan lacks is older than the plan.</summary>
+    private async Task CleanAsync(int retirements)
+    {
+        if (ReplicaFolder.AllIn(Root.Settings.DataDirectory) is [_, ..] folders)
+        {
+            var running = All.Select(replica => replica.Folder).ToList();
+            var planned =
+                from space in (await spaces.Plan.ReadAsync(Consistency.Linearizable)).Spaces
+                from replica in space.Layout.All
+                where replica.Node == Root.Name
+                select FolderOf(space, replica);
+            foreach (var folder in folders.Except(planned).Except(running))
+            {
+                await folder.DeleteAsync(Root.System);
+                Root.System.Log.Info("{0} is deleted: this node no longer holds that replica.", folder.Path);
+            }
+        }
+
+        Volatile.Write(ref _cleanedRetirements, retirements);
+    }
+
+    private ReplicaFolder FolderOf(Space space, Replica replica) => ReplicaFolder.Of(Root.Settings.DataDirectory, space, replica);
+}

@@ -1,0 +1,68 @@
+using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Settings;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>Knows whether a replica has a reason of its own to be awake. Thread-safe.</summary>
+/// <param name="settings">The node's.</param>
+/// <param name="wasAsleep">Whether the replica slept when this process began.</param>
+internal sealed class ReplicaSleep(NodeSettings settings, bool wasAsleep)
+{
+    /// <summary>Waking replays the entries after the last snapshot.</summary>
+    private const int MaxReplayedEntries = 1000;
+
+    private volatile SpaceActivity _activity = new(HasWork: !wasAsleep, long.MaxValue, 0);
+    private volatile bool _isChecking;
+    private long _usedUntilMs;
+    private long _checkDueMs;
+
+    /// <summary>Whether the replica is awake so that it catches up and its files are scrubbed.</summary>
+    public bool IsChecking => _isChecking;
+
+    public bool IsCheckDue => !_isChecking && Environment.TickCount64 >= Volatile.Read(ref _checkDueMs);
+
+    public void BeginCheck() => _isChecking = true;
+
+    public void NoteUse() => Volatile.Write(ref _usedUntilMs, Environment.TickCount64 + (long)settings.Spaces.SleepAfter.TotalMilliseconds);
+
+    /// <summary>The size of the keys, and that of the events at the last <see cref="LookAsync"/>.</summary>
+    public long BytesOf(ClusterNode node) => node.View.KeySpace.CountedBytes + _activity.EventBytes;
+
+    /// <param name="node">The replica; null while it sleeps.</param>
+    public bool IsNeeded(ClusterNode? node) =>
+        _isChecking || _activity.HasWork || Environment.TickCount64 < Volatile.Read(ref _usedUntilMs)
+        || _activity.DueUnixMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
+        || (node is not null && IsBusy(node));
+
+    public async Task LookAsync(ClusterNode node)
+    {
+        if (node.WhenServing.IsCompletedSuccessfully)
+        {
+            _activity = (SpaceActivity)(await node.ReadAsync(new SpaceActivityQuery(), Consistency.Local, CancellationToken.None)).Result!;
+        }
+
+        if (node.Log.HasScrubbed)
+        {
+            Volatile.Write(ref _checkDueMs, Environment.TickCount64 + (long)settings.Repair.CompareEvery.TotalMilliseconds);
+            _isChecking = false;
+        }
+    }
+
+    /// <summary>Returns whether the replica may stop now; otherwise it first writes a snapshot.</summary>
+    public bool Prepare(ClusterNode node)
+    {
+        var applied = node.View.Machine.Applied.Index;
+        if (applied - node.View.Member.Snapshot <= MaxReplayedEntries || node.View.HasSnapshotFailed)
+        {
+            return true;
+        }
+
+        node.Log.RequestSnapshot(applied);
+        return false;
+    }
+
+    private static bool IsBusy(ClusterNode node) =>
+        !node.WhenServing.IsCompletedSuccessfully || node.View.LeaseDeadlines.Count > 0 || node.View.Damage.Problem is not null
+        || node.View.Counts is not { } counts || counts.SagasOf(SagaStatus.Running) + counts.SagasOf(SagaStatus.Compensating) > 0;
+}

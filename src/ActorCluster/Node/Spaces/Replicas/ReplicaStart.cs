@@ -1,0 +1,129 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+using ActorCluster.Snapshots;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>What a space's replica has from its node.</summary>
+/// <param name="Root">The node.</param>
+/// <param name="Scope">The replica's part of the actor system.</param>
+/// <param name="QuotaProblem">Returns why the space takes no more data; null if it does.</param>
+internal sealed record ReplicaHome(ClusterNode Root, LogScope Scope, Func<string?> QuotaProblem);
+
+/// <summary>Starts a space's replica: the same log and features as the node's own, with a folder and actors of its own.</summary>
+internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, PeerAccess peers)
+{
+    /// <summary>A node holds many spaces, so each keeps this fraction of the default log's entries and write buffers in memory.</summary>
+    private const int MemoryDivisor = 4;
+
+    private static readonly TimeSpan LookupPause = TimeSpan.FromMilliseconds(200);
+
+    private ClusterNode Root => spaces.Root;
+
+    /// <exception cref="IOException">The folder cannot be used, or the space's backup is missing.</exception>
+    public async Task<ClusterNode> StartAsync(Space space, ReplicaFolder folder, Func<string?> quotaProblem)
+    {
+        var (settings, group) = (SettingsOf(space, folder), space.Layout.Group);
+        var claim = DataDirectory.Claim(settings);
+        var scope = LogScope.Begin(Root.System, space.Name, group);
+        try
+        {
+            await spaces.Backups.PrepareAsync(space, settings);
+            var stores = DataDirectory.Stores(settings, Root.System.Log, Root.Log.Snapshots.Stores);
+            ClusterNode? node = null;
+            ClusterNode.StartPeerActors(scope, () => node);
+            node = new ClusterNode(
+                settings,
+                new NodeFeatures(settings, features) { CallsFile = DataDirectory.SagaCallsFile(settings) },
+                Root.System,
+                peers.Within(scope, envelope => spaces.Courier.Send(envelope.To, new(ParcelKind.Envelope, (long)group, default, envelope))),
+                Random.Shared,
+                new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = stores },
+                (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
+                claim,
+                InFlightRequests.WakeAfterQueuedWork,
+                new(Root, scope, quotaProblem));
+            new BackgroundWork(node, node.Fault).Start();
+            return node;
+        }
+        catch
+        {
+            scope.Stop();
+            await scope.WhenStopped;
+            claim.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Answers <see cref="RelayProtocol.Members"/>.</summary>
+    public static async Task ServeMembersAsync(ClusterNode replica, RelayCall call)
+    {
+        await replica.CatchUpAsync(Consistency.Linearizable, call.Aborted);
+        var reply = new RecordWriter();
+        reply.Bytes(replica.Members.Encode().Span);
+        reply.Number((long)replica.FoundedClusterId);
+        await call.SendAsync(reply.Written);
+    }
+
+    /// <summary>Once a space has served, an empty replica only joins. Otherwise three that lost their data would found it anew.</summary>
+    private NodeSettings SettingsOf(Space space, ReplicaFolder folder)
+    {
+        var (own, isFounding) = (Root.Settings, !space.Layout.IsServedIn(Root.ClusterId));
+        var log = own.Raft.Compaction;
+        return own with
+        {
+            Members = [.. space.Layout.All.Select(replica => replica.Node).Distinct().Order().Select(MemberOf)],
+            Join = isFounding ? [] : [own.Self.Client],
+            DataDirectory = folder.Path,
+            Replica = new(folder.PersistenceId, own.DataDirectory),
+            Backups = null,
+            Repair = own.Repair with { JoinsWhenEmpty = false },
+            Store = own.Store with { MemoryBytes = own.Store.MemoryBytes / MemoryDivisor },
+            Snapshot = own.Snapshot with { Entries = Math.Max(1, own.Snapshot.Entries / MemoryDivisor) },
+            Raft = own.Raft with { Compaction = log with { TailBytes = log.TailBytes / MemoryDivisor } },
+            ReadModelStore = own.ReadModelStore is { } shared
+                ? new(shared.ConnectionString, $"space_{StableId.Of([shared.Schema]) >> 32:x8}_{space.Id}", shared.TakeoverAfter)
+                : null,
+        };
+    }
+
+    /// <summary>Only the address for remoting matters. That of a removed member is never used.</summary>
+    private MemberSettings MemberOf(NodeId name) =>
+        name == Root.Name ? Root.Settings.Self with { Priority = 0 }
+        : HostPort.TryParse(Root.Members.Find(name)?.Remoting, out var remoting) ? new(name, remoting, remoting, remoting, 0)
+        : Root.Settings.Self with { Name = name, Priority = 0 };
+
+    /// <summary>Asks the other replicas in turn. A new replica waits until the group's leader has added it.</summary>
+    private async Task<KnownCluster> LookUpAsync(Space space, ulong memberId, bool hasJoined, CancellationToken stopping)
+    {
+        for (var turn = 0; ; turn++)
+        {
+            var layout = (spaces.Plan.Current.Find(space.Name) ?? space).Layout;
+            var others = layout.All.Select(replica => replica.Node).Where(name => name != Root.Name && spaces.Beats.IsUp(name)).ToList();
+            if (others.Count > 0 && await AskAsync(others[turn % others.Count], space.Layout.Group, stopping) is { } known
+                && (hasJoined || known.Members.Find(Root.Name)?.Id == memberId))
+            {
+                return known;
+            }
+
+            await Task.Delay(LookupPause, stopping);
+        }
+    }
+
+    private async Task<KnownCluster?> AskAsync(NodeId peer, ulong group, CancellationToken stopping)
+    {
+        try
+        {
+            using var call = spaces.Relay.Open(peer, group, RelayProtocol.Members);
+            var reader = new CompactReader(await call.RequireAsync(stopping));
+            return new(Configuration.Decode(reader.Bytes().Span), (ulong)reader.Number());
+        }
+        catch (RelayException)
+        {
+            return null; // That replica has no majority now, or is new itself.
+        }
+    }
+}

@@ -1,0 +1,202 @@
+using ActorCluster.Core.Spaces;
+using ActorCluster.Settings;
+using Akka.Event;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>A log that stays awake until this is disposed of.</summary>
+internal readonly struct ReplicaUse(ClusterNode node, SpaceReplica? replica) : IDisposable
+{
+    public ClusterNode Node => node;
+
+    public void Dispose() => replica?.EndUse();
+}
+
+/// <summary>
+/// This node's replica of a space. It runs while any of the space's nodes wants that, and otherwise sleeps: it is stopped, as by a clean
+/// shutdown, so sleeping needs no rule in Raft and costs no memory. Thread-safe.
+/// </summary>
+/// <param name="spaces">The node's spaces.</param>
+/// <param name="space">The space at first.</param>
+/// <param name="folder">The replica's files.</param>
+/// <param name="predecessor">Completes when this node's earlier replica of the space has stopped.</param>
+internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder folder, Task predecessor)
+{
+    private const long MaxRestartPauseMs = 60_000;
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly Chore _chore = new($"The care of space {space.Name}", spaces.Root.System.Log);
+    private volatile Running? _running;
+    private volatile NodeFailure? _failure;
+    private volatile bool _isRetired;
+    private int _uses;
+    private long _restartAtMs;
+    private long _restartPauseMs;
+
+    public Space Space { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = space;
+
+    public ReplicaFolder Folder => folder;
+
+    public ReplicaSleep Sleep { get; } = new(spaces.Root.Settings, folder.IsAsleep);
+
+    /// <summary>Null while it sleeps or has failed.</summary>
+    public ClusterNode? Node => _running?.Node;
+
+    /// <summary>Null while it sleeps.</summary>
+    public ReplicaReport? Report => _failure is { } failure && !IsGivenUp
+        ? new("failed", 0, IsServing: false, 0, 0, [failure.What])
+        : _running?.Duties.Report();
+
+    public bool IsWanted => !_isRetired && _failure?.Kind != NodeFailureKind.Removed
+        && (Volatile.Read(ref _uses) > 0 || Space.Layout.Stage != SpaceStage.Settled || Sleep.IsNeeded(Node));
+
+    /// <summary>Whether clients' requests should come here. A replica that joins or leaves takes none.</summary>
+    public bool Serves => _failure is null && !IsGivenUp
+        && (Space.Layout.Stage == SpaceStage.Settled || Node is { WhenServing.IsCompletedSuccessfully: true });
+
+    private bool IsGivenUp => !Space.Layout.Replicas.Contains(new(spaces.Root.Name, folder.MemberId));
+
+    private bool IsWantedAnywhere => IsWanted || Space.Layout.All.Any(other => spaces.Beats.IsWantedBy(other.Node, Space.Layout.Group));
+
+    /// <summary>Wakes the replica if need be.</summary>
+    /// <exception cref="ReadUnavailableException">It cannot run now.</exception>
+    public async ValueTask<ReplicaUse> UseAsync()
+    {
+        Interlocked.Increment(ref _uses);
+        if ((Node ?? await WakeAsync()) is { } node)
+        {
+            return new(node, this);
+        }
+
+        EndUse();
+        throw new ReadUnavailableException($"the replica of space '{Space.Name}' at {spaces.Root.Name} has stopped");
+    }
+
+    public void EndUse()
+    {
+        Sleep.NoteUse();
+        Interlocked.Decrement(ref _uses);
+    }
+
+    /// <summary>Starts, stops or looks after the replica, as it needs. Returns at once.</summary>
+    public void Tick()
+    {
+        if (_running is not null || _failure is not null || IsWantedAnywhere)
+        {
+            _chore.Begin(CareAsync);
+        }
+    }
+
+    /// <summary>Stops the replica for good.</summary>
+    public async Task RetireAsync()
+    {
+        _isRetired = true;
+        await predecessor;
+        await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
+    }
+
+    public async Task<ClusterNode?> WakeAsync()
+    {
+        await InTurnAsync(async () =>
+        {
+            if (_running is null && !_isRetired && Environment.TickCount64 >= _restartAtMs)
+            {
+                spaces.Announce();
+                await predecessor;
+                await Task.Run(StartAsync);
+            }
+        });
+        return Node;
+    }
+
+    private async Task CareAsync()
+    {
+        if (_running is { Node: { Failed: { } failure } failed })
+        {
+            await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
+            Fail(failed.View.Damage.Fatal is null ? failure : failure with { Kind = NodeFailureKind.Broken });
+        }
+
+        if (_failure is { } known && !IsGivenUp && GroupDuties.IsReplaceable(spaces, Space, known.Kind))
+        {
+            await spaces.Plan.PlaceAsync(Space, Space.Layout.WithoutFailed(new(spaces.Root.Name, folder.MemberId)));
+            spaces.Root.System.Log.Warning("This node's replica of space {0} is replaced with a new one.", Space.Name);
+        }
+        else if (_running is not var (node, duties))
+        {
+            await (IsWantedAnywhere ? WakeAsync() : Task.CompletedTask);
+        }
+        else
+        {
+            _failure = node.WhenServing.IsCompletedSuccessfully ? null : _failure;
+            await duties.RunOnceAsync();
+            await (!IsWantedAnywhere && Sleep.Prepare(node) ? InTurnAsync(FallAsleepAsync) : Task.CompletedTask);
+        }
+    }
+
+    private async Task StartAsync()
+    {
+        try
+        {
+            folder.IsAsleep = false;
+            var node = await spaces.Starter.StartAsync(Space, folder, QuotaProblem);
+            _running = new(node, new GroupDuties(spaces, this, node));
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or SettingsException or FormatException
+            or InvalidOperationException or ObjectDisposedException or Akka.Actor.AkkaException or System.Data.Common.DbException)
+        {
+            var level = spaces.Root.Scope.WhenStopped.IsCompleted || _failure is not null ? LogLevel.DebugLevel : LogLevel.ErrorLevel;
+            spaces.Root.System.Log.Log(level, cause, "This node's replica of space {0} cannot start.", Space.Name);
+            Fail(new($"it cannot start: {cause.Message}", cause, NodeFailureKind.Broken));
+        }
+    }
+
+    private async Task FallAsleepAsync()
+    {
+        // A use counts itself before it reads the field, so either this sees it, or it waits for the next turn.
+        var running = Interlocked.Exchange(ref _running, null);
+        if (Volatile.Read(ref _uses) > 0)
+        {
+            _running = running;
+            return;
+        }
+
+        await StopAsync(running);
+        folder.IsAsleep = true;
+    }
+
+    private static async Task StopAsync(Running? running)
+    {
+        if (running is not null)
+        {
+            running.Node.Scope.Stop();
+            await running.Node.WhenTerminated;
+        }
+    }
+
+    private void Fail(NodeFailure failure)
+    {
+        _restartPauseMs = _failure is null ? 1000 : Math.Min(2 * _restartPauseMs, MaxRestartPauseMs);
+        _restartAtMs = failure.Kind == NodeFailureKind.Removed ? long.MaxValue : Environment.TickCount64 + _restartPauseMs;
+        _failure = failure;
+    }
+
+    private string? QuotaProblem() => Space.QuotaBytes is > 0 and var quota && Node is { } node && Sleep.BytesOf(node) > quota
+        ? $"new data is refused: space '{Space.Name}' exceeds its quota of {quota} bytes; delete topics or compact keys, or raise it"
+        : null;
+
+    private async Task InTurnAsync(Func<Task> work)
+    {
+        await _turn.WaitAsync();
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private sealed record Running(ClusterNode Node, GroupDuties Duties);
+}

@@ -1,0 +1,35 @@
+using ActorCluster.Telemetry;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>The node's metrics about spaces. A sleeping space has no samples of its own.</summary>
+internal static class SpaceMetrics
+{
+    public static Metric[] Of(ClusterNode node) =>
+    [
+        Gauge("spaces", "{space}", "Spaces of the cluster by state; absent while there are none.", "state", () => ByState(node.Spaces)),
+        Gauge("space.has_leader", null, "1 while this node's replica of a space knows a leader, else 0.", "space",
+            () => OfAwake(node, view => view.Member.Leader is null ? 0 : 1)),
+        Gauge("space.is_leader", null, "1 while this node leads a space, else 0.", "space",
+            () => OfAwake(node, view => view.Member.LeaderRules is null ? 0 : 1)),
+        Gauge("space.applied_index", null, "The last entry in this node's replica of a space.", "space",
+            () => OfAwake(node, view => view.Machine.Applied.Index.Value)),
+        Gauge("space.size", "By", "Size of a space's keys and events, as its quota counts it.", "space", () =>
+            from replica in node.Spaces?.Replicas.All ?? []
+            let running = replica.Node
+            where running is not null
+            select new Sample(replica.Sleep.BytesOf(running), new Tag("space", replica.Space.Name))),
+    ];
+
+    private static IEnumerable<Sample> ByState(NodeSpaces? spaces)
+    {
+        var states = spaces?.Plan.Current.Spaces.Select(space => SpaceHealth.StateOf(spaces, space)).ToList();
+        return states is [_, ..] ? SpaceHealth.States.Select(state => new Sample(states.Count(state.Equals), new Tag("state", state))) : [];
+    }
+
+    private static IEnumerable<Sample> OfAwake(ClusterNode node, Func<NodeView, double> read) =>
+        node.Spaces?.Awake.Select(replica => new Sample(read(replica.View), new Tag("space", replica.Scope.Space!))) ?? [];
+
+    private static Metric Gauge(string name, string? unit, string description, string label, Func<IEnumerable<Sample>> read) =>
+        new($"actorcluster.{name}", MetricKind.Gauge, unit, description) { Read = read, Labels = [label] };
+}

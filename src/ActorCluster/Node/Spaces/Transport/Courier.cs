@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core;
+using ActorCluster.Replication;
+using Akka.Actor;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>Takes the items of <see cref="Parcel"/>s, one at a time.</summary>
+internal interface IParcelReceiver
+{
+    void Receive(NodeId from, ParcelItem item, IActorRef sender);
+
+    /// <summary>Items from or to this node may have been lost.</summary>
+    void Broken(NodeId peer);
+}
+
+/// <summary>
+/// Carries the messages of all spaces between nodes. Items that are sent while the thread pool works off its queue share one
+/// <see cref="Parcel"/>, so a busy node sends about as many network messages for many spaces as for one. Thread-safe.
+/// </summary>
+internal sealed class Courier
+{
+    private const string Name = "actorcluster-courier";
+    private const int NumberBits = 40;
+
+    private readonly ConcurrentDictionary<NodeId, Link> _links = [];
+    private readonly ClusterNode _node;
+    private readonly Lazy<IActorRef> _actor;
+
+    public Courier(ClusterNode node, IParcelReceiver receiver)
+    {
+        _node = node;
+        _actor = new(() => node.System.ActorOf(Props.Create<Inbox>(this, receiver), Name));
+    }
+
+    public void Start() => _ = _actor.Value;
+
+    public void Send(NodeId to, ParcelItem item) => _links.GetOrAdd(to, static (peer, courier) => new(courier, peer), this).Add(item);
+
+    private sealed class Link(Courier courier, NodeId peer) : IThreadPoolWorkItem
+    {
+        private readonly Lock _gate = new();
+        private List<ParcelItem> _items = [];
+        private long _bytes;
+        private long _number = Random.Shared.NextInt64(1 << 22) << NumberBits;
+        private (Address? Address, IActorRef? Actor) _target;
+
+        public void Add(ParcelItem item)
+        {
+            var weight = item.Weight;
+            lock (_gate)
+            {
+                if (_bytes + weight > Outbox.MaxEnvelopeBytes)
+                {
+                    Flush();
+                }
+
+                if (_items.Count == 0)
+                {
+                    ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                }
+
+                _items.Add(item);
+                _bytes += weight;
+            }
+        }
+
+        public void Execute()
+        {
+            lock (_gate)
+            {
+                Flush();
+            }
+        }
+
+        private void Flush()
+        {
+            if (_items.Count > 0)
+            {
+                var node = courier._node;
+                Target(node)?.Tell(new Parcel(node.Name, peer, node.ClusterId, _number++, _items), courier._actor.Value);
+                (_items, _bytes) = ([], 0);
+            }
+        }
+
+        private IActorRef? Target(ClusterNode node)
+        {
+            if (peer != node.Name && node.Peers.AddressOf(peer) is var address && address != _target.Address)
+            {
+                _target = (address, node.Peers.ActorOf(peer, $"/user/{Name}"));
+            }
+
+            return peer == node.Name ? courier._actor.Value : _target.Actor;
+        }
+    }
+
+    /// <summary>Remoting keeps the order of parcels, but loses some when a connection breaks. Their numbers reveal that.</summary>
+    private sealed class Inbox(Courier courier, IParcelReceiver receiver) : UntypedActor
+    {
+        private readonly Dictionary<NodeId, long> _expected = [];
+
+        protected override void OnReceive(object message)
+        {
+            if (message is not Parcel(var from, var to, var cluster, var number, var items)
+                || to != courier._node.Name || cluster != courier._node.ClusterId)
+            {
+                return;
+            }
+
+            var isKnown = _expected.TryGetValue(from, out var expected);
+            var isFirst = (number & ((1L << NumberBits) - 1)) == 0;
+            if (isKnown && number != expected)
+            {
+                receiver.Broken(from);
+            }
+
+            if (number != expected && !isFirst)
+            {
+                courier.Send(from, new(ParcelKind.Reset, 0));
+            }
+
+            _expected[from] = number + 1;
+            for (var i = 0; i < items.Count; i++)
+            {
+                receiver.Receive(from, items[i], Sender);
+            }
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using ActorCluster.Core;
+using ActorCluster.Replication;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>What a node tells all others each second while the cluster has spaces. A replica that sleeps adds nothing to it.</summary>
+/// <param name="Zone">Its failure domain.</param>
+/// <param name="IsAside">It is about to stop, and should not lead.</param>
+/// <param name="Kafka">Where it serves Kafka clients; null if it does not.</param>
+/// <param name="Wanted">The groups that it needs awake.</param>
+/// <param name="Replicas">Those that are awake or have failed, by group.</param>
+internal sealed record NodeBeat(string Zone, bool IsAside, string? Kafka, HashSet<ulong> Wanted, Dictionary<ulong, ReplicaReport> Replicas);
+
+/// <param name="Role">Its role in the group, or "failed".</param>
+/// <param name="Term">Its term.</param>
+/// <param name="IsServing">Whether it has caught up with a leader since its start.</param>
+/// <param name="Applied">Its last applied entry.</param>
+/// <param name="Bytes">The size of its keys and events.</param>
+/// <param name="Warnings">Its problems.</param>
+internal sealed record ReplicaReport(string Role, long Term, bool IsServing, long Applied, long Bytes, IReadOnlyList<string> Warnings);
+
+/// <summary>Sends this node's <see cref="NodeBeat"/>, and keeps the latest of each node. Thread-safe.</summary>
+internal sealed class NodeBeats(ClusterNode node, Courier courier)
+{
+    private const long UpForMs = 5000;
+
+    /// <summary>A replica that fell asleep during a short stall of its leader would leave its group without a majority.</summary>
+    private const long WantedForMs = 30_000;
+
+    private readonly ConcurrentDictionary<NodeId, (NodeBeat Beat, long AtMs)> _latest = [];
+    private long _firstSentMs = long.MaxValue;
+
+    /// <summary>Whether each node that runs has had time to be heard.</summary>
+    public bool IsComplete =>
+        Environment.TickCount64 - UpForMs > Volatile.Read(ref _firstSentMs) || node.Members.Members.All(member => IsUp(member.Name));
+
+    public bool IsUp(NodeId peer) => Of(peer) is not null;
+
+    /// <summary>Null if the node is silent.</summary>
+    public NodeBeat? Of(NodeId peer) =>
+        _latest.TryGetValue(peer, out var last) && (peer == node.Name || AgeMs(last.AtMs) < UpForMs) ? last.Beat : null;
+
+    public ReplicaReport? Of(NodeId peer, ulong group) => Of(peer)?.Replicas.GetValueOrDefault(group);
+
+    /// <summary>A node keeps its zone while it is down.</summary>
+    public string ZoneOf(NodeId peer) => _latest.TryGetValue(peer, out var last) ? last.Beat.Zone : "";
+
+    public bool IsWantedBy(NodeId peer, ulong group) =>
+        peer != node.Name && _latest.TryGetValue(peer, out var last) && AgeMs(last.AtMs) < WantedForMs && last.Beat.Wanted.Contains(group);
+
+    /// <summary>The node whose replica leads in the highest term; null while the group sleeps or elects.</summary>
+    public NodeId? LeaderOf(Core.Spaces.Layout layout) => layout.All
+        .Where(replica => Of(replica.Node, layout.Group) is { Role: "leader" })
+        .OrderByDescending(replica => Of(replica.Node, layout.Group)?.Term).Select(replica => (NodeId?)replica.Node).FirstOrDefault();
+
+    public void Send(NodeBeat beat)
+    {
+        _latest[node.Name] = (beat, Environment.TickCount64);
+        Interlocked.CompareExchange(ref _firstSentMs, Environment.TickCount64, long.MaxValue);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(beat);
+        foreach (var member in node.Log.Admission.OtherMembers)
+        {
+            courier.Send(member, new(ParcelKind.Beat, 0, bytes));
+        }
+    }
+
+    public NodeBeat Take(NodeId from, ReadOnlyMemory<byte> bytes) =>
+        (_latest[from] = (JsonSerializer.Deserialize<NodeBeat>(bytes.Span)!, Environment.TickCount64)).Item1;
+
+    private static long AgeMs(long atMs) => Environment.TickCount64 - atMs;
+}

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorCluster;
+
+/// <summary>
+/// The part of an actor system that serves one log. The default log has the whole system. A space has top-level actors whose names share a
+/// prefix, an event stream of its own, and a shorter life.
+/// </summary>
+internal sealed class LogScope
+{
+    private const char PrefixEnd = '~';
+
+    private static readonly ConditionalWeakTable<ActorSystem, ConcurrentDictionary<string, LogScope>> Open = [];
+
+    private readonly string _prefix;
+    private readonly ConcurrentStack<Action> _onStop = [];
+    private readonly ConcurrentQueue<(IActorRef Actor, Task Ended)> _actors = [];
+    private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private LogScope(ActorSystem system, string? space, string prefix)
+    {
+        (System, Space, _prefix) = (system, space, prefix);
+        Events = space is null ? system.EventStream : new EventStream(debug: false);
+        WhenStopped = space is null ? system.WhenTerminated : RunAsync();
+    }
+
+    public ActorSystem System { get; }
+
+    /// <summary>The space's name; null for the default log.</summary>
+    public string? Space { get; }
+
+    /// <summary>Begins the IDs by which outside services recognize a repeated call, because two spaces can have the same names.</summary>
+    public string KeyPrefix => Space is null ? "" : $"{Space}/";
+
+    /// <summary>Reports the log's applied changes and leaders.</summary>
+    public EventStream Events { get; }
+
+    /// <summary>Completes when the actors have ended.</summary>
+    public Task WhenStopped { get; }
+
+    public static LogScope Of(ActorSystem system) => Open.GetOrCreateValue(system).GetOrAdd("", _ => new(system, null, ""));
+
+    /// <summary>The scope in which an actor, or its ancestor, was started.</summary>
+    public static LogScope Of(IActorContext context) =>
+        context.Self.Path.Elements is [_, var top, ..]
+        && Open.GetOrCreateValue(context.System).TryGetValue(top[..(top.IndexOf(PrefixEnd) + 1)], out var scope)
+            ? scope
+            : Of(context.System);
+
+    /// <summary>Begins a space's scope. An earlier one of the same group must have stopped.</summary>
+    public static LogScope Begin(ActorSystem system, string space, ulong group)
+    {
+        var prefix = $"space.{space}.{group:x}{PrefixEnd}";
+        return Open.GetOrCreateValue(system)[prefix] = new(system, space, prefix);
+    }
+
+    /// <summary>The path of a top-level actor, here or at another node, or of its descendant.</summary>
+    public string PathOf(string name) => $"/user/{_prefix}{name}";
+
+    public IActorRef ActorOf(Props props, string name)
+    {
+        var actor = System.ActorOf(props, _prefix + name);
+        if (Space is not null)
+        {
+            _actors.Enqueue((actor, actor.WatchAsync()));
+            if (_stop.Task.IsCompleted)
+            {
+                System.Stop(actor);
+            }
+        }
+
+        return actor;
+    }
+
+    public void OnStop(Action action) => (Space is null ? System.RegisterOnTermination : (Action<Action>)_onStop.Push)(action);
+
+    /// <summary>Begins to stop the actors.</summary>
+    public void Stop() => _ = Space is null ? System.Terminate() : Task.FromResult(_stop.TrySetResult());
+
+    private async Task RunAsync()
+    {
+        await Task.WhenAny(_stop.Task, System.WhenTerminated).ConfigureAwait(false);
+        foreach (var (actor, _) in _actors)
+        {
+            System.Stop(actor);
+        }
+
+        await Task.WhenAny(Task.WhenAll(_actors.Select(each => each.Ended)), System.WhenTerminated).ConfigureAwait(false);
+        Open.GetOrCreateValue(System).TryRemove(new(_prefix, this));
+        while (_onStop.TryPop(out var action))
+        {
+            action();
+        }
+    }
+}
