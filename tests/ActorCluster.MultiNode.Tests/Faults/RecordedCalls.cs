@@ -25,6 +25,9 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
     private readonly Dictionary<string, string?> seen = [];
     private int written;
 
+    /// <summary>The space that the calls name; null for none.</summary>
+    public string? Space { get; init; }
+
     /// <summary>Now, on the clock of all records of this machine.</summary>
     public static Moment Now => new((long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency)));
 
@@ -45,7 +48,7 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         RunAsync(Asked(OperationKind.Get, key) with { Level = level, MaxAge = level == ReadLevel.Bounded ? MaxAge : null }, async asked =>
         {
             var request = new RangeRequest { Key = ByteString.CopyFromUtf8(key), Serializable = level == ReadLevel.Local };
-            var metadata = Demand(level);
+            var metadata = InSpace(Demand(level).Request);
             var answer = await channel.CallAsync("/etcdserverpb.KV/Range", request, RangeResponse.Parser, cancellation, metadata);
             return Proved(Found(asked, answer.Header, answer.Kvs.FirstOrDefault()), metadata.Response);
         });
@@ -54,7 +57,7 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         RunAsync(Asked(OperationKind.Put, key) with { Value = NextValue() }, async asked =>
         {
             var request = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(asked.Value) };
-            var answer = await channel.CallAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, cancellation);
+            var answer = await channel.CallAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, cancellation, InSpace());
             return asked with { Revision = new Revision(answer.Header.Revision) };
         });
 
@@ -62,7 +65,8 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         RunAsync(Asked(OperationKind.Delete, key), async asked =>
         {
             var request = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(key), PrevKv = true };
-            var answer = await channel.CallAsync("/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, cancellation);
+            var answer = await channel.CallAsync(
+                "/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, cancellation, InSpace());
             return Found(asked, answer.Header, answer.PrevKvs.FirstOrDefault());
         });
 
@@ -70,7 +74,7 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
     public Task<CallResult> CompareAndSetAsync(GrpcClient channel, string key, CancellationToken cancellation) =>
         RunAsync(Asked(OperationKind.CompareAndSet, key) with { Value = NextValue(), Expected = seen.GetValueOrDefault(key) }, async asked =>
         {
-            var answer = await channel.CallAsync("/etcdserverpb.KV/Txn", Txn(asked), TxnResponse.Parser, cancellation);
+            var answer = await channel.CallAsync("/etcdserverpb.KV/Txn", Txn(asked), TxnResponse.Parser, cancellation, InSpace());
             return answer.Succeeded
                 ? asked with { Succeeded = true, Revision = new Revision(answer.Header.Revision) }
                 : Found(asked, answer.Header, answer.Responses[0].ResponseRange.Kvs.FirstOrDefault());
@@ -118,6 +122,9 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         GrpcStatusCode.Unknown or GrpcStatusCode.Internal or GrpcStatusCode.DeadlineExceeded => false,
         _ => true,
     };
+
+    private GrpcMetadata InSpace(params IEnumerable<(string, string)> others) =>
+        new([.. Space is null ? others : others.Append((SpaceHeader.Name, Space))]);
 
     private RecordedOperation Asked(OperationKind kind, string key) => new(0, client, kind, key, Now, default, OperationOutcome.Ok);
 

@@ -28,8 +28,9 @@ internal sealed class Workload
     private long writes;
     private int readers;
 
-    private Workload(FaultCluster cluster, int clients, int keys, TimeSpan callPatience)
+    private Workload(FaultCluster cluster, int clients, int keys, TimeSpan callPatience, string? space)
     {
+        Space = space;
         this.cluster = cluster;
         this.callPatience = callPatience;
         this.keys = [.. Enumerable.Range(1, keys).Select(i => $"run{run}/{i}")];
@@ -41,12 +42,14 @@ internal sealed class Workload
 
     public int Count => operations.Count;
 
+    private string? Space { get; }
+
     /// <summary>How many reads were answered and said to be of a level.</summary>
     public int CountAnswered(ReadLevel level) => operations.Count(operation => operation is { Outcome: OperationOutcome.Ok, Kind: OperationKind.Get } && operation.Answered == level);
 
     /// <summary>Begins at once, on keys that nobody has used.</summary>
-    public static Workload Start(FaultCluster cluster, int clients = 8, int keys = 12, int patienceSeconds = 2) =>
-        new(cluster, clients, keys, TimeSpan.FromSeconds(patienceSeconds));
+    public static Workload Start(FaultCluster cluster, int clients = 8, int keys = 12, int patienceSeconds = 2, string? space = null) =>
+        new(cluster, clients, keys, TimeSpan.FromSeconds(patienceSeconds), space);
 
     /// <summary>Waits until so many writes more than now are acknowledged.</summary>
     public Task WhenWritingAsync(int more = 50)
@@ -107,7 +110,7 @@ internal sealed class Workload
     private async Task ClientAsync(int number)
     {
         var random = new Random(number);
-        var calls = new RecordedCalls($"c{number}", operations.Enqueue);
+        var calls = new RecordedCalls($"c{number}", operations.Enqueue) { Space = Space };
         Dictionary<string, GrpcClient> channels = [];
         for (var at = number; !stopping.IsCancellationRequested;)
         {
