@@ -25,6 +25,9 @@ internal sealed record LoadPlan(
 
     /// <summary>TLS and the user.</summary>
     public Credentials Credentials { get; init; } = Credentials.None;
+
+    /// <summary>The space that puts name; null for none.</summary>
+    public string? Space { get; init; }
 }
 
 /// <summary>What came of it; latencies in microseconds.</summary>
@@ -98,7 +101,9 @@ internal sealed class LoadRun
         var key = ByteString.CopyFromUtf8($"load/{random.Next(plan.Keys):D8}");
         var isPut = plan.Operation == "put" || (plan.Operation == "mixed" && random.Next(10) == 0);
         return isPut
-            ? channel.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = key, Value = UnsafeByteOperations.UnsafeWrap(value) }, PutResponse.Parser, cancellation)
+            ? channel.CallAsync(
+                "/etcdserverpb.KV/Put", new PutRequest { Key = key, Value = UnsafeByteOperations.UnsafeWrap(value) }, PutResponse.Parser,
+                cancellation, plan.Space is null ? null : new GrpcMetadata((SpaceHeader.Name, plan.Space)))
             : channel.CallAsync(
                 "/etcdserverpb.KV/Range", new RangeRequest { Key = key, Serializable = plan.Operation == "local-get" }, RangeResponse.Parser, cancellation, Level());
     }

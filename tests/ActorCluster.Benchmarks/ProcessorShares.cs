@@ -15,12 +15,17 @@ internal sealed class ProcessorShares : IDisposable
     public ProcessorShares(int count, double share)
     {
         var first = File.Exists("/sys/fs/cgroup/cgroup.controllers") ? "/sys/fs/cgroup" : "/sys/fs/cgroup/cpu";
+        groups.AddRange(Enumerable.Range(0, count).Select(i => Path.Combine(first, $"actorcluster-{Environment.ProcessId}-{i}")));
+        groups.ForEach(group => Directory.CreateDirectory(group));
+        Limit(share);
+    }
+
+    /// <summary>Changes the share, also while the nodes run.</summary>
+    public void Limit(double share)
+    {
         var quota = (share * PeriodMicroseconds).ToString("F0", CultureInfo.InvariantCulture);
-        for (var i = 0; i < count; i++)
+        foreach (var group in groups)
         {
-            var group = Path.Combine(first, $"actorcluster-{Environment.ProcessId}-{i}");
-            Directory.CreateDirectory(group);
-            groups.Add(group);
             var max = Path.Combine(group, "cpu.max");
             if (File.Exists(max))
             {

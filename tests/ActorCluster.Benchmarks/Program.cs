@@ -23,7 +23,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     UpgradeCommand.Create(),
     CatchUpCommand.Create(),
     IdleCommand.Create(),
-    ManyLogsCommand.Create(),
+    SpacesCommand.Create(),
     BreakersCommand.Create(),
     SagasCommand.Create(),
     WorkflowsCommand.Create(),
