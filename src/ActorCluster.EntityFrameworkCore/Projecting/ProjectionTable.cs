@@ -79,6 +79,9 @@ internal sealed class ProjectionTable(Database database, ProjectionDefinition de
         {
             // Any failure rolls back the whole transaction, so a savepoint for each event would only cost round trips.
             db.Database.AutoSavepointsEnabled = false;
+
+            // An application's defaults for queries would make a projection's changes vanish without an error.
+            (db.ChangeTracker.QueryTrackingBehavior, db.ChangeTracker.AutoDetectChangesEnabled) = (QueryTrackingBehavior.TrackAll, true);
             var calls = definition.Bind(db, services);
             return SingleAttempt.InTransactionAsync(db, () => work(db, calls), cancellation);
         });

@@ -28,6 +28,15 @@ public sealed class DbProjectionTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task Changes_are_saved_although_the_application_does_not_track_its_queries()
+    {
+        var app = await StartAsync(services =>
+            AddSales(services.ConfigureDbContext<ShopDb>(options => options.UseQueryTrackingBehavior(QueryTrackingBehavior.NoTracking))));
+        await PublishAsync(1, 3);
+        Assert.Equal((3, 6), await SalesAsync(app));
+    }
+
+    [Fact]
     public async Task A_paused_instance_that_believes_in_its_lock_changes_nothing()
     {
         var (paused, fenced) = (new TaskCompletionSource(), new TaskCompletionSource());
