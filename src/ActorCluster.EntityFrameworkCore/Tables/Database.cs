@@ -1,4 +1,6 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.EntityFrameworkCore.Tables;
@@ -21,6 +23,16 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
         if (db.Model.FindEntityType(typeof(OutboxRow)) is null)
         {
             throw new InvalidOperationException($"{Name} lacks ActorCluster's tables: call AddActorClusterTables() in OnModelCreating");
+        }
+    }
+
+    /// <summary>Any query would create an empty SQLite file, for which EF Core then does not turn on write-ahead logging.</summary>
+    /// <exception cref="InvalidOperationException">The application has not created its database.</exception>
+    public async Task RequireAsync(CancellationToken cancellation)
+    {
+        if (!await UseAsync(db => db.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancellation)))
+        {
+            throw new InvalidOperationException($"the database of {Name} does not exist yet");
         }
     }
 

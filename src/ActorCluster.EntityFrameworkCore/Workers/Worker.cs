@@ -31,10 +31,13 @@ internal abstract class Worker(string name, Database database, ILoggerFactory lo
     {
         // The work must not join a trace that was current when the host started.
         Activity.Current = null;
+        var exists = false;
         while (!stop.IsCancellationRequested)
         {
             try
             {
+                await (exists ? Task.CompletedTask : database.RequireAsync(stop));
+                exists = true;
                 await WorkAsync(stop);
             }
             catch (Exception cause) when (stop.IsCancellationRequested)
