@@ -45,10 +45,10 @@ public sealed class Outbox<TContext>
     public string StartSaga(TContext db, string definition, object? input = null, string? id = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(definition);
-        id ??= $"{Guid.NewGuid():N}";
+        var key = id ?? $"{Guid.NewGuid():N}";
         var data = input is null ? null : _payloads.SerializeSagaInput(input).Span.ToArray();
-        Add(db, new() { Kind = MessageKind.Saga, Target = definition, Key = id, Data = data });
-        return id;
+        Add(db, new() { Kind = MessageKind.Saga, Target = definition, Key = key, Data = data }, hasRandomKey: id is null);
+        return key;
     }
 
     /// <summary>Adds the start of a workflow to the context's unsaved changes.</summary>
@@ -61,10 +61,10 @@ public sealed class Outbox<TContext>
     public string StartWorkflow(TContext db, string name, object? input = null, string? id = null, string? version = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        id ??= $"{Guid.NewGuid():N}";
+        var key = id ?? $"{Guid.NewGuid():N}";
         var data = input is null ? null : _payloads.SerializeWorkflowInput(input).Span.ToArray();
-        Add(db, new() { Kind = MessageKind.Workflow, Target = name, Key = id, Type = version, Data = data });
-        return id;
+        Add(db, new() { Kind = MessageKind.Workflow, Target = name, Key = key, Type = version, Data = data }, hasRandomKey: id is null);
+        return key;
     }
 
     /// <summary>
@@ -102,7 +102,7 @@ public sealed class Outbox<TContext>
     public Task<bool> DiscardAsync(long id, CancellationToken cancellationToken = default) =>
         UnparkAsync(id, MessageState.Discarded, cancellationToken);
 
-    private void Add(TContext db, OutboxRow row)
+    private void Add(TContext db, OutboxRow row, bool hasRandomKey = false)
     {
         ArgumentNullException.ThrowIfNull(db);
         (row.Nonce, row.CreatedAtUnixMs) = (Random.Shared.NextInt64(), _time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -114,6 +114,7 @@ public sealed class Outbox<TContext>
                 "the outbox needs IDs from the database to keep events in order: apply UseHiLo to your entities, not to the whole model");
         }
 
+        UnsavedRows.ReplaceEqual(db, row, hasRandomKey);
         _signal.ExpectCommitOf(db);
     }
 

@@ -67,6 +67,41 @@ public sealed class OutboxTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_transaction_that_is_retried_sends_the_messages_of_one_attempt()
+    {
+        var app = await StartAsync(services => services.AddOutbox<ShopDb>());
+        await using var db = app.NewContext();
+        List<string> sagas = [];
+        await db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            Array.ForEach([1, 1, 2], number => app.Outbox.Publish(db, Topic, Placed(number)));
+            sagas.Add(app.Outbox.StartSaga(db, "fulfill"));
+            await (sagas.Count < 3 ? throw new TimeoutException() : db.SaveChangesAsync());
+            await transaction.CommitAsync();
+        });
+        await app.Outbox.FlushAsync();
+
+        Assert.Equal([1, 1, 2], await PublishedAsync());
+        Assert.Equal([sagas[^1]], sagas.Intersect(await Cluster.Sagas.ListAsync().Select(saga => saga.Id).ToListAsync()));
+    }
+
+    [Fact]
+    public async Task The_relay_leaves_the_creation_of_the_database_to_the_application()
+    {
+        var app = await BuildAsync(services => services.AddOutbox<ShopDb>());
+        await app.UseAsync(db => db.Database.EnsureDeletedAsync());
+        await app.Host.StartAsync();
+        await Log.WaitForAsync("does not exist yet");
+        Assert.False(await app.UseAsync(db => db.Database.CanConnectAsync()));
+
+        await app.UseAsync(db => db.Database.EnsureCreatedAsync());
+        await app.SaveAsync(Topic, Placed(1));
+        await app.Outbox.FlushAsync();
+        Assert.Equal([1], await PublishedAsync());
+    }
+
+    [Fact]
     public async Task The_events_of_one_save_keep_their_order_across_batches_and_leave_one_marker()
     {
         var app = await StartAsync(services => services.AddOutbox<ShopDb>());
