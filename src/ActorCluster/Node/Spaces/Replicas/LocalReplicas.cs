@@ -13,6 +13,7 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
     private readonly ConcurrentDictionary<ulong, SpaceReplica> _byGroup = [];
     private readonly Chore _cleaning = new("Deleting the replicas that this node no longer holds", spaces.Root.System.Log);
     private readonly List<Task> _retiring = [];
+    private readonly IdleCollection _collection = new();
     private (SpacePlan? Plan, bool IsConfirmed) _followed;
     private int _retirements = 1;
     private int _cleanedRetirements;
@@ -46,6 +47,7 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
             replica.Tick();
         }
 
+        _collection.Tick(All);
         _retiring.RemoveAll(task => task.IsCompleted);
         if (isConfirmed && _retiring.Count == 0 && !IsClean)
         {
