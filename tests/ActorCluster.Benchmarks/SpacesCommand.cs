@@ -19,7 +19,7 @@ internal static class SpacesCommand
 
     public static Command Create()
     {
-        var scale = new Command("scale", "Six spaces on three nodes, then on six. Needs root, for cgroups") { Share, Seconds, WarmUp };
+        var scale = new Command("scale", "Six spaces on three nodes, six and three again. Needs root") { Share, Seconds, WarmUp };
         var single = new Command("single", "Puts to one space beside puts to the default space") { Seconds, WarmUp };
         var idle = new Command("idle", "A node's memory and processor time before and after many idle spaces") { Count, Seconds, WarmUp };
         scale.SetAction((parsed, _) => ScaleAsync(parsed.GetValue(Share), parsed.GetValue(Seconds), parsed.GetValue(WarmUp)));
@@ -34,13 +34,22 @@ internal static class SpacesCommand
         await using var cluster = await FaultCluster.StartAsync(spares: 3, prefix: shares.CommandPrefix);
         using var client = new ActorClusterClient(cluster.Calls());
         await Task.WhenAll(Enumerable.Range(1, 6).Select(number => client.Spaces.CreateAsync($"s{number}")));
-        var three = await MeasureAsync();
-        foreach (var node in cluster.Spares)
+        var (three, added) = (await MeasureAsync(), cluster.Spares);
+        foreach (var node in added)
         {
             await cluster.AddAsync(node);
         }
 
-        Console.WriteLine($"six nodes write {await MeasureAsync() / three:F2} times what three do");
+        var six = await MeasureAsync();
+        foreach (var node in added)
+        {
+            await client.Spaces.DrainAsync(node.Name);
+            await WhenAsync(async () => (await client.Spaces.ListAsync()).All(space => !space.Nodes.Contains(node.Name)));
+            await cluster.RemoveAsync(node);
+        }
+
+        // The first nodes have had more time to compile their hot code by now.
+        Console.WriteLine($"six nodes write {six / Math.Max(three, await MeasureAsync()):F2} times what three do at best");
 
         async Task<double> MeasureAsync()
         {
