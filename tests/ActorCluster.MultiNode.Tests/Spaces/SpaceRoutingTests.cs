@@ -114,6 +114,19 @@ public sealed class SpaceRoutingTests(SpaceCluster cluster) : IClassFixture<Spac
         Assert.Contains($"member drain {space.Nodes[0]}", refused.Message);
     }
 
+    [Fact]
+    public async Task The_metrics_show_a_space_at_the_nodes_that_hold_it()
+    {
+        var space = await cluster.Client.Spaces.CreateAsync("shop");
+        using var http = new HttpClient();
+        var (inside, outside) = ($"http://{cluster.With(space).Http}/metrics", $"http://{cluster.Without(space).Http}/metrics");
+
+        await Eventually.HoldsAsync("the replica knows a leader", async () =>
+            (await http.GetStringAsync(inside)).Split('\n').Any(line =>
+                line.StartsWith("actorcluster_space_has_leader{", StringComparison.Ordinal) && line.EndsWith("space=\"shop\"} 1")));
+        Assert.DoesNotContain("space=\"shop\"", await http.GetStringAsync(outside));
+    }
+
     private static async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(ServedNode node, string path, string space, object body)
     {
         using var http = new HttpClient();
