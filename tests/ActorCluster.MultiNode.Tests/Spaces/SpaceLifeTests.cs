@@ -36,6 +36,7 @@ public sealed class SpaceLifeTests : IAsyncLifetime
     [Fact]
     public async Task An_idle_space_sleeps_until_a_request_or_a_delayed_event_wakes_it()
     {
+        Assert.Equal(SpaceState.Awake, _created.State);
         await _cluster.WhenAsync("a", SpaceState.Asleep);
         using var relayed = new ActorClusterClient(_cluster.Without(_created).Client);
         Assert.Equal("v", $"{(await relayed.InSpace("a").Keys.GetAsync("k"))?.Value}");

@@ -140,10 +140,11 @@ internal sealed class NodeSpaces : IParcelReceiver
         }
 
         Replicas.Tick();
-        if (Plan.Current.Spaces.Count > 0 && Environment.TickCount64 + BusyTickMs >= Volatile.Read(ref _beatDueMs))
+        if (Plan.Current.Spaces.Count > 0 && OwnBeat() is var beat
+            && (Environment.TickCount64 + BusyTickMs >= Volatile.Read(ref _beatDueMs) || !beat.HasRolesOf(Beats.Of(Root.Name))))
         {
             Volatile.Write(ref _beatDueMs, Environment.TickCount64 + BeatMs);
-            Beats.Send(OwnBeat());
+            Beats.Send(beat);
         }
 
         Relay.AbortWith(peer => peer != Root.Name && !Beats.IsUp(peer) && Beats.IsComplete);

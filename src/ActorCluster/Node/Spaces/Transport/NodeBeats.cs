@@ -11,7 +11,12 @@ namespace ActorCluster.Spaces;
 /// <param name="Kafka">Where it serves Kafka clients; null if it does not.</param>
 /// <param name="Wanted">The groups that it needs awake.</param>
 /// <param name="Replicas">Those that are awake or have failed, by group.</param>
-internal sealed record NodeBeat(string Zone, bool IsAside, string? Kafka, HashSet<ulong> Wanted, Dictionary<ulong, ReplicaReport> Replicas);
+internal sealed record NodeBeat(string Zone, bool IsAside, string? Kafka, HashSet<ulong> Wanted, Dictionary<ulong, ReplicaReport> Replicas)
+{
+    /// <summary>Requests go by the roles, so a change is sent early.</summary>
+    public bool HasRolesOf(NodeBeat? earlier) => Replicas.All(each =>
+        earlier?.Replicas.GetValueOrDefault(each.Key) is { } was && (was.Role, was.IsServing) == (each.Value.Role, each.Value.IsServing));
+}
 
 /// <param name="Role">Its role in the group, or "failed".</param>
 /// <param name="Term">Its term.</param>
