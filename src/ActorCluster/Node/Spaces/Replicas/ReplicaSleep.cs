@@ -6,16 +6,16 @@ namespace ActorCluster.Spaces;
 
 /// <summary>Knows whether a replica has a reason of its own to be awake. Thread-safe.</summary>
 /// <param name="settings">The node's.</param>
-/// <param name="wasAsleep">Whether the replica slept when this process began.</param>
-internal sealed class ReplicaSleep(NodeSettings settings, bool wasAsleep)
+/// <param name="folder">The replica's, before its first start in this process.</param>
+internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
 {
     /// <summary>Waking replays the entries after the last snapshot.</summary>
     private const int MaxReplayedEntries = 1000;
 
-    private volatile SpaceActivity _activity = new(HasWork: !wasAsleep, long.MaxValue, 0);
+    private volatile SpaceActivity _activity = new(HasWork: !folder.IsAsleep, long.MaxValue, 0);
     private volatile bool _isChecking;
     private long _usedUntilMs;
-    private long _checkDueMs;
+    private long _checkDueMs = folder.Exists ? 0 : Environment.TickCount64 + (long)settings.Repair.CompareEvery.TotalMilliseconds;
 
     /// <summary>Whether the replica is awake so that it catches up and its files are scrubbed.</summary>
     public bool IsChecking => _isChecking;

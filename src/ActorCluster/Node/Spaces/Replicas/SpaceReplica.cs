@@ -37,7 +37,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
 
     public ReplicaFolder Folder => folder;
 
-    public ReplicaSleep Sleep { get; } = new(spaces.Root.Settings, folder.IsAsleep);
+    public ReplicaSleep Sleep { get; } = new(spaces.Root.Settings, folder);
 
     /// <summary>Null while it sleeps or has failed.</summary>
     public ClusterNode? Node => _running?.Node;
