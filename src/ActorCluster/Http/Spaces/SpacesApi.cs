@@ -120,7 +120,8 @@ internal sealed class SpacesApi(ClusterNode node)
         var replicas = reports.Select(each => new ReplicaReply(
             each.Replica.Node.Name, each.Report?.Role ?? (beats.IsUp(each.Replica.Node) ? "asleep" : "down"),
             layout.Leaving.Contains(each.Replica), each.Report?.Applied));
-        var warnings = reports.SelectMany(each => each.Report?.Warnings ?? [], (each, text) => $"{each.Replica.Node}: {text}");
+        var warnings = reports.SelectMany(each => each.Report?.Warnings ?? [], (each, text) => (each.Replica.Node, Text: text))
+            .GroupBy(each => each.Text, each => each.Node).Select(same => $"{string.Join(", ", same)}: {same.Key}");
         return new(
             space.Name, SpaceHealth.StateOf(Spaces, space), space.ReplicaCount, space.QuotaBytes, reports.Max(each => each.Report?.Bytes),
             beats.LeaderOf(layout)?.Name, [.. replicas], [.. warnings]);
