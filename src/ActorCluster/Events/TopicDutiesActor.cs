@@ -26,7 +26,7 @@ internal sealed class TopicDutiesActor : ReceiveActor, IWithTimers
     private readonly HttpClient _http;
     private readonly ICallGuard _guard;
     private readonly Dictionary<(string Topic, string Group), (WebhookGroup Group, CancellationTokenSource Stop)> _senders = [];
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private bool _isLeader;
     private bool _isBusy;
     private bool _hasNews;

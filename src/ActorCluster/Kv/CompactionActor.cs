@@ -19,7 +19,7 @@ internal sealed class CompactionActor : ReceiveActor, IWithTimers
 
     private readonly IReplica _replica;
     private readonly long _keep;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private long _compacted;
     private bool _isLeader;
 

@@ -85,7 +85,7 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
             {
                 // Database drivers throw all kinds. Retention keeps the events until a later report succeeds.
                 var level = hasFailed || Events.GroupCalls.IsPassing(cause) ? LogLevel.DebugLevel : LogLevel.WarningLevel;
-                node.System.Log.Log(level, cause, "The positions of the read models cannot be recorded now.");
+                node.Scope.Log.Log(level, cause, "The positions of the read models cannot be recorded now.");
                 hasFailed = true;
             }
         }

@@ -35,7 +35,7 @@ internal sealed class SagaHandover(ClusterNode node)
             pause = Interval;
             if (await FindSuccessorAsync(applied) is { } successor)
             {
-                node.System.Log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
+                node.Scope.Log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
                 await node.TransferLeadershipAsync(successor);
                 pause = PauseAfterTransfer;
             }

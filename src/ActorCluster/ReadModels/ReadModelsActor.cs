@@ -69,7 +69,7 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
                 _controls.AnswerAsync(question).PipeTo(Sender, useConfigureAwait: true);
                 break;
             case Adopt:
-                new TableAdoption(parts, databaseFile, LogScope.Of(Context), Context.GetLogger()).RunAsync(_stopping.Token)
+                new TableAdoption(parts, databaseFile, LogScope.Of(Context), LogScope.LoggerOf(Context)).RunAsync(_stopping.Token)
                     .PipeTo(Self, useConfigureAwait: true, success: () => new Adopted(null), failure: cause => new Adopted(cause));
                 break;
             case Adopted(var failure) when failure?.GetBaseException() is ReadUnavailableException:
@@ -78,7 +78,7 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             case Adopted(var failure):
                 if (failure is not null)
                 {
-                    Context.GetLogger().Error(failure, "The tables of the read models cannot be copied: {0}", failure.Message);
+                    LogScope.LoggerOf(Context).Error(failure, "The tables of the read models cannot be copied: {0}", failure.Message);
                 }
 
                 StartLanes();
@@ -90,7 +90,8 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             case Compared(var failure):
                 if (failure is not null)
                 {
-                    Context.GetLogger().Info("The members' declarations of read models cannot be compared now: {0}", failure.Message);
+                    LogScope.LoggerOf(Context).Info(
+                        "The members' declarations of read models cannot be compared now: {0}", failure.Message);
                 }
 
                 Timers.StartSingleTimer(nameof(CompareDeclarations), new CompareDeclarations(), CompareInterval);

@@ -38,6 +38,8 @@ internal sealed class LogScope
     /// <summary>Reports the log's applied changes and leaders.</summary>
     public EventStream Events { get; }
 
+    public ILoggingAdapter Log => Naming(System.Log);
+
     /// <summary>Completes when the actors have ended.</summary>
     public Task WhenStopped { get; }
 
@@ -49,6 +51,8 @@ internal sealed class LogScope
         && Open.GetOrCreateValue(context.System).TryGetValue(top[..(top.IndexOf(PrefixEnd) + 1)], out var scope)
             ? scope
             : Of(context.System);
+
+    public static ILoggingAdapter LoggerOf(IActorContext context) => Of(context).Naming(context.GetLogger());
 
     /// <summary>Begins a space's scope. An earlier one of the same group must have stopped.</summary>
     public static LogScope Begin(ActorSystem system, string space, ulong group)
@@ -79,6 +83,8 @@ internal sealed class LogScope
 
     /// <summary>Begins to stop the actors.</summary>
     public void Stop() => _ = Space is null ? System.Terminate() : Task.FromResult(_stop.TrySetResult());
+
+    private ILoggingAdapter Naming(ILoggingAdapter log) => Space is null ? log : new SpaceLogger(log, Space);
 
     private async Task RunAsync()
     {

@@ -16,7 +16,7 @@ internal sealed class SchedulesActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(1);
 
     private readonly ScheduleRunner _runner;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private bool _isLeader;
     private bool _isBusy;
     private bool _hasNews;

@@ -21,7 +21,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
 
     // Since this member's own last snapshot. If each transfer read all files again, it might never catch up with a large store.
     private readonly HashSet<string> _checked = [];
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private (SnapshotId Id, Configuration At, long EventBytes, SnapshotPart Part)? _writing;
     private (SnapshotInfo Info, SnapshotReceiver Part)? _receiving;
     private SnapshotReceiver? _fetching;

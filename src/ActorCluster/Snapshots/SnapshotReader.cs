@@ -15,7 +15,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
     private static readonly TimeSpan IdleFor = TimeSpan.FromMinutes(10);
 
     private readonly SnapshotFiles _files = new(folder);
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private (SnapshotInfo Info, SnapshotSource File)? _open;
     private bool _hasSentEnd;
 

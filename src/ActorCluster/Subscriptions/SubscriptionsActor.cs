@@ -14,7 +14,7 @@ internal sealed class SubscriptionsActor : ReceiveActor, IWithTimers
 
     private readonly SubscriptionMember _member;
     private readonly Dictionary<(string Topic, string Group), CancellationTokenSource> _running = [];
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private bool _isLeader;
 
     public SubscriptionsActor(SubscriptionMember member)

@@ -21,7 +21,7 @@ internal sealed class WorkflowsActor : ReceiveActor
     private readonly WorkflowService _service;
     private readonly WorkerUpkeep _upkeep;
     private readonly ITimer _timer;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private long _lookAtUnixMs = Never;
     private bool _isLooking;
 

@@ -76,6 +76,7 @@ public sealed class SpaceFaultSpec
         await Eventually.HoldsAsync("the first space is shown as unavailable", async () =>
             (await client.Spaces.ListAsync())[0].State == SpaceState.Unavailable);
         Assert.True((await client.InSpace("b").Keys.PutIfVersionAsync("k", "after", 1)).IsDone);
+        Assert.Contains("Space b: Recovered", cluster.Log);
     }
 
     /// <summary>Kills one node and cuts another one off, in turn. All spaces must go on meanwhile.</summary>

@@ -47,7 +47,7 @@ internal sealed class Erasure(ClusterNode node)
         {
             await File.WriteAllTextAsync(_record, index.ToString(CultureInfo.InvariantCulture));
             (_finished, _round, _nextRoundMs) = (index, null, Environment.TickCount64 + BetweenRoundsMs);
-            node.System.Log.Info("Events that were erased up to entry {0} have left this node's files.", index);
+            node.Scope.Log.Info("Events that were erased up to entry {0} have left this node's files.", index);
         }
     }
 

@@ -32,7 +32,7 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
         {
             if (file.Listed is { StoreName: null } events && await new EventFileRepair(node, events).TryAsync())
             {
-                node.System.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
+                node.Scope.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
                 bad.Remove(file);
             }
         }

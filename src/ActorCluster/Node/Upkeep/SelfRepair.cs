@@ -84,7 +84,7 @@ internal sealed class SelfRepair(ClusterNode node, NodeFault fault, Cancellation
         // The older of the two kept snapshots still refers to the damaged file.
         if (found is not null && Damage.Problem is null && await node.Log.SnapshotAsync())
         {
-            node.System.Log.Warning("Repaired: {0}.", found);
+            node.Scope.Log.Warning("Repaired: {0}.", found);
         }
     }
 

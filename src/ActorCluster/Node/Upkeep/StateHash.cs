@@ -50,7 +50,7 @@ internal sealed record StateHash(long Compacted, uint Keys, long Applied, ulong 
         {
             if (hash is not null && hashes.OfType<StateHash>().ToList() is var all && 2 * all.Count(hash.Contradicts) >= all.Count)
             {
-                node.System.Log.Error("The state of {0} differs from that of other members at revision {1}.", member, question.Number);
+                node.Scope.Log.Error("The state of {0} differs from that of other members at revision {1}.", member, question.Number);
                 var alarm = new AlarmRequest
                 {
                     Action = AlarmRequest.Types.AlarmAction.Activate,

@@ -86,7 +86,7 @@ internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
         }
         catch (Exception cause) when (cause is FormatException or FileNotFoundException or DamagedFileException)
         {
-            node.System.Log.Debug("{0} cannot replace the lost state: {1}", files.PathOf(newest), cause.Message);
+            node.Scope.Log.Debug("{0} cannot replace the lost state: {1}", files.PathOf(newest), cause.Message);
             return false;
         }
     }
@@ -115,7 +115,7 @@ internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
         if (isReplayed)
         {
             await node.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
-            node.System.Log.Warning("The damaged state is rebuilt from {0} and the log.", info);
+            node.Scope.Log.Warning("The damaged state is rebuilt from {0} and the log.", info);
             End();
         }
 

@@ -29,7 +29,7 @@ internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
                 // A state that still works keeps serving during the first copy. The second one takes only newer files.
                 if (await FetchAsync(member, new(1), isFinal: false) is not null && await ReplaceAsync(member))
                 {
-                    node.System.Log.Warning("The damaged state is replaced with that of {0}.", member);
+                    node.Scope.Log.Warning("The damaged state is replaced with that of {0}.", member);
                     return true;
                 }
             }

@@ -14,7 +14,7 @@ internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IW
     private static readonly TimeSpan OfferedFor = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, SnapshotSource> _offered = [];
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
 
     public ITimerScheduler Timers { get; set; } = null!;
 

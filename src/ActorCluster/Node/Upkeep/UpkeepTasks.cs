@@ -52,7 +52,7 @@ internal sealed class UpkeepTasks(ClusterNode node)
             catch (Exception cause)
             {
                 var isExpected = hasFailed || cause is ReadUnavailableException or OperationCanceledException or ObjectDisposedException;
-                node.System.Log.Log(isExpected ? LogLevel.DebugLevel : LogLevel.WarningLevel, cause, "{0} is tried again later.", what);
+                node.Scope.Log.Log(isExpected ? LogLevel.DebugLevel : LogLevel.WarningLevel, cause, "{0} is tried again later.", what);
                 hasFailed = true;
             }
         }

@@ -13,7 +13,7 @@ internal sealed class ProjectionActor : ReceiveActor, IWithTimers
     public ProjectionActor(ModelState state, Lane lane, ReadModelParts parts)
     {
         var self = Self;
-        _lane = new ProjectionLane(state, lane, parts, Context.GetLogger());
+        _lane = new ProjectionLane(state, lane, parts, LogScope.LoggerOf(Context));
         _lane.State.Step = () => self.Tell(Message.Step, ActorRefs.NoSender);
         ReceiveAsync<Message>(message => message == Message.Step, async _ =>
         {

@@ -39,7 +39,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
     private readonly ClusterBootstrap _bootstrap;
     private readonly BackupRestore? _restore;
     private readonly PeerDirectory _peers;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private int _greetings;
     private bool _isGreeting = true;
     private string? _restoreAdvice;

@@ -17,7 +17,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
     private readonly MemberParts _parts;
     private readonly NodeId _self;
     private readonly PeerDirectory _peers;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private readonly ITimeProvider _clock = Context.System.Scheduler;
     private readonly IActorRef _snapshots;
     private readonly IActorRef _stateMachine;

@@ -40,7 +40,7 @@ internal sealed class JournalActor(
     private const long MaxBytesDeletedAtOnce = 4 << 20;
 
     private readonly IActorRef _member = Context.Parent;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private readonly ITimeProvider _clock = Context.System.Scheduler;
     private readonly List<JournalAppend> _waiting = [];
     private PersistedState? _recovered = new();

@@ -121,7 +121,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
 
         if (envelope.Identity.ClusterId != Parts.View.ClusterId && Rules.OtherCluster.Hear(envelope, Sender.Path.Address) is { } warning)
         {
-            Context.GetLogger().Warning(warning);
+            LogScope.LoggerOf(Context).Warning(warning);
         }
 
         Parts.Peers.Asked(envelope.From, Sender);

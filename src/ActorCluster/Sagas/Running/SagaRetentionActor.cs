@@ -14,7 +14,7 @@ internal sealed class SagaRetentionActor : ReceiveActor, IWithTimers
 
     private readonly IReplica _replica;
     private readonly SagaLeader _leader;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private int _batch = 1000;
 
     public SagaRetentionActor(IReplica replica, SagaLeader leader)

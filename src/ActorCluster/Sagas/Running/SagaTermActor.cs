@@ -31,7 +31,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     private readonly ActorPlaces<TrackedSaga> _places;
     private readonly IReplica _replica;
     private readonly SagaLeader _leader;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private readonly Dictionary<string, TrackedSaga> _sagas = [];
     private readonly SortedSet<TrackedSaga> _alarms = new(Comparer<TrackedSaga>.Create((one, other) =>
         one.AlarmUnixMs.CompareTo(other.AlarmUnixMs) is not 0 and var order ? order : string.CompareOrdinal(one.Id, other.Id)));

@@ -32,7 +32,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, Pee
         try
         {
             await spaces.Backups.PrepareAsync(space, settings);
-            var stores = DataDirectory.Stores(settings, Root.System.Log, Root.Log.Snapshots.Stores);
+            var stores = DataDirectory.Stores(settings, scope.Log, Root.Log.Snapshots.Stores);
             ClusterNode? node = null;
             ClusterNode.StartPeerActors(scope, () => node);
             node = new ClusterNode(
