@@ -91,6 +91,7 @@ public sealed class SpaceRoutingTests(SpaceCluster cluster) : IClassFixture<Spac
         using var shop = await RelayedAsync();
         await cluster.Client.Topics.PublishAsync("payments", NewEvent.Of("paid", "before", 0));
         await shop.Spaces.AddForwardAsync(new("default", "payments", "paid"));
+        Assert.Single(await cluster.Client.Topics.ListGroupsAsync("payments"));
         var steps = new[] { new { name = "paid", @event = new { topic = "paid", type = "paid", key = "order" } } };
         var start = new { id = "s", definition = new { name = "d", steps } };
         var (status, body) = await SendAsync(cluster.Nodes[0], "/v1/sagas", "shop", start);

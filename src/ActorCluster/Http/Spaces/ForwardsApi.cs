@@ -50,6 +50,11 @@ internal sealed class ForwardsApi(ClusterNode node)
             throw new BadRequestException($"the source is invalid: {wrong}");
         }
 
+        if (Names.Check("topic", rule.Topic) is { } invalid)
+        {
+            throw new BadRequestException(invalid.Message);
+        }
+
         var id = rule.SourceSpace == Space.Default ? 0 : (await Spaces.Plan.FindServedAsync(rule.SourceSpace, context.RequestAborted))?.Id;
         rule = rule with { SourceId = id ?? throw new BadRequestException($"there is no space '{rule.SourceSpace}'") };
         rule = await AskSourceAsync(body.FromFirst ? ForwardVerb.BeginAtFirst : ForwardVerb.BeginNow, rule, context.RequestAborted);
@@ -59,13 +64,15 @@ internal sealed class ForwardsApi(ClusterNode node)
 
     private async Task DeleteAsync(HttpContext context)
     {
-        var rule = await FindAsync(RuleOf(context), context.RequestAborted) ?? RuleOf(context);
-        await ChangeAsync(new DeleteForward(rule), context.RequestAborted);
-        if (rule.SourceId == 0 || Spaces.Plan.Current.Find(rule.SourceSpace)?.Id == rule.SourceId)
+        // The source's group goes first, so that a request that has failed halfway can be repeated.
+        var found = await FindAsync(RuleOf(context), context.RequestAborted);
+        if (found is not null && (found.SourceId == 0 || Spaces.Plan.Current.Find(found.SourceSpace)?.Id == found.SourceId))
         {
-            await AskSourceAsync(ForwardVerb.End, rule, context.RequestAborted);
+            await AskSourceAsync(ForwardVerb.End, found, context.RequestAborted);
         }
 
+        var rule = found ?? RuleOf(context);
+        await ChangeAsync(new DeleteForward(rule), context.RequestAborted);
         await HttpReplies.WriteAsync(context, ReplyOf(rule));
     }
 

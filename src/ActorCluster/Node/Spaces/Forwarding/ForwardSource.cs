@@ -58,15 +58,17 @@ internal static class ForwardSource
         var bounds = await calls.AskAsync<OffsetResult>(new OffsetQuery(rule.SourceTopic, StartAt.Now), Consistency.Lease, call.Aborted);
         switch (request.Verb)
         {
-            case ForwardVerb.End when source.View.Counts!.HasGroup(rule.SourceTopic, group):
+            case ForwardVerb.End when (await FindAsync(calls, rule, group, Consistency.Linearizable, call.Aborted)).Exists == true:
                 await calls.ChangeAsync(new DeleteGroup(rule.SourceTopic, group), call.Aborted);
                 break;
             case ForwardVerb.BeginAtFirst or ForwardVerb.BeginNow:
                 rule = rule with { Position = (request.Verb == ForwardVerb.BeginNow ? bounds.Offset : bounds.First).Value - 1 };
+                var from = StartAt.Offset(rule.Position + 1);
+                await calls.ChangeAsync(new ConfigureGroup(rule.SourceTopic, group, GroupOptions.Default, from), call.Aborted);
                 break;
             case ForwardVerb.Fetch:
                 await CheckAsync(calls, rule, bounds, call.Aborted);
-                var holding = HoldAsync(source, rule, group, call.Aborted);
+                var holding = HoldAsync(calls, rule, group, call.Aborted);
                 var events = await FetchAsync(source, request, call.Aborted);
                 await holding;
                 rule = events is [.., var last] ? rule with { Position = last.Offset.Value, PositionUnixMs = last.AtUnixMs } : rule;
@@ -95,19 +97,19 @@ internal static class ForwardSource
         }
     }
 
-    private static async Task HoldAsync(ClusterNode source, ForwardRule rule, string group, CancellationToken cancellation)
+    /// <summary>Never creates the group: a fetch that outlives its rule would leave one behind.</summary>
+    private static async Task HoldAsync(GroupCalls calls, ForwardRule rule, string group, CancellationToken cancellation)
     {
-        var (calls, next) = (source.TopicService.Calls, StartAt.Offset(rule.Position + 1));
-        if (!source.View.Counts!.HasGroup(rule.SourceTopic, group))
+        if (await FindAsync(calls, rule, group, Consistency.Local, cancellation) is { Exists: true } found
+            && found.Position.Value != rule.Position)
         {
-            await calls.ChangeAsync(new ConfigureGroup(rule.SourceTopic, group, GroupOptions.Default, next), cancellation);
-        }
-        else if ((await calls.AskAsync<GroupResult>(new GroupQuery(rule.SourceTopic, group), Consistency.Local, cancellation))
-            .Position.Value != rule.Position)
-        {
-            await calls.ChangeAsync(new SeekGroup(rule.SourceTopic, group, next), cancellation);
+            await calls.ChangeAsync(new SeekGroup(rule.SourceTopic, group, StartAt.Offset(rule.Position + 1)), cancellation);
         }
     }
+
+    private static Task<GroupResult> FindAsync(
+        GroupCalls calls, ForwardRule rule, string group, Consistency level, CancellationToken cancellation) =>
+        calls.AskAsync<GroupResult>(new GroupQuery(rule.SourceTopic, group) { WithExistence = true }, level, cancellation);
 
     private static async Task<IReadOnlyList<Event>> FetchAsync(ClusterNode source, ForwardRequest request, CancellationToken cancellation)
     {
