@@ -16,8 +16,8 @@ internal sealed record ReplicaHome(ClusterNode Root, LogScope Scope, Func<string
 /// <summary>Starts a space's replica: the same log and features as the node's own, with a folder and actors of its own.</summary>
 internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, PeerAccess peers)
 {
-    /// <summary>A node holds many spaces, so each keeps this fraction of the default log's entries and write buffers in memory.</summary>
-    private const int MemoryDivisor = 4;
+    /// <summary>A node's replicas divide one log's memory among them. Smaller parts than this would cost too many snapshots.</summary>
+    private const int MaxMemoryDivisor = 4;
 
     private static readonly TimeSpan LookupPause = TimeSpan.FromMilliseconds(200);
 
@@ -39,7 +39,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, Pee
                 settings,
                 new NodeFeatures(settings, features) { CallsFile = DataDirectory.SagaCallsFile(settings) },
                 Root.System,
-                peers.Within(scope, envelope => spaces.Courier.Send(envelope.To, new(ParcelKind.Envelope, (long)group, default, envelope))),
+                peers.Within(scope, envelope => spaces.Courier.Send(group, envelope)),
                 Random.Shared,
                 new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = stores },
                 (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
@@ -72,7 +72,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, Pee
     private NodeSettings SettingsOf(Space space, ReplicaFolder folder)
     {
         var (own, isFounding) = (Root.Settings, !space.Layout.IsServedIn(Root.ClusterId));
-        var log = own.Raft.Compaction;
+        var (log, divisor) = (own.Raft.Compaction, Math.Clamp(spaces.Replicas.All.Count(), 1, MaxMemoryDivisor));
         return own with
         {
             Members = [.. space.Layout.All.Select(replica => replica.Node).Distinct().Order().Select(MemberOf)],
@@ -81,9 +81,9 @@ internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, Pee
             Replica = new(folder.PersistenceId, own.DataDirectory),
             Backups = null,
             Repair = own.Repair with { JoinsWhenEmpty = false },
-            Store = own.Store with { MemoryBytes = own.Store.MemoryBytes / MemoryDivisor },
-            Snapshot = own.Snapshot with { Entries = Math.Max(1, own.Snapshot.Entries / MemoryDivisor) },
-            Raft = own.Raft with { Compaction = log with { TailBytes = log.TailBytes / MemoryDivisor } },
+            Store = own.Store with { MemoryBytes = own.Store.MemoryBytes / divisor },
+            Snapshot = own.Snapshot with { Entries = Math.Max(1, own.Snapshot.Entries / divisor) },
+            Raft = own.Raft with { Compaction = log with { TailBytes = log.TailBytes / divisor } },
             ReadModelStore = own.ReadModelStore is { } shared
                 ? new(shared.ConnectionString, $"space_{StableId.Of([shared.Schema]) >> 32:x8}_{space.Id}", shared.TakeoverAfter)
                 : null,

@@ -22,10 +22,13 @@ internal sealed class Courier
 {
     private const string Name = "actorcluster-courier";
     private const int NumberBits = 40;
+    private const int AloneAfter = 16;
 
     private readonly ConcurrentDictionary<NodeId, Link> _links = [];
     private readonly ClusterNode _node;
     private readonly Lazy<IActorRef> _actor;
+    private ulong _lastGroup;
+    private long _inRow;
 
     public Courier(ClusterNode node, IParcelReceiver receiver)
     {
@@ -35,7 +38,22 @@ internal sealed class Courier
 
     public void Start() => _ = _actor.Value;
 
-    public void Send(NodeId to, ParcelItem item) => _links.GetOrAdd(to, static (peer, courier) => new(courier, peer), this).Add(item);
+    public void Send(NodeId to, ParcelItem item) => LinkTo(to).Add(item, isUrgent: false);
+
+    /// <summary>A group that sends alone has nothing to share a parcel with, and does not wait.</summary>
+    public void Send(ulong group, PeerEnvelope envelope)
+    {
+        var isAlone = Interlocked.Exchange(ref _lastGroup, group) == group ? Interlocked.Increment(ref _inRow) > AloneAfter : Restart();
+        LinkTo(envelope.To).Add(new(ParcelKind.Envelope, (long)group, default, envelope), isAlone);
+
+        bool Restart()
+        {
+            Volatile.Write(ref _inRow, 0);
+            return false;
+        }
+    }
+
+    private Link LinkTo(NodeId to) => _links.GetOrAdd(to, static (peer, courier) => new(courier, peer), this);
 
     private sealed class Link(Courier courier, NodeId peer) : IThreadPoolWorkItem
     {
@@ -45,7 +63,7 @@ internal sealed class Courier
         private long _number = Random.Shared.NextInt64(1 << 22) << NumberBits;
         private (Address? Address, IActorRef? Actor) _target;
 
-        public void Add(ParcelItem item)
+        public void Add(ParcelItem item, bool isUrgent)
         {
             var weight = item.Weight;
             lock (_gate)
@@ -55,13 +73,16 @@ internal sealed class Courier
                     Flush();
                 }
 
-                if (_items.Count == 0)
+                _items.Add(item);
+                _bytes += weight;
+                if (isUrgent)
+                {
+                    Flush();
+                }
+                else if (_items.Count == 1)
                 {
                     ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                 }
-
-                _items.Add(item);
-                _bytes += weight;
             }
         }
 
