@@ -66,7 +66,7 @@ internal sealed class LogScope
 
     public IActorRef ActorOf(Props props, string name)
     {
-        var actor = System.ActorOf(props, _prefix + name);
+        var actor = System.ActorOf(Space is null ? props : ForgettableProps.Wrap(props, this), _prefix + name);
         if (Space is not null)
         {
             _actors.Enqueue((actor, actor.WatchAsync()));
@@ -100,5 +100,7 @@ internal sealed class LogScope
         {
             action();
         }
+
+        (System.Scheduler as SleepingScheduler)?.DropCancelled();
     }
 }

@@ -104,12 +104,15 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     }
 
     /// <summary>Removes cancelled timers. Most timers are timeouts, which are cancelled long before they are due.</summary>
-    private void DropCancelled()
+    public void DropCancelled()
     {
-        var kept = _waiting.UnorderedItems.Where(timer => !timer.Element.IsCancelled).ToList();
-        _waiting.Clear();
-        _waiting.EnqueueRange(kept);
-        _sweepAt = Math.Max(MinSweepCount, 2 * kept.Count);
+        lock (_gate)
+        {
+            var kept = _waiting.UnorderedItems.Where(timer => !timer.Element.IsCancelled).ToList();
+            _waiting.Clear();
+            _waiting.EnqueueRange(kept);
+            _sweepAt = Math.Max(MinSweepCount, 2 * kept.Count);
+        }
     }
 
     private void Enqueue(TimeSpan due, Work work)

@@ -49,6 +49,23 @@ public sealed class SpaceLifeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_sleeping_space_leaves_nothing_of_its_replicas_in_memory()
+    {
+        var replicas = await Eventually.GetAsync("all replicas run", async () =>
+            await Space.Keys.GetAsync("k") is not null && WeakReplicas() is { Count: 3 } all ? all : null);
+        await _cluster.WhenAsync("a", SpaceState.Asleep);
+
+        await Eventually.HoldsAsync("the replicas are collected", () =>
+        {
+            GC.Collect();
+            return replicas.All(replica => !replica.IsAlive);
+        });
+
+        List<WeakReference> WeakReplicas() =>
+            [.. _cluster.Nodes.SelectMany(node => node.Node.Spaces!.Awake).Select(replica => new WeakReference(replica))];
+    }
+
+    [Fact]
     public async Task A_space_over_its_quota_takes_no_data_and_the_others_do()
     {
         await _cluster.Client.Spaces.SetQuotaAsync("a", 100_000);
