@@ -65,6 +65,12 @@ internal sealed record Layout(
     public Replica? At(NodeId node) =>
         Replicas.Concat(Leaving.Reverse()).Where(replica => replica.Node == node).Cast<Replica?>().FirstOrDefault();
 
+    /// <summary>
+    /// Whether the given nodes are a majority. During a move only the group knows who votes, and shows its majority by having a leader.
+    /// </summary>
+    public bool HasMajority(Func<NodeId, bool> isUp, bool hasLeader) =>
+        Stage == SpaceStage.Moving ? hasLeader : 2 * Replicas.Count(replica => isUp(replica.Node)) > Replicas.Count;
+
     public Layout Settled() => this with { Version = Version + 1, Stage = SpaceStage.Settled, Leaving = [] };
 
     /// <summary>Adds a replica with a new member ID, in place of another one if that is given.</summary>

@@ -149,7 +149,6 @@ public sealed class PlacementTests
         return cluster;
     }
 
-    /// <summary>A node is removed only if each of its spaces keeps a majority.</summary>
     private static void Disturb(SimulatedSpaces cluster, Random random, int turn)
     {
         var at = random.Next(cluster.Nodes.Count);
@@ -168,13 +167,9 @@ public sealed class PlacementTests
             case 5:
                 cluster.Nodes[at] = node with { IsDraining = !node.IsDraining };
                 break;
-            case 6 when cluster.Nodes.Count > 3 && cluster.Spaces.TrueForAll(space => space.Layout.At(node.Name) is null || IsWhole(space)):
+            case 6 when cluster.Nodes.Count > 3 && cluster.MayRemove(node.Name):
                 cluster.Nodes.RemoveAt(at);
                 break;
         }
-
-        bool IsWhole(Space space) =>
-            space.Layout.Replicas.Except(space.Layout.Stage == SpaceStage.Moving ? [space.Layout.Replicas[^1]] : [])
-                .Count(replica => cluster.Nodes.Exists(each => each.Name == replica.Node)) >= Math.Max(3, space.Layout.All.Count() - 1);
     }
 }

@@ -27,6 +27,15 @@ internal sealed class SimulatedSpaces(int maxMoves)
 
     public int[] Led() => CountOf(Spaces.Select(space => space.Layout.Leader));
 
+    /// <summary>Whether a node may die for good, and be removed.</summary>
+    public bool MayRemove(NodeId dead)
+    {
+        return Spaces.Where(space => space.Layout.IsServedIn(Cluster) && space.Layout.At(dead) is not null)
+            .All(space => space.Layout.HasMajority(Stays, hasLeader: _groups[space.Id].IsQuorum(Stays)));
+
+        bool Stays(NodeId node) => node != dead && IsUp(node);
+    }
+
     public void Settle()
     {
         for (var rounds = 0; Step(); rounds++)

@@ -13,7 +13,8 @@ internal static class SpaceHealth
     public static string StateOf(NodeSpaces spaces, Space space) => space.Layout switch
     {
         var layout when !layout.IsServedIn(spaces.Root.ClusterId) => layout.HasData ? "restoring" : "creating",
-        var layout when spaces.Beats.IsComplete && !HasMajority(spaces, layout, without: null) => "unavailable",
+        { Stage: SpaceStage.Moving } layout when layout.All.All(replica => spaces.Beats.IsUp(replica.Node)) => "moving",
+        var layout when spaces.Beats.IsComplete && !HasMajority(spaces, layout) => "unavailable",
         { Stage: SpaceStage.Moving } => "moving",
         var layout => layout.Replicas.Any(replica => spaces.Beats.Of(replica.Node, layout.Group) is not null) ? "awake" : "asleep",
     };
@@ -37,8 +38,8 @@ internal static class SpaceHealth
             .Where(space => space.Layout.IsServedIn(spaces.Root.ClusterId) && space.Layout.At(member) is not null).ToList();
         return held.Count > 0 && spaces.Beats.IsUp(member)
             ? $"{member} still holds {held.Count} of the spaces. First: actorcluster member drain {member}"
-            : held.Find(space => !HasMajority(spaces, space.Layout, member)) is { } needy
-                ? $"without {member}, space '{needy.Name}' would never have a majority again: start its nodes, or delete that space"
+            : held.Find(space => !HasMajority(spaces, space.Layout)) is { } needy
+                ? $"without {member}, space '{needy.Name}' might never have a majority again: start its nodes, or delete that space"
                 : null;
     }
 
@@ -51,8 +52,7 @@ internal static class SpaceHealth
             : null;
     }
 
-    private static bool HasMajority(NodeSpaces spaces, Layout layout, NodeId? without) =>
-        2 * layout.All.Select(replica => replica.Node).Distinct()
-            .Count(node => node != without && spaces.Beats.IsUp(node) && spaces.Beats.Of(node, layout.Group)?.Role != "failed")
-        > layout.Replicas.Count;
+    private static bool HasMajority(NodeSpaces spaces, Layout layout) => layout.HasMajority(
+        node => spaces.Beats.IsUp(node) && spaces.Beats.Of(node, layout.Group)?.Role != "failed",
+        hasLeader: spaces.Beats.LeaderOf(layout) is not null);
 }
