@@ -1,5 +1,6 @@
 using ActorCluster.AkkaPlugins;
 using ActorCluster.MultiNode.Tests.Faults;
+using Akka.Coordination;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
@@ -17,7 +18,9 @@ public sealed class PausedHolderTests : MultiProcessSpec
         var hocon = $"{ActorClusterPlugins.Lease} {{ endpoints = \"{endpoint}\", heartbeat-timeout = 3s, heartbeat-interval = 100ms }}";
         using var app = new App(hocon, "s");
         var (lease, lost) = (app.Lease(Role), new TaskCompletionSource<Exception>());
-        Assert.True(await lease.Acquire(lost.SetResult));
+        await Eventually.HoldsAsync("two new processes answer within the lease's short timeout", async () =>
+            await Record.ExceptionAsync(async () => Assert.True(await lease.Acquire(lost.SetResult))) is not LeaseTimeoutException);
+        Assert.True(lease.CheckLease());
         await ExchangeAsync("held", $"{lease.FencingToken}");
         await EnterBarrierAsync("resumed");
         Assert.False(lease.CheckLease());
