@@ -10,6 +10,7 @@ using Xunit.Abstractions;
 namespace ActorCluster.MultiNode.Tests.EntityFrameworkCore;
 
 /// <summary>Orders pass outbox, consumer, outbox and projection while the applications and the leaders are killed with kill -9.</summary>
+[Collection(nameof(RunsAlone))]
 public sealed class KilledShopTests(ITestOutputHelper output) : IDisposable
 {
     private const int Rounds = 9;

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.MultiNode.Tests.Faults;
+using ActorCluster.MultiNode.Tests.Harness;
 using ActorCluster.Tests.Harness;
 using ActorCluster.TestSupport;
 using Xunit;
@@ -8,6 +9,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Spaces;
 
 [Long(TimeoutMinutes = 12)]
+[Collection(nameof(RunsAlone))]
 public sealed class SpaceFaultSpec
 {
     private static readonly string[] Names = ["a", "b", "c", "d"];
