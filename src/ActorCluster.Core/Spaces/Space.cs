@@ -94,12 +94,12 @@ internal sealed record Layout(
         : With(failed.Node, failed);
 }
 
-/// <summary>All spaces, and the nodes that are to give theirs up.</summary>
-internal sealed record SpacePlan(IReadOnlyList<Space> Spaces, IReadOnlyList<NodeId> Draining) : QueryResult
+/// <summary>All spaces, the nodes that are to give theirs up, and the names of the deleted spaces.</summary>
+internal sealed record SpacePlan(IReadOnlyList<Space> Spaces, IReadOnlyList<NodeId> Draining, IReadOnlySet<string> Deleted) : QueryResult
 {
     private readonly Dictionary<string, Space> _byName = Spaces.ToDictionary(space => space.Name, StringComparer.Ordinal);
 
-    public static SpacePlan Empty { get; } = new([], []);
+    public static SpacePlan Empty { get; } = new([], [], new HashSet<string>());
 
     public Space? Find(string name) => _byName.GetValueOrDefault(name);
 }

@@ -12,23 +12,29 @@ internal static class SpaceTable
     /// <summary>A member's name → nothing.</summary>
     private static readonly Table Draining = new(209);
 
+    /// <summary>The name of a space that was deleted and not created again → nothing.</summary>
+    private static readonly Table Deleted = new(211);
+
     public static Space? Find(IStoreReader store, string name) => store.Get(Spaces, KeyOf(name)) is { } row ? SpaceCoding.Read(row) : null;
 
     public static int Count(IStoreReader store) => store.Rows(Spaces, [], []).Count();
 
     public static SpacePlan Plan(IStoreReader store) => new(
         [.. store.Rows(Spaces, [], []).Select(row => SpaceCoding.Read(row.Value))],
-        [.. store.Rows(Draining, [], []).Select(row => new NodeId(Encoding.UTF8.GetString(row.Key)))]);
+        [.. store.Rows(Draining, [], []).Select(row => new NodeId(Encoding.UTF8.GetString(row.Key)))],
+        store.Rows(Deleted, [], []).Select(row => Encoding.UTF8.GetString(row.Key)).ToHashSet(StringComparer.Ordinal));
 
     public static PlanChanged Put(RuleContext context, Space space)
     {
         context.Store.Put(Spaces, KeyOf(space.Name), SpaceCoding.Row(space).Span);
+        context.Store.Delete(Deleted, KeyOf(space.Name));
         return Changed(context);
     }
 
     public static PlanChanged Delete(RuleContext context, string name)
     {
         context.Store.Delete(Spaces, KeyOf(name));
+        context.Store.Put(Deleted, KeyOf(name), []);
         return Changed(context);
     }
 

@@ -71,6 +71,25 @@ public sealed class SpaceRoutingTests(SpaceCluster cluster) : IClassFixture<Spac
         Assert.Contains("'default' and 'shop'", both.Status.Detail);
     }
 
+    [Fact]
+    public async Task The_task_hub_of_a_deleted_space_is_refused_until_it_is_created_again()
+    {
+        using var client = new ActorClusterClient(cluster.Nodes[0].Client, ServedNode.Patience);
+        using var channel = GrpcChannel.ForAddress($"http://{cluster.Nodes[0].Client}");
+        var hub = new P.TaskHubSidecarService.TaskHubSidecarServiceClient(channel);
+        var (start, name) = (new P.CreateInstanceRequest { InstanceId = "late", Name = "w" }, new Metadata { { "taskhub", "gone" } });
+        await client.Spaces.CreateAsync("gone");
+        await client.Spaces.DeleteAsync("gone");
+        await client.Spaces.ListAsync();
+
+        var refused = await Assert.ThrowsAsync<RpcException>(() => hub.StartInstanceAsync(start, name).ResponseAsync);
+        await client.Spaces.CreateAsync("gone");
+        await hub.StartInstanceAsync(start, name);
+
+        Assert.Contains("there is no space 'gone'", refused.Status.Detail);
+        Assert.False((await hub.GetInstanceAsync(new() { InstanceId = "late" })).Exists);
+    }
+
     [Theory]
     [InlineData("/v1/commit", "nowhere", "there is no space 'nowhere'")]
     [InlineData("/v1/commit", "shop, default", "cannot span spaces 'shop' and 'default'")]
@@ -119,6 +138,7 @@ public sealed class SpaceRoutingTests(SpaceCluster cluster) : IClassFixture<Spac
     public async Task The_metrics_show_a_space_at_the_nodes_that_hold_it()
     {
         var space = await cluster.Client.Spaces.CreateAsync("shop");
+        await cluster.Client.InSpace("shop").Keys.GetAsync("k"); // A space that was never used sleeps at once.
         using var http = new HttpClient();
         var (inside, outside) = ($"http://{cluster.With(space).Http}/metrics", $"http://{cluster.Without(space).Http}/metrics");
 

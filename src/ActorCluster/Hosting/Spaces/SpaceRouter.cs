@@ -86,7 +86,8 @@ internal sealed class SpaceRouter(NodeSpaces spaces)
         }
 
         // Any other task hub is served by the default space, as all were before there were spaces.
-        if (SpaceSelection.TaskHubOf(context.Request) is { } hub && (await PlanAsync(context.RequestAborted)).Find(hub) is not null)
+        if (SpaceSelection.TaskHubOf(context.Request) is { } hub && await PlanAsync(context.RequestAborted) is var plan
+            && (plan.Find(hub) is not null || (named is null && plan.Deleted.Contains(hub))))
         {
             return named is null || named == hub ? hub : throw SpaceSelection.Spanning(named, hub);
         }
