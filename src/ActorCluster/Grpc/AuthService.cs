@@ -28,7 +28,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         await ChangeKeepingRootAsync(change, context);
 
         // An open node does not ask the leader. The second entry changes nothing, and tells the followers that the first is committed.
-        return new() { Header = await ChangeAsync(change, context) };
+        return new() { Header = await RevokeAsync(ChangeAsync(change, context), context) };
     }
 
     public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
@@ -77,8 +77,11 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         return new() { Header = header, Users = { state.Users.Keys } };
     }
 
-    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeKeepingRootAsync(new() { Kind = Kind.DeleteUser, User = request.Name }, context) };
+    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context)
+    {
+        var change = new ChangeAuth { Kind = Kind.DeleteUser, User = request.Name };
+        return new() { Header = await RevokeAsync(ChangeKeepingRootAsync(change, context), context) };
+    }
 
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
@@ -91,7 +94,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
 
         var hash = await HashAsync(request.Password, request.HashedPassword, context);
         var change = new ChangeAuth { Kind = Kind.ChangePassword, User = request.Name, PasswordHash = hash };
-        return new() { Header = await ChangeAsync(change, context) };
+        return new() { Header = await RevokeAsync(ChangeAsync(change, context), context) };
     }
 
     public override async Task<AuthUserGrantRoleResponse> UserGrantRole(AuthUserGrantRoleRequest request, ServerCallContext context) =>
@@ -103,7 +106,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     {
         var change = new ChangeAuth { Kind = Kind.RevokeRole, User = request.Name, Role = request.Role };
         var changing = request.Role == AuthState.Root ? ChangeKeepingRootAsync(change, context) : ChangeAsync(change, context);
-        return new() { Header = await changing };
+        return new() { Header = await RevokeAsync(changing, context) };
     }
 
     public override async Task<AuthRoleAddResponse> RoleAdd(AuthRoleAddRequest request, ServerCallContext context) =>
@@ -124,7 +127,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     }
 
     public override async Task<AuthRoleDeleteResponse> RoleDelete(AuthRoleDeleteRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeAsync(new() { Kind = Kind.DeleteRole, Role = request.Role }, context) };
+        new() { Header = await RevokeAsync(ChangeAsync(new() { Kind = Kind.DeleteRole, Role = request.Role }, context), context) };
 
     public override async Task<AuthRoleGrantPermissionResponse> RoleGrantPermission(
         AuthRoleGrantPermissionRequest request, ServerCallContext context)
@@ -139,7 +142,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     {
         var permission = new Permission { Key = request.Key, RangeEnd = request.RangeEnd };
         var change = new ChangeAuth { Kind = Kind.RevokePermission, Role = request.Role, Permission = permission };
-        return new() { Header = await ChangeAsync(change, context) };
+        return new() { Header = await RevokeAsync(ChangeAsync(change, context), context) };
     }
 
     private static GrpcException WithoutLogins(string remedy) => new(
@@ -151,6 +154,16 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
 
     private async Task<ResponseHeader> ChangeAsync(ChangeAuth change, ServerCallContext context) =>
         node.Header((await node.SubmitAsync(CommandBytes.Of(new Operation { Auth = change }), context.CancellationToken)).EnsureSuccess());
+
+    /// <summary>Completes a change that takes access away.</summary>
+    private async Task<ResponseHeader> RevokeAsync(Task<ResponseHeader> changing, ServerCallContext context)
+    {
+        var header = await changing;
+        return node.Spaces is { Plan.Current.Spaces.Count: > 0 } spaces && node.View.Auth.Current.State.IsEnabled
+            && await Spaces.Revocations.SpreadAsync(spaces, context.CancellationToken) is { } gap
+            ? throw new GrpcException(GrpcStatusCode.FailedPrecondition, gap)
+            : header;
+    }
 
     private async Task<(AuthState State, ResponseHeader Header)> ReadAsync(ServerCallContext context)
     {

@@ -56,6 +56,20 @@ public sealed class SpaceClientsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_revocation_holds_in_a_space_when_it_returns()
+    {
+        await AddAnnAsync();
+        using var ann = Client("ann", "secret");
+        await ann.Keys.PutAsync("k", "v");
+
+        await _own.Auth.RevokeRoleAsync("ann", "team");
+
+        Assert.All(_cluster.Nodes.Except([_outside]), node =>
+            Assert.DoesNotContain("team", node.Node.View.Auth.Current.State.Users["ann"].Roles));
+        Assert.Equal(ErrorCodes.PermissionDenied, await CodeOfAsync(ann.Keys.PutAsync("k", "w")));
+    }
+
+    [Fact]
     public async Task A_Kafka_client_reaches_its_users_space_from_any_broker()
     {
         await AddAnnAsync();

@@ -163,7 +163,8 @@ internal sealed class NodeSpaces : IParcelReceiver
 
     private NodeBeat OwnBeat()
     {
-        var beat = new NodeBeat(Root.Settings.Spaces.Zone, Root.IsAside, Root.View.KafkaAddress, [], []);
+        var view = Root.View;
+        var beat = new NodeBeat(Root.Settings.Spaces.Zone, Root.IsAside, view.KafkaAddress, view.Machine.Applied.Index.Value, [], []);
         foreach (var replica in Replicas.All)
         {
             if (replica.IsWanted)

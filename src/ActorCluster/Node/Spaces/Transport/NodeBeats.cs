@@ -9,9 +9,11 @@ namespace ActorCluster.Spaces;
 /// <param name="Zone">Its failure domain.</param>
 /// <param name="IsAside">It is about to stop, and should not lead.</param>
 /// <param name="Kafka">Where it serves Kafka clients; null if it does not.</param>
+/// <param name="Applied">Its last applied entry of the default log, which has the users and roles of all spaces.</param>
 /// <param name="Wanted">The groups that it needs awake.</param>
 /// <param name="Replicas">Those that are awake or have failed, by group.</param>
-internal sealed record NodeBeat(string Zone, bool IsAside, string? Kafka, HashSet<ulong> Wanted, Dictionary<ulong, ReplicaReport> Replicas)
+internal sealed record NodeBeat(
+    string Zone, bool IsAside, string? Kafka, long Applied, HashSet<ulong> Wanted, Dictionary<ulong, ReplicaReport> Replicas)
 {
     /// <summary>Requests go by the roles, so a change is sent early.</summary>
     public bool HasRolesOf(NodeBeat? earlier) => Replicas.All(each =>

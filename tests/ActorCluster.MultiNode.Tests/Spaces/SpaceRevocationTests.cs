@@ -1,0 +1,41 @@
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.MultiNode.Tests.Harness;
+using ActorCluster.TestSupport;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Spaces;
+
+/// <summary>Five nodes, so that the default space keeps its majority when a space loses its own.</summary>
+[Long]
+public sealed class SpaceRevocationTests : IAsyncLifetime
+{
+    private readonly SpaceCluster _cluster = new() { Count = 5 };
+
+    public Task InitializeAsync() => _cluster.InitializeAsync();
+
+    public Task DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task A_revocation_that_most_nodes_of_a_space_miss_is_stored_and_reported()
+    {
+        var space = await _cluster.Client.Spaces.CreateAsync("a");
+        var holders = _cluster.Nodes.Where(node => space.Nodes.Contains(node.Node.Name.Name)).ToList();
+        using var own = _cluster.Without(space).Node.CreateClient(ServedNode.Patience);
+        foreach (var user in new[] { "root", "ann", "bob" })
+        {
+            await own.Auth.AddUserAsync(user, "secret");
+        }
+
+        await own.Auth.EnableAsync();
+        await holders[0].StopAsync();
+        await own.Auth.DeleteUserAsync("ann");
+        await holders[1].StopAsync();
+        await own.Keys.GetAsync("k");
+
+        var reported = await Assert.ThrowsAsync<ActorClusterException>(() => own.Auth.DeleteUserAsync("bob"));
+
+        Assert.Contains("space 'a' keeps the earlier permissions", reported.Message);
+        Assert.Equal(["root"], await own.Auth.ListUsersAsync());
+    }
+}
