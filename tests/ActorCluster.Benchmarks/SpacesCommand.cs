@@ -11,6 +11,7 @@ internal static class SpacesCommand
 {
     private const int Writers = 64;
     private const int ValueBytes = 256;
+    private const int Rounds = 7;
 
     private static readonly Option<int> Seconds = new("--seconds") { Description = "Of each measurement", DefaultValueFactory = _ => 10 };
     private static readonly Option<int> WarmUp = new("--warm-up") { Description = "Seconds before them", DefaultValueFactory = _ => 30 };
@@ -58,11 +59,14 @@ internal static class SpacesCommand
             shares.Limit(share);
             await PutToAllAsync(cluster, client, seconds);
             List<double> rates = [];
+            var (before, clock) = (cluster.Nodes.Select(node => node.ProcessorTime).ToList(), Stopwatch.StartNew());
             for (var round = 0; round < 3; round++)
             {
                 rates.Add(await PutToAllAsync(cluster, client, seconds));
             }
 
+            var busiest = cluster.Nodes.Zip(before, (node, then) => node.ProcessorTime - then).Max() / clock.Elapsed;
+            Console.WriteLine($"the busiest node used {busiest:F2} of a core, or {busiest / rates.Average() * 1e6:F0} µs for each put");
             shares.Limit(2);
             var spaces = await client.Spaces.ListAsync();
             var (all, held) = (spaces.Sum(space => space.Bytes), cluster.Nodes.Select(
@@ -80,17 +84,19 @@ internal static class SpacesCommand
         using var client = new ActorClusterClient(cluster.Calls());
         await client.Spaces.CreateAsync("one");
         string[] all = [.. cluster.Nodes.Select(node => node.Client)];
-        await PutAsync(all, null, warmUp / 2);
-        await PutAsync(all, "one", warmUp / 2);
-        List<double> ratios = [];
-        for (var round = 0; round < 5; round++)
+        await Task.WhenAll(PutAsync(all, null, warmUp), PutAsync(all, "one", warmUp));
+        List<(double OfDefault, double OfSpace)> rounds = [];
+        for (var round = 0; round < Rounds; round++)
         {
-            var (ofDefault, ofSpace) = (await PutAsync(all, null, seconds), await PutAsync(all, "one", seconds));
-            Console.WriteLine($"default space {ofDefault:N0} puts/s, named space {ofSpace:N0}");
-            ratios.Add(ofSpace / ofDefault);
+            // In this order, a machine that speeds up or slows down favours neither.
+            var ofDefault = await PutAsync(all, null, seconds);
+            var ofSpace = await PutAsync(all, "one", seconds) + await PutAsync(all, "one", seconds);
+            ofDefault += await PutAsync(all, null, seconds);
+            Console.WriteLine($"default space {ofDefault / 2:N0} puts/s, named space {ofSpace / 2:N0}");
+            rounds.Add((ofDefault, ofSpace));
         }
 
-        Console.WriteLine($"median ratio {ratios.Order().ElementAt(2):F2}");
+        Console.WriteLine($"over all rounds, the ratio is {rounds.Sum(each => each.OfSpace) / rounds.Sum(each => each.OfDefault):F2}");
     }
 
     private static async Task IdleAsync(int count, int seconds, int warmUp)
