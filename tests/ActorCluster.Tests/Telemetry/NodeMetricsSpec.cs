@@ -123,7 +123,7 @@ public sealed partial class NodeMetricsSpec
         Assert.InRange(after[Series(node, "raft_last_commit_age_seconds")]!.Value, 0, 60);
         Assert.True(after[Series(node, "journal_size_bytes")] > 0);
 
-        // This cluster has no TLS or spaces, and repeats no step; IncidentTests and SpaceRoutingTests read those.
+        // This cluster has no TLS or spaces, and repeats no step; IncidentTests and SpaceRoutingTests have them.
         string[] idle =
         [
             "actorcluster_backup_age_seconds", "actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures",
