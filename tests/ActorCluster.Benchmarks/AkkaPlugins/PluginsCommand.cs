@@ -147,9 +147,9 @@ internal sealed class PluginsCommand(ActorSystem system, TimeSpan duration)
         void Show(string when)
         {
             var memory = cluster.Nodes.Select(node => Process.GetProcessById(node.Pid).WorkingSet64 >> 20);
-            var files = new DirectoryInfo(cluster.Layout.DataDirectory).GetFiles("*.events", SearchOption.AllDirectories);
+            var files = new DirectoryInfo(cluster.Layout.DataDirectory).GetFiles("*", SearchOption.AllDirectories);
             var disk = files.Where(file => file.Exists).Sum(file => file.Length) / cluster.Nodes.Count >> 20;
-            Console.WriteLine($"  {when}: memory {string.Join(", ", memory)} MiB, event files {disk} MiB a node");
+            Console.WriteLine($"  {when}: memory {string.Join(", ", memory)} MiB, files {disk} MiB a node");
         }
     }
 
