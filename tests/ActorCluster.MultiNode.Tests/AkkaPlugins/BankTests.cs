@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using ActorCluster.MultiNode.Tests.Harness;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
 
 [Long]
+[Collection(nameof(RunsAlone))]
 public sealed class BankTests
 {
     /// <summary>The sample checks each of its claims, and gives up by itself.</summary>

@@ -121,8 +121,12 @@ internal sealed partial class FaultCluster : IAsyncDisposable
         return answers.FirstOrDefault(answer => answer.Status is { } status && status.RaftTerm == newest!.RaftTerm && status.Leader == status.Header.MemberId).Node;
     });
 
+    /// <summary>Ends the load of a failed test, which would otherwise slow all later tests.</summary>
+    public bool IsDisposed { get; private set; }
+
     public async ValueTask DisposeAsync()
     {
+        IsDisposed = true;
         foreach (var channel in channels.Values) channel.Dispose();
         network?.HealAll();
         await Task.WhenAll(all.Select(node => node.DisposeAsync()));

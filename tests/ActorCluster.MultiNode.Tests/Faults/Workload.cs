@@ -112,7 +112,7 @@ internal sealed class Workload
         var random = new Random(number);
         var calls = new RecordedCalls($"c{number}", operations.Enqueue) { Space = Space };
         Dictionary<string, GrpcClient> channels = [];
-        for (var at = number; !stopping.IsCancellationRequested;)
+        for (var at = number; !stopping.IsCancellationRequested && !cluster.IsDisposed;)
         {
             var nodes = cluster.Nodes;
             var endpoint = nodes[at % nodes.Count].Client;
