@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ActorCluster.MultiNode.Tests.Harness;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.AkkaPlugins;

@@ -7,6 +7,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Events;
 
 [Long(TimeoutMinutes = 10)]
+[Collection(nameof(RunsAlone))]
 public sealed class MillionEventsSpec
 {
     private const int Count = 1_000_000;

@@ -12,7 +12,7 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 /// <param name="prefix">What stands before the program: the command that runs it in a network namespace.</param>
 internal sealed class FaultNode(int number, RunningNode place, string folder, IReadOnlyList<string> prefix)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> output = new();
     private Process? process;

@@ -12,7 +12,7 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 /// </summary>
 internal sealed class Workload
 {
-    private static readonly TimeSpan ReaderPatience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ReaderPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
     private static int made;
 

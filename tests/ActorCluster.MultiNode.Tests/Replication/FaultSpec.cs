@@ -5,6 +5,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Replication;
 
 /// <summary>Nodes that die, stop and are stopped under load: what the clients have recorded stays linearizable, and every read keeps its promise.</summary>
+[Collection(nameof(RunsAlone))]
 public sealed class FaultSpec
 {
     [Fact, Long]
