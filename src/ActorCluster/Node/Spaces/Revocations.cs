@@ -15,7 +15,7 @@ internal static class Revocations
     private const int LookAgainMs = 50;
 
     /// <summary>Waits until the spaces' nodes have applied as much of the default log as this node.</summary>
-    /// <returns>Null, or why a space may still serve by the earlier permissions. A silent minority cannot.</returns>
+    /// <returns>Null if most nodes of each space have; else a message that names one space and its nodes that have not.</returns>
     public static async Task<string?> SpreadAsync(NodeSpaces spaces, CancellationToken cancellation)
     {
         var index = (await spaces.Root.CatchUpAsync(Consistency.Local, cancellation)).Applied.Value;
