@@ -134,7 +134,14 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     {
         var permission = request.Perm ?? throw new GrpcException(GrpcStatusCode.InvalidArgument, "etcdserver: permission not given");
         var change = new ChangeAuth { Kind = Kind.GrantPermission, Role = request.Name, Permission = permission };
-        return new() { Header = await ChangeAsync(change, context) };
+        var before = Held();
+        var header = await ChangeAsync(change, context);
+
+        // A grant replaces the role's permission for the same keys, which may have allowed more.
+        var hasReplaced = before.Except(Held()).Any();
+        return new() { Header = hasReplaced ? await RevokeAsync(Task.FromResult(header), context) : header };
+
+        IEnumerable<KeyPermission> Held() => node.View.Auth.Current.State.Roles.TryGetValue(request.Name, out var held) ? held : [];
     }
 
     public override async Task<AuthRoleRevokePermissionResponse> RoleRevokePermission(

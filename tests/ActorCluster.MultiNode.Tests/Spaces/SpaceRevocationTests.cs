@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Harness;
 using ActorCluster.TestSupport;
@@ -27,6 +28,7 @@ public sealed class SpaceRevocationTests : IAsyncLifetime
             await own.Auth.AddUserAsync(user, "secret");
         }
 
+        await own.Auth.AddRoleAsync("team");
         await own.Auth.EnableAsync();
         await holders[0].StopAsync();
         await own.Auth.DeleteUserAsync("ann");
@@ -34,7 +36,11 @@ public sealed class SpaceRevocationTests : IAsyncLifetime
         await own.Keys.GetAsync("k");
 
         var reported = await Assert.ThrowsAsync<ActorClusterException>(() => own.Auth.DeleteUserAsync("bob"));
+        await own.Auth.GrantPermissionAsync("team", RolePermission.ForPrefix(PermittedAccess.ReadWrite, "+spaces/a/"));
+        var narrowed = await Assert.ThrowsAsync<ActorClusterException>(
+            () => own.Auth.GrantPermissionAsync("team", RolePermission.ForPrefix(PermittedAccess.Read, "+spaces/a/")));
 
+        Assert.Contains("space 'a' keeps the earlier permissions", narrowed.Message);
         Assert.Contains("space 'a' keeps the earlier permissions", reported.Message);
         Assert.Equal(["root"], await own.Auth.ListUsersAsync());
     }
