@@ -89,6 +89,7 @@ public sealed class PluginClusterTests : IAsyncLifetime
         finally
         {
             await restored.System.Terminate();
+            await restored.WhenTerminated;
         }
 
         await app.DeleteAsync("a", 599);
