@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using ActorCluster.Storage;
 using Akka.Event;
@@ -13,6 +14,9 @@ internal static class DataDirectory
 
     private const string RefusalFile = "refused.txt";
 
+    /// <summary>A node still closes its stores after its actor system has terminated, and a killed process takes a moment to end.</summary>
+    private static readonly TimeSpan ClaimPatience = TimeSpan.FromSeconds(5);
+
     /// <summary>
     /// Makes the folder and takes it for this process until the claim is disposed: two processes that both were this member would vote twice.
     /// </summary>
@@ -23,7 +27,7 @@ internal static class DataDirectory
         try
         {
             OwnerOnly.CreateFolder(settings.DataDirectory);
-            return OwnerOnly.OpenFile(file, FileMode.OpenOrCreate);
+            return LockWhenFree(file);
         }
         catch (IOException cause) when (IsLocked(cause))
         {
@@ -133,6 +137,21 @@ internal static class DataDirectory
     /// <summary>The log's size on this disk, with what its write-ahead log holds; 0 where it is in a database server.</summary>
     public static long JournalBytes(NodeSettings settings) =>
         new[] { JournalFile(settings.DataDirectory), JournalFile(settings.DataDirectory) + "-wal" }.Select(file => new FileInfo(file)).Where(file => file.Exists).Sum(file => file.Length);
+
+    private static FileStream LockWhenFree(string file)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; Thread.Sleep(20))
+        {
+            try
+            {
+                return OwnerOnly.OpenFile(file, FileMode.OpenOrCreate);
+            }
+            catch (IOException cause) when (IsLocked(cause) && Stopwatch.GetElapsedTime(began) < ClaimPatience)
+            {
+                // .NET has no call that waits for a file's lock.
+            }
+        }
+    }
 
     /// <summary>EWOULDBLOCK on Linux and macOS, or a sharing violation on Windows.</summary>
     private static bool IsLocked(IOException cause) => cause.HResult is 11 or 35 or unchecked((int)0x80070020);

@@ -87,6 +87,20 @@ public sealed class ClusterSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_starts_again_as_soon_as_its_actor_system_has_terminated()
+    {
+        foreach (var name in Names)
+        {
+            Assert.Null((await UntilDone(() => PutAsync(_nodes[name], name.Name, "v"))).Failure);
+            await _nodes[name].System.Terminate();
+
+            await StartAsync([name]);
+
+            Assert.Equal("v", await GetAsync(_nodes[name], name.Name));
+        }
+    }
+
+    [Fact]
     public async Task Leadership_moves_under_load_and_no_request_fails()
     {
         using var enough = new CancellationTokenSource();
