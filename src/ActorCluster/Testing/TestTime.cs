@@ -118,6 +118,7 @@ internal sealed class TestTime : SkippingTime
         if (timer.Flow is { Owner: null } flow)
         {
             flow.Fired++;
+            timer.Loop?.BeforeTick();
             if (timer.IsSleep)
             {
                 _wokenAt[flow] = Stopwatch.GetTimestamp();
@@ -146,9 +147,13 @@ internal sealed class TestTime : SkippingTime
                 }
             }
 
-            // A periodic timer's loop sets no timer when its work is done, and between two awaits that work is only in the pool's queue.
-            var mayBeQueued = ThreadPool.PendingWorkItemCount > 0 && Timers.Any(timer => timer is { IsSleep: false, Flow.Fired: > 0 });
-            return mayBeQueued || Volatile.Read(ref _running) > 0 || _wokenAt.Count > 0 || Timers.Any(timer => timer.DueAt <= now);
+            // A plain callback gives no sign when its asynchronous work is done, and between two awaits that is only in the pool's queue.
+            var mayBeQueued = ThreadPool.PendingWorkItemCount > 0
+                && Timers.Any(timer => timer is { IsSleep: false, Loop: null, Flow.Fired: > 0 });
+
+            // Loops are looked at after the callbacks, because a loop still waits while its tick begins.
+            return mayBeQueued || Volatile.Read(ref _running) > 0 || _wokenAt.Count > 0
+                || Timers.Any(timer => timer.DueAt <= now || IsLoopWorking(timer));
         }
     }
 
@@ -193,6 +198,9 @@ internal sealed class TestTime : SkippingTime
             }
         }
     }
+
+    private bool IsLoopWorking(TestTimer timer) =>
+        timer.Loop?.IsWorking(SleepsAgainWithin) == true && !Timers.Any(other => other.IsSleep && other.Flow == timer.Flow);
 
     /// <summary>A dedicated thread keeps its creator's flow for life, so only the pool's threads count.</summary>
     private void CountThreads(AsyncLocalValueChangedArgs<TimerFlow?> change)

@@ -18,12 +18,16 @@ internal sealed class TestTimer : ITimer
 
         // Only its state tells Task.Delay from a timeout around real work. Were the type renamed, skips would wait longer, but not fail.
         IsSleep = state is Task && state.GetType().Name.StartsWith("DelayPromise", StringComparison.Ordinal);
+        Loop = PeriodicLoop.Of(state);
     }
 
     /// <summary>The flow that created the timer; null for the node's polling.</summary>
     public TimerFlow? Flow { get; }
 
     public bool IsSleep { get; }
+
+    /// <summary>Null unless the timer drives a <see cref="PeriodicTimer"/>.</summary>
+    public PeriodicLoop? Loop { get; }
 
     /// <summary>A short sleep, as of a compensation that waits for its action through many attempts.</summary>
     public bool IsPoll => IsSleep && DueAt - SetAt < TimeSpan.FromSeconds(1);

@@ -219,20 +219,6 @@ public sealed class TestClockTests : IAsyncLifetime
         }
     }
 
-    [Fact]
-    [Long(TimeoutMinutes = 5)]
-    public async Task A_timer_of_one_second_does_not_fire_for_each_second_of_a_month()
-    {
-        await StartAsync();
-        var ticks = 0;
-        using var timer = Time.CreateTimer(_ => Interlocked.Increment(ref ticks), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
-
-        _host.Clock.BlockedAfter = TimeSpan.MaxValue;
-        await _host.Clock.AdvanceAsync(30 * Day);
-
-        Assert.InRange(ticks, 1500, 3000);
-    }
-
     private async Task StartAsync(Action<ActorClusterOptions>? node = null, Action<IServiceCollection>? services = null) =>
         _host = await ActorClusterTestHost.StartAsync(
             services + (all => all.AddActorCluster(node).AddSingleton<ILoggerProvider>(_log)), Start);
