@@ -133,6 +133,15 @@ internal sealed class TestTime : SkippingTime
         return new Scope(() => Interlocked.Decrement(ref _running));
     }
 
+    /// <summary>A plain callback gives no sign when its asynchronous work is done. Between two awaits, that work is only queued.</summary>
+    public bool MayHaveQueuedWork()
+    {
+        lock (Gate)
+        {
+            return ThreadPool.PendingWorkItemCount > 0 && Timers.Any(timer => timer is { IsSleep: false, Loop: null, Flow.Fired: > 0 });
+        }
+    }
+
     /// <summary>Whether a timer is due, or code that a timer has woken is still at work.</summary>
     public bool IsBusy()
     {
@@ -147,13 +156,8 @@ internal sealed class TestTime : SkippingTime
                 }
             }
 
-            // A plain callback gives no sign when its asynchronous work is done, and between two awaits that is only in the pool's queue.
-            var mayBeQueued = ThreadPool.PendingWorkItemCount > 0
-                && Timers.Any(timer => timer is { IsSleep: false, Loop: null, Flow.Fired: > 0 });
-
             // Loops are looked at after the callbacks, because a loop still waits while its tick begins.
-            return mayBeQueued || Volatile.Read(ref _running) > 0 || _wokenAt.Count > 0
-                || Timers.Any(timer => timer.DueAt <= now || IsLoopWorking(timer));
+            return Volatile.Read(ref _running) > 0 || _wokenAt.Count > 0 || Timers.Any(timer => timer.DueAt <= now || IsLoopWorking(timer));
         }
     }
 

@@ -33,6 +33,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
     public async Task RunAsync()
     {
         var before = (node.View.Machine.Applied, time.Activity);
+        Note(time.MayHaveQueuedWork(), "an idle thread pool after a timer's callback");
         Note(time.IsBusy(), "code that a timer has woken");
 
         // A read comes first: the state machine answers it after notifying the sagas of all that it has applied.

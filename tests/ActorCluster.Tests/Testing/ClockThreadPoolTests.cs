@@ -12,17 +12,22 @@ public sealed class ClockThreadPoolTests
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    [Fact]
-    public async Task The_clock_waits_for_a_periodic_job_and_not_for_other_work_in_the_pool()
+    /// <summary>Beside a plain timer, the clock waits for the pool until it gives up on it. It must not give up on the job too.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_clock_waits_for_a_periodic_job_and_not_for_other_work_in_the_pool(bool hasPlainTimer)
     {
         await using var host = await ActorClusterTestHost.StartAsync();
-        host.Clock.BlockedAfter = TimeSpan.MaxValue;
+        host.Clock.BlockedAfter = hasPlainTimer ? host.Clock.BlockedAfter : TimeSpan.MaxValue;
+        var time = host.Services.GetRequiredService<TimeProvider>();
         var (start, days) = (host.Clock.Now, new ConcurrentQueue<int>());
         using var stop = new CancellationTokenSource(LocalCluster.Patience);
         var others = Enumerable.Range(0, 1000).Select(_ => KeepQueuedAsync(stop.Token)).ToList();
 
-        // The timer comes after the other work, which would otherwise belong to the timer's flow.
-        using var timer = new PeriodicTimer(Day, host.Services.GetRequiredService<TimeProvider>());
+        // The timers come after the other work, which would otherwise belong to their flow.
+        using var timer = new PeriodicTimer(Day, time);
+        using var plain = hasPlainTimer ? time.CreateTimer(_ => { }, null, Day, Day) : null;
         var job = RunJobAsync();
 
         await host.Clock.AdvanceAsync(30 * Day, stop.Token);
