@@ -33,7 +33,7 @@ internal sealed class FailoverHandler(ClusterCalls cluster) : HttpMessageHandler
         var repetition = StartsWithAny(method, Reads) ? Repetition.Read
             : StartsWithAny(method, Fenced) ? Repetition.Idempotent
             : Repetition.OnlyIfNotDone;
-        var attempts = new Attempts(cluster, repetition) { Waits = StartsWithAny(method, "WaitFor", "GetWorkItems") };
+        var attempts = new Attempts(cluster, repetition) { Call = path, Waits = StartsWithAny(method, "WaitFor", "GetWorkItems") };
         try
         {
             return await attempts.RunAsync(node => AttemptAsync(node, call, attempts, cancellationToken), cancellationToken)

@@ -30,6 +30,7 @@ public static class WorkflowServices
             .Configure<ClusterChannel>((options, channel) => options.CallInvoker = channel.Invoker);
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true));
+        services.AddOptions<DurableTaskRegistry>(worker.Name).PostConfigure<IServiceProvider>(FaultyActivities.WrapAll);
         return worker;
     }
 

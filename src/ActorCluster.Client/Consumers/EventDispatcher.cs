@@ -19,7 +19,8 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
     {
         var handling = Task.CompletedTask;
         var loop = new HandlerLoop<ReceivedEvent>(
-            (_, token) => handling = HandleAsync(received, earlierOfKey, token, abort), log.AttemptFailed)
+            (_, token) => handling = received.RunHandlerAsync(() => HandleAsync(received, earlierOfKey, token, abort), token),
+            log.AttemptFailed)
         {
             ExtendFor = definition.Options.HandlerTimeout,
             Time = time,

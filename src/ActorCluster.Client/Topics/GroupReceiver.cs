@@ -16,6 +16,8 @@ internal sealed class GroupReceiver(
 
     private AcknowledgementPipeline Pipeline => LazyInitializer.EnsureInitialized(ref _pipeline, () => new(AcknowledgeAsync));
 
+    private string Group => group;
+
     private TimeProvider Time => calls.Time;
 
     private ValueSerializer Values => calls.Values;
@@ -133,6 +135,10 @@ internal sealed class GroupReceiver(
     {
         private readonly BatchRules _rules = new(answer.RedeliverAfterMs, receiver.Time);
         private Task? _watched;
+
+        public string Group => receiver.Group;
+
+        public TimeProvider Time => receiver.Time;
 
         public IEnumerable<ReceivedEvent> Events() => _rules.Offer(
             answer.Events.Select(wire => new ReceivedEvent(wire, this) { Values = receiver.Values }),

@@ -18,7 +18,7 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     /// How often the group was handed it, from 1. That counts batches in which a loop never reached it, so leave the limit of attempts to
     /// the group.
     /// </summary>
-    public int Delivery { get; }
+    public int Delivery { get; private set; }
 
     internal bool IsSettled => _outcome is not null;
 
@@ -57,6 +57,23 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     /// <remarks>In a handler, the time is at least the group's, and null does not shorten it.</remarks>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
         _batch.ExtendAsync(Offset, time, cancellationToken);
+
+    /// <summary>Calls the event's handler. A test's fault mode may deliver the event again, unless the handler has settled it.</summary>
+    internal Task RunHandlerAsync(Func<Task> handle, CancellationToken cancellationToken) =>
+        FaultInjector.Of(_batch.Time) is { } faults ? RunWithFaultsAsync(faults, handle, cancellationToken) : handle();
+
+    private Task RunWithFaultsAsync(FaultInjector faults, Func<Task> handle, CancellationToken cancellationToken)
+    {
+        var work = new RepeatableWork($"group {_batch.Group}, event {Type}".TrimEnd(), Delivery) { IsRecorded = () => IsSettled };
+        return faults.RunAsync(work, RunOnceAsync, cancellationToken);
+
+        async Task<bool> RunOnceAsync(bool isRepeat)
+        {
+            Delivery += isRepeat ? 1 : 0;
+            await handle().ConfigureAwait(false);
+            return true;
+        }
+    }
 
     private async Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
     {

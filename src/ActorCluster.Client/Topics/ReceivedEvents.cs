@@ -16,5 +16,6 @@ public static class ReceivedEvents
         Func<ReceivedEvent, CancellationToken, Task> handle,
         Action<ReceivedEvent, Exception>? failed = null,
         CancellationToken cancellationToken = default) =>
-        new HandlerLoop<ReceivedEvent>(handle, failed).RunAsync(events, cancellationToken);
+        new HandlerLoop<ReceivedEvent>((each, token) => each.RunHandlerAsync(() => handle(each, token), token), failed)
+            .RunAsync(events, cancellationToken);
 }

@@ -159,7 +159,7 @@ public sealed partial class TopicsClient
     private Task<P.PublishResponse> SendAsync(P.PublishRequest request, Repetition repetition, CancellationToken token)
     {
         var path = $"{PathOf(request.Topic)}/events?envelope=true";
-        return new Attempts(_calls, repetition).RunAsync(
+        return new Attempts(_calls, repetition) { Call = path }.RunAsync(
             node => node.Topics.CallAsync(
                 () => node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, token), () => PostAsync(node)),
             token);

@@ -23,8 +23,9 @@ public sealed partial class TopicsClient : ITopicsClient
         // A collection that changes between two looks would move the offsets of other callers.
         events = Written(events);
 
-        // A request belongs to one trace.
-        var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity));
+        // A request belongs to one trace, and to one run of a test's fault mode.
+        var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity))
+            || FaultInjector.Of(_calls.Time) is { IsInRun: true };
         return isAlone
             ? (await PublishBatchAsync(new EventBatch(topic, events), cancellationToken).ConfigureAwait(false)).LastOffset
             : await _batcher.PublishAsync(topic, events, cancellationToken).ConfigureAwait(false);

@@ -41,6 +41,9 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     /// <summary>Whether the call asks the node to wait, so that a long silence is no fault.</summary>
     public bool Waits { get; init; }
 
+    /// <summary>The path of a call that application code has made. A test's fault mode loses only the responses of such calls.</summary>
+    public string? Call { get; init; }
+
     /// <summary>An earlier attempt may have taken effect.</summary>
     public bool MayBeDone { get; set; }
 
@@ -57,32 +60,10 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     /// <summary>Makes attempts until one succeeds.</summary>
     /// <exception cref="ActorClusterException">None did.</exception>
-    public async Task<T> RunAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation)
-    {
-        using var observed = Waits ? null : (cluster.Time as SkippingTime)?.BeginRequest();
-        while (true)
-        {
-            (_turn, _isChosen) = (cluster.Turn, false);
-            var began = Stopwatch.GetTimestamp();
-            try
-            {
-                (_turn, _isChosen) = (await cluster.Choice.ChooseAsync(cancellation).ConfigureAwait(false), true);
-                var result = await attempt(cluster.NodeAt(_turn)).ConfigureAwait(false);
-                cluster.Choice.Answered(_turn);
-                Reset();
-                return result;
-            }
-            catch (CallFailedException e)
-            {
-                await AfterAsync(e, cancellation).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (!Waits && Stopwatch.GetElapsedTime(began) > AnswerExpectedWithin)
-            {
-                cluster.MoveOn(_turn);
-                throw;
-            }
-        }
-    }
+    public Task<T> RunAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation) =>
+        FaultInjector.Of(cluster.Time) is { IsInRun: true } faults && Call is not null && repetition != Repetition.Read
+            ? RunWithFaultsAsync(faults, Call, attempt, cancellation)
+            : RepeatAsync(attempt, cancellation);
 
     /// <summary>Waits until the next attempt is due.</summary>
     /// <param name="failure">Why the last one failed.</param>
@@ -124,6 +105,45 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         }
 
         await Task.Delay(NextPause(), cancellation).ConfigureAwait(false);
+    }
+
+    private Task<T> RunWithFaultsAsync<T>(FaultInjector faults, string call, Func<NodeCalls, Task<T>> attempt, CancellationToken token)
+    {
+        var isResent = repetition == Repetition.Idempotent && cluster.RetryFor > TimeSpan.Zero;
+        return faults.WriteAsync(call, () => RepeatAsync(attempt, token), isResent ? ResendAsync : null);
+
+        Task<T> ResendAsync()
+        {
+            MayBeDone = true;
+            return RepeatAsync(attempt, token);
+        }
+    }
+
+    private async Task<T> RepeatAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation)
+    {
+        using var observed = Waits ? null : (cluster.Time as SkippingTime)?.BeginRequest();
+        while (true)
+        {
+            (_turn, _isChosen) = (cluster.Turn, false);
+            var began = Stopwatch.GetTimestamp();
+            try
+            {
+                (_turn, _isChosen) = (await cluster.Choice.ChooseAsync(cancellation).ConfigureAwait(false), true);
+                var result = await attempt(cluster.NodeAt(_turn)).ConfigureAwait(false);
+                cluster.Choice.Answered(_turn);
+                Reset();
+                return result;
+            }
+            catch (CallFailedException e)
+            {
+                await AfterAsync(e, cancellation).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!Waits && Stopwatch.GetElapsedTime(began) > AnswerExpectedWithin)
+            {
+                cluster.MoveOn(_turn);
+                throw;
+            }
+        }
     }
 
     private bool MayGoOn(CallFailedException failure)

@@ -183,7 +183,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         var settle = Release(generation, [each.Event.Offset.Value]);
         try
         {
-            var refusal = await guard.CallUnlimitedAsync(BreakerOf(group), token => PostAsync(group, each, token), cancellationToken);
+            var refusal = await guard.CallUnlimitedAsync(
+                BreakerOf(group), token => PostWithFaultsAsync(group, each, token), cancellationToken);
             Volatile.Write(ref _failuresInARow, 0);
             if (refusal == Gone)
             {
@@ -258,6 +259,18 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         {
             // The group is gone, or takes the events back when the next sender joins or their time is over.
         }
+    }
+
+    /// <summary>Posts once, unless a test's fault mode repeats the delivery.</summary>
+    private Task<string?> PostWithFaultsAsync(WebhookGroup group, DeliveredEvent each, CancellationToken cancellationToken)
+    {
+        var delivery = each.Delivery;
+        return Client.FaultInjector.Of(calls.Time) is { } faults
+            ? faults.RunAsync(
+                new($"webhook of group {group.Group}", delivery),
+                _ => PostAsync(group, each with { Delivery = delivery++ }, cancellationToken),
+                cancellationToken)
+            : PostAsync(group, each, cancellationToken);
     }
 
     /// <returns>Why the service refuses this event; null if it has taken it.</returns>

@@ -10,6 +10,7 @@ public static class ActorClusterTestServices
     /// <summary>
     /// Replaces the application's cluster, embedded or remote, with one node that opens no port and whose data are deleted with the host.
     /// Also replaces <see cref="TimeProvider"/>, and adds <see cref="ClusterTestClock"/>. Call it after the application's registrations.
+    /// In a test that <see cref="FaultMode"/> runs, the node injects that run's faults.
     /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="startTime">The time at which the clock starts; null for now.</param>
@@ -26,7 +27,7 @@ public static class ActorClusterTestServices
             services.AddClusterApi(provider => provider.GetRequiredService<ClusterNode>().CreateClient());
         }
 
-        var time = new TestTime(start);
+        var time = new TestTime(start) { Faults = FaultMode.Attach() };
         return services.RemoveAll<TimeProvider>()
             .AddSingleton<TimeProvider>(time)
             .AddSingleton<TestSettings>()

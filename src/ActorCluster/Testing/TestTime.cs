@@ -5,7 +5,7 @@ using ActorCluster.Client;
 namespace ActorCluster.Testing;
 
 /// <summary>Real time plus all skips so far. It also observes the code that its timers wake, so that the next skip can wait.</summary>
-internal sealed class TestTime : SkippingTime
+internal sealed class TestTime : SkippingTime, IFaultSource
 {
     /// <summary>After so many timers in one advance, a loop runs at most as often again. A month has 2.6 million seconds.</summary>
     private const int ExactTimersPerFlow = 1000;
@@ -27,6 +27,8 @@ internal sealed class TestTime : SkippingTime
     public TestTime(DateTimeOffset start) => (_start, _flow, ForPolling) = (start.ToUniversalTime(), new(CountThreads), new Polling(this));
 
     public override TimeProvider ForPolling { get; }
+
+    public FaultInjector? Faults { get; init; }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -221,8 +223,10 @@ internal sealed class TestTime : SkippingTime
         public void Dispose() => end();
     }
 
-    private sealed class Polling(TestTime time) : TimeProvider
+    private sealed class Polling(TestTime time) : TimeProvider, IFaultSource
     {
+        public FaultInjector? Faults => time.Faults;
+
         public override long TimestampFrequency => time.TimestampFrequency;
 
         public override long GetTimestamp() => time.GetTimestamp();

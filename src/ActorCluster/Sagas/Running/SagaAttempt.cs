@@ -68,7 +68,9 @@ internal sealed class SagaAttempt(
         var span = SagaSpans.BeginAttempt(saga, isCall: !definition.Json.IsEmpty, compensating);
         try
         {
-            return await RunAsync(action, span, cancellationToken);
+            return await (Client.FaultInjector.Of(time) is { } faults
+                ? RunWithFaultsAsync(faults, action, span, cancellationToken)
+                : RunAsync(action, span, cancellationToken));
         }
         catch (Exception cause)
         {
@@ -78,6 +80,20 @@ internal sealed class SagaAttempt(
         finally
         {
             Traces.End(span);
+        }
+    }
+
+    /// <summary>A repeat is the same attempt as a new leader makes it, which cannot know whether the earlier call took effect.</summary>
+    private Task<StepOutcome> RunWithFaultsAsync(
+        Client.FaultInjector faults, SagaStepAction action, Activity? span, CancellationToken cancellationToken)
+    {
+        var name = $"saga {saga.Definition}, {(compensating ? "compensation of" : "step")} {step.Name}";
+        return faults.RunAsync(new(name, saga.Attempt), RunOnceAsync, cancellationToken);
+
+        Task<StepOutcome> RunOnceAsync(bool isRepeat)
+        {
+            isRepeated |= isRepeat;
+            return RunAsync(action, span, cancellationToken);
         }
     }
 

@@ -1,0 +1,40 @@
+namespace ActorCluster.Client;
+
+/// <summary>A test host's time, by which its faults reach all the code that its clock reaches.</summary>
+internal interface IFaultSource
+{
+    /// <summary>Null unless the test runs under a seed.</summary>
+    FaultInjector? Faults { get; }
+}
+
+/// <summary>One attempt at application code that runs at least once.</summary>
+/// <param name="Name">Names the code, such as "activity Charge". A seed picks faults by it, so it must hold no ID.</param>
+/// <param name="Attempt">From 1.</param>
+internal readonly record struct RepeatableWork(string Name, int Attempt)
+{
+    /// <summary>Whether the cluster has recorded the work's end, after which nothing can repeat it.</summary>
+    public Func<bool>? IsRecorded { get; init; }
+}
+
+/// <summary>The two places at which a test's fault mode acts: around application code, and around that code's writes.</summary>
+internal abstract class FaultInjector
+{
+    /// <summary>Whether the calling flow belongs to a run of <see cref="RunAsync"/>.</summary>
+    public abstract bool IsInRun { get; }
+
+    /// <summary>Null outside the fault mode.</summary>
+    public static FaultInjector? Of(TimeProvider time) => (time as IFaultSource)?.Faults;
+
+    /// <summary>Runs application code. May drop the outcome and run the code again, as after a crash that lost it.</summary>
+    /// <param name="work">What the code is.</param>
+    /// <param name="run">Runs it from its start. The argument says whether this run repeats an earlier one.</param>
+    /// <param name="cancellation">Prevents further runs.</param>
+    public abstract Task<T> RunAsync<T>(RepeatableWork work, Func<bool, Task<T>> run, CancellationToken cancellation);
+
+    /// <summary>Makes a write of the current run, and may lose its response.</summary>
+    /// <param name="call">The request's path.</param>
+    /// <param name="send">Sends the request.</param>
+    /// <param name="resend">Sends it again after a lost response; null if the client would not do that.</param>
+    /// <exception cref="OutcomeUnknownException">The response is lost, and the request is not sent again.</exception>
+    public abstract Task<T> WriteAsync<T>(string call, Func<Task<T>> send, Func<Task<T>>? resend);
+}
