@@ -9,6 +9,9 @@ public sealed record AgreeOnFormat(int Format) : Operation
 {
     /// <summary>The first format that is recorded. Its rules compare repeated events, and let retention wait for read models.</summary>
     public const int CheckedOutcomes = 6;
+
+    /// <summary>The format whose rules keep workflows and consumer groups right while an application's code changes.</summary>
+    internal const int SafeDeployments = 7;
 }
 
 /// <summary>The result of <see cref="AgreeOnFormat"/>.</summary>
@@ -19,7 +22,7 @@ internal sealed class FormatCursor(int format) : IRecordSource
 {
     public bool IsUnused => format == 0;
 
-    public static int Read(ref CompactReader reader) => reader.Number() is var format && format <= AgreeOnFormat.CheckedOutcomes
+    public static int Read(ref CompactReader reader) => reader.Number() is var format && format <= AgreeOnFormat.SafeDeployments
         ? (int)format
         : throw new FormatException($"the state follows log format {format}, which needs a later release");
 

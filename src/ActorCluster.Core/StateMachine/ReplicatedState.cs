@@ -184,7 +184,7 @@ public sealed partial class ReplicatedState
 
     private RuleContext CreateContext(IStore store)
     {
-        var context = new RuleContext(store);
+        var context = new RuleContext(store) { Format = _events.Format };
         context.Add(_kv);
         context.Add(_events);
         context.Add(_sagas);
@@ -326,6 +326,7 @@ public sealed partial class ReplicatedState
                     break;
                 case AgreeOnFormat agreed:
                     _events.Format = Math.Max(_events.Format, agreed.Format);
+                    Context.Format = _events.Format;
                     results[i] = new FormatAgreed();
                     break;
             }

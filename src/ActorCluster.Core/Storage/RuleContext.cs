@@ -15,6 +15,9 @@ internal sealed class RuleContext(IStore store)
 
     public long NowUnixMs { get; set; }
 
+    /// <summary>The log format that the members have agreed on, or 0. A changed rule keeps its old meaning in earlier formats.</summary>
+    public int Format { get; set; }
+
     /// <summary>Registers a part that the state has loaded.</summary>
     public void Add<TPart>(TPart part)
         where TPart : class => _parts.Add(typeof(TPart), part);

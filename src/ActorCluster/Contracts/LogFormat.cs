@@ -26,8 +26,11 @@ internal static class LogFormat
     /// <summary>Adds the kinds 1510 to 1519 for events and 1520 to 1529 for sagas. See <see cref="IFormatAgreement"/>.</summary>
     public const int CheckedOutcomes = Core.Machine.AgreeOnFormat.CheckedOutcomes;
 
+    /// <summary>Adds the kinds from 1700 on, and changes the rules of workflows.</summary>
+    public const int SafeDeployments = Core.Machine.AgreeOnFormat.SafeDeployments;
+
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
-    public const int Known = CheckedOutcomes;
+    public const int Known = SafeDeployments;
 
     /// <summary>The kind of operation of a transaction that was admitted with more than 128 operations.</summary>
     public const int LongTxnKind = 1500;
@@ -64,6 +67,9 @@ internal static class LogFormat
 
     /// <summary>The kind of operation of a saga's transition with <see cref="Core.Sagas.StepOutcome.Overtaken"/>.</summary>
     public const int OvertakenKind = 1521;
+
+    /// <summary>Like <see cref="AgreementKind"/>, for <see cref="SafeDeployments"/>.</summary>
+    public const int SecondAgreementKind = 1700;
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
     public static Wire.Operation OperationOf(int kind, IMessage content) => OperationOf(kind, content.ToByteArray());

@@ -40,7 +40,7 @@ internal static class Refusals
     {
         try
         {
-            return await calls.Replica.CanUseLatestFormatAsync(cancellationToken);
+            return await calls.Replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, cancellationToken);
         }
         catch (ReadUnavailableException alone)
         {

@@ -19,6 +19,7 @@ internal sealed class EventModule : IFeatureModule
             FastDecoder = EventsTranslation.DecodePublish,
             Permission = (caller, publish) => CheckWriteAsync(caller, Named($"+topics/{publish.Topic}")),
             Cost = CostOf,
+            RevisedIn = LogFormat.CheckedOutcomes,
             Revised = (publish, isAlone) => !isAlone || publish.ExpectedLast is not null,
         },
         new OperationKind<Proto.FetchGroup, FetchGroup>(Field.FetchFieldNumber, EventsTranslation.ToCore)
@@ -33,6 +34,7 @@ internal sealed class EventModule : IFeatureModule
         new OperationKind<Proto.TopicChange, TopicChange>(Field.TopicChangeFieldNumber, TopicChangeTranslation.ToCore)
         {
             Cost = CostOf,
+            RevisedIn = LogFormat.CheckedOutcomes,
             Revised = (change, _) => change is RedriveGroup or ConfigureTopic { Options.RemoveConsumed: true },
         },
         new OperationKind<Proto.TopicChange, ReceiveEvents>(LogFormat.ShortScanKind, ShortScan)

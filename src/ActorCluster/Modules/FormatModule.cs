@@ -15,6 +15,10 @@ internal sealed class FormatModule : IFeatureModule
         {
             Format = LogFormat.CheckedOutcomes,
         },
+        new OperationKind<Proto.Nothing, AgreeOnFormat>(LogFormat.SecondAgreementKind, _ => new(LogFormat.SafeDeployments))
+        {
+            Format = LogFormat.SafeDeployments,
+        },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

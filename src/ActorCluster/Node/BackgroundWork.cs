@@ -78,7 +78,7 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
         {
             try
             {
-                await node.Positions.ReportAsync(node.Log.Admission.Agreement.IsAgreed);
+                await node.Positions.ReportAsync(node.Log.Admission.Agreement.IsAgreedOn(Machine.LogFormat.CheckedOutcomes));
                 hasFailed = false;
             }
             catch (Exception cause)

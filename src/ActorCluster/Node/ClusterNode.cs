@@ -75,6 +75,7 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
             Wake = wake,
             HeapProblem = () => Checkup?.Heap?.Problem,
             FormatOf = formats.LogFormatOfAsync,
+            ClusterFormat = home is null ? null : () => Root.Log.Admission.AgreedFormat,
             WithAgreement = formats.ProjectionsOfMembers,
         });
         var clock = ClusterClock.Of(system.Scheduler);
@@ -301,6 +302,6 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     /// <inheritdoc cref="StateMachine.UpgradeGate.HasConsentAsync"/>
     internal Task<bool> HasConsentAsync(int logFormat) => Log.Admission.Upgrades.HasConsentAsync(logFormat);
 
-    ValueTask<bool> IFormatAgreement.AgreeOnFormatAsync(CancellationToken cancellationToken) =>
-        Log.AgreeOnFormatAsync(cancellationToken);
+    ValueTask<bool> IFormatAgreement.AgreeOnFormatAsync(int format, CancellationToken cancellationToken) =>
+        Log.AgreeOnFormatAsync(format, cancellationToken);
 }

@@ -25,7 +25,7 @@ internal sealed class PositionReporter(ReadModelParts parts)
             positions[i] = options.Topic.RemoveConsumed ? positions[i] : positions[i] with { Through = 0 };
         }
 
-        if (!isAgreed && !(isAwaited && await parts.Replica.CanUseLatestFormatAsync(CancellationToken.None)))
+        if (!isAgreed && !(isAwaited && await parts.Replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, CancellationToken.None)))
         {
             return;
         }

@@ -105,7 +105,7 @@ public sealed class DiskSpaceTests
     {
         await using var served = await ServedNode.AloneAsync();
         var (node, log) = (served.Node, served.Node.Log);
-        await Eventually.HoldsAsync("the format is agreed", () => log.AgreeOnFormatAsync(default).AsTask());
+        await Eventually.HoldsAsync("the format is agreed", () => log.AgreeOnFormatAsync(Machine.LogFormat.Known, default).AsTask());
         await node.CatchUpAsync(default(CancellationToken));
         var last = node.View.Machine.Applied;
         var obstacle = Directory.CreateDirectory(Path.Combine(log.Snapshots.Path, $"{last.Index}-{last.Term}.snapshot.part"));

@@ -18,7 +18,8 @@ internal sealed class FilledCluster(ServedNode[] nodes) : IAsyncDisposable
         var cluster = new FilledCluster([.. names.Select(name => new ServedNode(name, members + settings))]);
         await cluster.StartAsync();
         await Task.WhenAll(cluster.Nodes.Select(node => node.Node.WhenServing)).WaitAsync(ServedNode.Patience);
-        await Eventually.HoldsAsync("the format is agreed", () => cluster.Nodes[0].Node.Log.AgreeOnFormatAsync(default).AsTask());
+        var log = cluster.Nodes[0].Node.Log;
+        await Eventually.HoldsAsync("the format is agreed", () => log.AgreeOnFormatAsync(Machine.LogFormat.Known, default).AsTask());
         await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
         foreach (var round in Enumerable.Range(0, Rounds * ValuesInRound).Chunk(ValuesInRound))
         {

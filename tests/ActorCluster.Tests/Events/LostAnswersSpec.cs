@@ -151,7 +151,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
 
         public TaskCompletionSource Repeated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) => new(isUpgraded);
+        public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) => new(isUpgraded);
 
         public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {

@@ -15,13 +15,10 @@ public sealed class FormatAgreementTests
     private readonly FormatAgreement _agreement;
     private readonly List<string> _log = [];
     private int? _formatOfPeer = LogFormat.Known;
+    private int _agreed;
     private bool _isCutOff;
 
-    public FormatAgreementTests() => _agreement = new(
-        () => _log.Contains("agreement"),
-        () => _isCutOff ? throw new ReadUnavailableException("no leader") : Task.FromResult<IEnumerable<NodeId>>(Others),
-        _ => Task.FromResult(_formatOfPeer),
-        () => WriteAsync("agreement"));
+    public FormatAgreementTests() => _agreement = AgreementOf(clusterFormat: null);
 
     [Fact]
     public async Task The_agreement_precedes_the_first_command_that_needs_it()
@@ -53,7 +50,7 @@ public sealed class FormatAgreementTests
     {
         await _agreement.SurveyAsync(Others);
         _formatOfPeer = laterAnswer;
-        Assert.Equal(isAgreed, await _agreement.AgreeOnFormatAsync(default));
+        Assert.Equal(isAgreed, await _agreement.AgreeOnFormatAsync(LogFormat.Known, default));
     }
 
     [Fact]
@@ -63,6 +60,47 @@ public sealed class FormatAgreementTests
         Assert.Equal(Failure.Types.Code.Unavailable, (await SendAsync(Append)).Failure.Code);
         Assert.Empty(_log);
     }
+
+    [Fact]
+    public async Task A_member_of_the_previous_release_blocks_only_the_latest_format()
+    {
+        _formatOfPeer = LogFormat.CheckedOutcomes;
+        Assert.False(await _agreement.AgreeOnFormatAsync(LogFormat.Known, default));
+        Assert.Null((await SendAsync(EventKinds.Projections("n1", []))).Failure);
+        Assert.Equal(LogFormat.CheckedOutcomes, _agreed);
+
+        _formatOfPeer = LogFormat.Known;
+        await _agreement.SurveyAsync(Others);
+        Assert.True(await _agreement.AgreeOnFormatAsync(LogFormat.Known, default));
+        Assert.Equal(["agreement", "command", "agreement"], _log);
+    }
+
+    [Fact]
+    public async Task A_space_follows_the_format_of_the_cluster_also_while_a_member_is_down()
+    {
+        var clusterFormat = LogFormat.CheckedOutcomes;
+        var space = AgreementOf(() => clusterFormat);
+        Assert.True(await space.AgreeOnFormatAsync(LogFormat.CheckedOutcomes, default));
+        Assert.False(await space.AgreeOnFormatAsync(LogFormat.Known, default));
+
+        clusterFormat = LogFormat.Known;
+        _formatOfPeer = null;
+        Assert.True(await AgreementOf(() => clusterFormat).AgreeOnFormatAsync(LogFormat.Known, default));
+        Assert.Equal(LogFormat.Known, _agreed);
+    }
+
+    private FormatAgreement AgreementOf(Func<int>? clusterFormat) => new(
+        () => _agreed,
+        () => _isCutOff ? throw new ReadUnavailableException("no leader") : Task.FromResult<IEnumerable<NodeId>>(Others),
+        _ => Task.FromResult(_formatOfPeer),
+        format =>
+        {
+            _agreed = format;
+            return WriteAsync("agreement");
+        })
+    {
+        ClusterFormat = clusterFormat,
+    };
 
     private Task<Answer> SendAsync(Operation operation) =>
         new FormatAdmission(_agreement, (_, _) => WriteAsync("command")).ExecuteAsync(Admitted.Of(CommandBytes.Of(operation)), default);

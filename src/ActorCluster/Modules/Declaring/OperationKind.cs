@@ -14,6 +14,9 @@ internal abstract class OperationKind(int number)
     /// <summary>The first <see cref="LogFormat"/> that has this kind.</summary>
     public int Format { get; init; } = LogFormat.First;
 
+    /// <summary>The latest format that has changed the rules of this kind. The members try to agree on it first. 0 for none.</summary>
+    public int RevisedIn { get; init; }
+
     /// <summary>The content's schema; null if no .proto file has it.</summary>
     public abstract MessageParser? Parser { get; }
 
@@ -26,7 +29,7 @@ internal abstract class OperationKind(int number)
 
     public abstract OperationCost CostOf(Operation operation);
 
-    /// <summary>Whether the latest format changes the operation's rules, so that the members should first agree on that format.</summary>
+    /// <summary>Whether <see cref="RevisedIn"/> changes this operation's rules.</summary>
     public abstract bool IsRevised(Operation operation, bool isAlone);
 
     /// <exception cref="AccessRefusedException">The caller may not send the operation.</exception>
@@ -57,7 +60,7 @@ internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, T
     /// <summary>If null, a full node still admits the operation.</summary>
     public Func<TOperation, OperationCost>? Cost { get; init; }
 
-    /// <inheritdoc cref="OperationKind.IsRevised"/>
+    /// <summary>Narrows <see cref="OperationKind.RevisedIn"/> to some operations. Its second argument: whether one is alone.</summary>
     public Func<TOperation, bool, bool>? Revised { get; init; }
 
     public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
@@ -77,7 +80,7 @@ internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, T
 
     public override OperationCost CostOf(Operation operation) => Cost?.Invoke((TOperation)operation) ?? default;
 
-    public override bool IsRevised(Operation operation, bool isAlone) => Revised?.Invoke((TOperation)operation, isAlone) ?? false;
+    public override bool IsRevised(Operation operation, bool isAlone) => Revised?.Invoke((TOperation)operation, isAlone) ?? true;
 
     public override ValueTask AuthorizeAsync(Caller caller, IMessage content)
     {
@@ -102,7 +105,7 @@ internal sealed class HandCodedKind<TOperation>(int number, Func<ReadOnlyMemory<
 
     public override OperationCost CostOf(Operation operation) => Cost?.Invoke((TOperation)operation) ?? default;
 
-    public override bool IsRevised(Operation operation, bool isAlone) => false;
+    public override bool IsRevised(Operation operation, bool isAlone) => true;
 
     public override ValueTask AuthorizeAsync(Caller caller, IMessage content)
     {

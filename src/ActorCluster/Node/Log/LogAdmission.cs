@@ -19,7 +19,10 @@ internal sealed class LogAdmission
     {
         (_host, _view, _requests) = (host, view, requests);
         Func<NodeId, Task<int?>> formatOf = host.HasOwnFolder ? host.FormatOf : _ => Task.FromResult<int?>(LogFormat.Known);
-        Agreement = new FormatAgreement(() => AgreedFormat >= LogFormat.Known, OtherMembersAsync, formatOf, RecordAgreementAsync);
+        Agreement = new FormatAgreement(() => AgreedFormat, OtherMembersAsync, formatOf, RecordAgreementAsync)
+        {
+            ClusterFormat = host.ClusterFormat,
+        };
         Upgrades = new UpgradeGate(OtherMembersAsync, host.FormatOf, AppendAsync) { AgreedFormat = () => AgreedFormat };
         var formats = new FormatAdmission(Agreement, Upgrades.ExecuteAsync);
         var operations = new TxnLimit(host.Settings.Requests.MaxOperations, formats.ExecuteAsync);
@@ -41,7 +44,7 @@ internal sealed class LogAdmission
     public IEnumerable<NodeId> OtherMembers =>
         _view.Member.Configuration.Members.Select(member => member.Name).Where(name => name != _host.Settings.Name);
 
-    private int AgreedFormat => _view.Counts?.AgreedFormat ?? 0;
+    public int AgreedFormat => _view.Counts?.AgreedFormat ?? 0;
 
     /// <summary>Refuses an oversized command before decoding takes memory for it.</summary>
     public bool TryParse(
@@ -70,10 +73,11 @@ internal sealed class LogAdmission
     private Task<ReadAnswer> ReadAsync(Query? query, CancellationToken token) =>
         _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
 
-    private Task<Answer> RecordAgreementAsync()
+    private Task<Answer> RecordAgreementAsync(int format)
     {
-        var agreement = LogFormat.OperationOf(LogFormat.AgreementKind, new Events.Wire.Nothing());
-        var bytes = CommandBytes.Of(_host.System.Scheduler.Now, [agreement, .. _host.WithAgreement()]);
+        var kind = format == LogFormat.CheckedOutcomes ? LogFormat.AgreementKind : LogFormat.SecondAgreementKind;
+        var agreement = LogFormat.OperationOf(kind, new Events.Wire.Nothing());
+        var bytes = CommandBytes.Of(_host.System.Scheduler.Now, [agreement, .. AgreedFormat == 0 ? _host.WithAgreement() : []]);
         return _requests.ExecuteAsync(bytes, CancellationToken.None, isStrict: true);
     }
 

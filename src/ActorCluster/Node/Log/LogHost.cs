@@ -35,6 +35,9 @@ internal sealed record LogHost(
     /// <summary>Asks a member for its latest log format; null if it does not answer.</summary>
     public required Func<NodeId, Task<int?>> FormatOf { get; init; }
 
-    /// <summary>Returns the operations that share an entry with the agreement on a format.</summary>
+    /// <inheritdoc cref="StateMachine.FormatAgreement.ClusterFormat"/>
+    public Func<int>? ClusterFormat { get; init; }
+
+    /// <summary>Returns the operations that share an entry with the first agreement on a format.</summary>
     public required Func<Machine.Wire.Operation[]> WithAgreement { get; init; }
 }

@@ -142,8 +142,8 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
     public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
         Requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
 
-    public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) =>
-        Admission.Agreement.AgreeOnFormatAsync(cancellationToken);
+    public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) =>
+        Admission.Agreement.AgreeOnFormatAsync(format, cancellationToken);
 
     public Task DelayAsync(int milliseconds, CancellationToken cancellationToken) =>
         Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
@@ -213,19 +213,20 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         await Task.WhenAny(whenServing, _host.Scope.WhenStopped);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         var hasWarned = false;
-        while (!Admission.Agreement.IsAgreed && !_host.Scope.WhenStopped.IsCompleted)
+        while (!Admission.Agreement.IsAgreedOn(LogFormat.Known) && !_host.Scope.WhenStopped.IsCompleted)
         {
             await Admission.Agreement.SurveyAsync(Admission.OtherMembers);
-            if (View.Member is { LeaderRules: not null } and ({ Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement }))
+            var isInUse = Admission.AgreedFormat > 0 || View.Member is { Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement };
+            if (isInUse && View.Member.LeaderRules is not null)
             {
-                await AgreeForCheckpointsAsync();
+                await AgreeUnaskedAsync();
             }
 
-            if (!hasWarned && Admission.Agreement.Blockers is { Count: > 0 } blockers)
+            if (!hasWarned && Admission.Agreement.BlockersOf(LogFormat.Known) is { Count: > 0 } blockers)
             {
                 hasWarned = true;
                 System.Log.Warning(
-                    "Snapshots, events and sagas follow the rules of the earlier release until these members answer with this one: {0}.",
+                    "The log follows the rules of the earlier release until these members answer with this one: {0}.",
                     string.Join(", ", blockers));
             }
 
@@ -233,12 +234,13 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         }
     }
 
-    /// <summary>Without the agreement, every snapshot rewrites the whole state.</summary>
-    private async Task AgreeForCheckpointsAsync()
+    /// <summary>Without an agreement, every snapshot rewrites the whole state, and a member that stops later blocks new features.</summary>
+    private async Task AgreeUnaskedAsync()
     {
         try
         {
-            await AgreeOnFormatAsync(CancellationToken.None);
+            var format = Admission.AgreedFormat == 0 ? LogFormat.CheckedOutcomes : LogFormat.Known;
+            await AgreeOnFormatAsync(format, CancellationToken.None);
         }
         catch (ReadUnavailableException cause)
         {

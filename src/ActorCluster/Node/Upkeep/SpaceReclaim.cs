@@ -36,7 +36,7 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
 
         // A checkpoint is cheap, and spares the next start a replay.
         if (isIdle && applied - node.View.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
-            && node.Log.Admission.Agreement.IsAgreed && node.WhenServing.IsCompletedSuccessfully)
+            && node.Log.Admission.Agreement.IsAgreedOn(Machine.LogFormat.CheckedOutcomes) && node.WhenServing.IsCompletedSuccessfully)
         {
             node.Log.RequestSnapshot(new(applied));
         }

@@ -60,7 +60,7 @@ internal sealed class OvertakenActions(
 
     private async Task<bool> TryRepeatAsync(SagaState saga, SagaState called, SagaHistoryEntry last)
     {
-        if (!await replica.CanUseLatestFormatAsync(stopping))
+        if (!await replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, stopping))
         {
             Warn(called, "the compensation is repeated only when all members have answered with this release");
             return false;

@@ -109,7 +109,8 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
     {
         try
         {
-            return (definition is not null && SagaBaseline.IsNeededBy(definition) && await replica.CanUseLatestFormatAsync(token), null);
+            var isNeeded = definition is not null && SagaBaseline.IsNeededBy(definition);
+            return (isNeeded && await replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, token), null);
         }
         catch (ReadUnavailableException cause)
         {

@@ -4,36 +4,40 @@ using ActorCluster.Machine.Wire;
 namespace ActorCluster.StateMachine;
 
 /// <summary>
-/// Has the members agree on the latest log format before the first command that its rules affect. If they cannot, a command that earlier
-/// releases know passes with its earlier meaning, and any other is refused.
+/// Has the members agree on a log format before the first command that its rules affect. If they cannot, a command that earlier releases
+/// know passes with its earlier meaning, and any other is refused.
 /// </summary>
 internal sealed class FormatAdmission(FormatAgreement agreement, Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>
-        agreement.IsAgreed || !IsAffected(command) ? execute(command, token) : AgreeFirstAsync(command, token);
+        agreement.IsAgreedOn(LogFormat.Known) ? execute(command, token) : AgreeFirstAsync(command, token);
 
-    private static bool IsAffected(ParsedCommand command)
+    private static int RevisionOf(ParsedCommand command)
     {
+        var format = 0;
         foreach (var operation in command.Operations)
         {
             if (operation.Kind.IsRevised(operation.Value, isAlone: command.Operations.Length == 1))
             {
-                return true;
+                format = Math.Max(format, operation.Kind.RevisedIn);
             }
         }
 
-        return command.Format == LogFormat.Known;
+        return format;
     }
 
     private async Task<Answer> AgreeFirstAsync(ParsedCommand command, CancellationToken token)
     {
         try
         {
-            if (!await agreement.AgreeOnFormatAsync(token) && command.Format == LogFormat.Known)
+            if (command.Format >= LogFormat.CheckedOutcomes && !await agreement.AgreeOnFormatAsync(command.Format, token))
             {
-                var reason = $"this needs a later release at {string.Join(", ", agreement.Blockers)}: upgrade or start them first";
+                var blockers = agreement.BlockersOf(command.Format) is { Count: > 0 } known ? string.Join(", ", known) : "some members";
+                var reason = $"this needs a later release at {blockers}: upgrade or start them first";
                 return Failures.Of(Failure.Types.Code.Unavailable, reason);
             }
+
+            await agreement.AgreeOnFormatAsync(RevisionOf(command), token);
         }
         catch (ReadUnavailableException alone)
         {

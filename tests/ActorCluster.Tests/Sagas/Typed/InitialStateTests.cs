@@ -133,7 +133,7 @@ public sealed class InitialStateTests(SagaHost host)
 
         public Core.NodeId Name => node.Name;
 
-        public ValueTask<bool> AgreeOnFormatAsync(CancellationToken cancellationToken) => new(false);
+        public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) => new(false);
 
         public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {
