@@ -1,6 +1,9 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
@@ -11,6 +14,14 @@ namespace ActorCluster.Client;
 /// <param name="Data">JSON, or with <see cref="IsBinary"/> any bytes.</param>
 public sealed record NewEvent(string Type, string Key, Bytes Data)
 {
+    /// <summary>
+    /// The header with the assembly of an event's class. It tells an older instance of the application that a type which it does not know
+    /// is a newer class, and not a foreign event.
+    /// </summary>
+    internal const string AssemblyHeader = "event-assembly";
+
+    private static readonly ConditionalWeakTable<Assembly, IReadOnlyDictionary<string, string>> HeadersByAssembly = [];
+
     private readonly Bytes _data = Data;
 
     /// <summary>JSON, or with <see cref="IsBinary"/> any bytes.</summary>
@@ -46,6 +57,26 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
     {
         var captured = new CapturedValue(data);
         return new(type, key, captured.Json) { Source = new(captured) };
+    }
+
+    /// <summary>
+    /// An event whose type is the name of its object's class, or the class's <see cref="EventTypeAttribute"/>. An
+    /// <see cref="ITopicHandler{T}"/> of that class receives it.
+    /// </summary>
+    /// <param name="key">What it happened to; may be empty.</param>
+    /// <param name="data">The object.</param>
+    /// <exception cref="ArgumentException">The object is a collection, a string, a number or of an anonymous class.</exception>
+    public static NewEvent For(string key, object data)
+    {
+        ArgumentNullException.ThrowIfNull(data);
+        if (data is NewEvent or Event or Bytes or CancellationToken or JsonElement or System.Text.Json.Nodes.JsonNode)
+        {
+            throw new ArgumentException($"{data.GetType().Name} cannot name an event: give an object of your own class", nameof(data));
+        }
+
+        var headers = HeadersByAssembly.GetValue(data.GetType().Assembly, static assembly =>
+            new Dictionary<string, string> { [AssemblyHeader] = assembly.GetName().Name ?? "" }.AsReadOnly());
+        return Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Headers = headers };
     }
 
     /// <summary>This event with its object written by a client's serializer.</summary>
@@ -89,11 +120,13 @@ public class Event
     public string Key { get; }
 
     /// <summary>JSON on one line; <c>ToString()</c> gives its text. Other data is a JSON string with its base64.</summary>
+    [JsonConverter(typeof(EmbeddedJsonConverter))]
     public Bytes Data => (Bytes)(_json ??= (_isBinary ? null : JsonSyntax.OneLine(RawData.Memory)) is { } json
         ? new Bytes(json)
         : (Bytes)$"\"{Convert.ToBase64String(RawData.Span)}\"");
 
     /// <summary>The bytes that were published. JSON may have lost the white space between its tokens.</summary>
+    [JsonIgnore]
     public Bytes RawData { get; }
 
     /// <summary>The publisher's; null for none.</summary>
@@ -106,6 +139,7 @@ public class Event
     /// The trace in which it was published, as the parent of an <see cref="Activity"/> in which it is processed; the default for none.
     /// A <c>traceparent</c> among the event's <see cref="Headers"/> takes precedence over the trace of the request.
     /// </summary>
+    [JsonIgnore]
     public ActivityContext TraceContext { get; }
 
     internal ValueSerializer Values { get; set; } = ValueSerializer.Default;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 
 namespace ActorCluster.Client;
 
@@ -24,6 +25,7 @@ public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Even
 public sealed record PublishedBatch(long FirstOffset, long LastOffset, int Duplicates = 0);
 
 /// <summary>Where reading a topic begins. The default is the first event that the topic still has.</summary>
+[JsonConverter(typeof(TopicStartConverter))]
 public readonly record struct TopicStart
 {
     private readonly string? _text;
@@ -152,6 +154,12 @@ public sealed record GroupSummary(
 
     /// <summary>How many events expired before the group had done them.</summary>
     public long Expired { get; init; }
+
+    /// <summary>Whether the filter in <see cref="Options"/> comes from a consumer's code, and so ends with that code.</summary>
+    public bool FilterIsDeclared { get; init; }
+
+    /// <summary>Why the filter cannot match the topic's newest events; null if it can.</summary>
+    public string? FilterProblem { get; init; }
 }
 
 /// <summary>An event, how many attempts at it have failed, why the last one has, and when its pause ends if it has one.</summary>

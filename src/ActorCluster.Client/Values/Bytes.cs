@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -7,7 +8,9 @@ namespace ActorCluster.Client;
 /// A key, a value or JSON. Texts convert to it as UTF-8, and <see cref="ToString"/> gives the text. The bytes are not copied: do not
 /// change an array before the call that takes it has ended.
 /// </summary>
+/// <remarks>In JSON it is a string, or <c>{"base64": "…"}</c> if the bytes are not UTF-8.</remarks>
 /// <param name="memory">The bytes.</param>
+[JsonConverter(typeof(BytesConverter))]
 public readonly struct Bytes(ReadOnlyMemory<byte> memory) : IEquatable<Bytes>
 {
     /// <summary>The bytes.</summary>
