@@ -46,7 +46,7 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         using var span = BeginSpan(received);
         try
         {
-            if (definition.Methods.Bind(definition.Topic, received) is { } handle)
+            if (definition.Methods.Bind(definition, received) is { } handle)
             {
                 await CallAsync(received, handle, cancellation, abort).ConfigureAwait(false);
             }

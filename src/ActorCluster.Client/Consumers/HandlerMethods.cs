@@ -45,21 +45,22 @@ internal sealed class HandlerMethods
 
     /// <summary>Reads the event's data, and returns the call to make on a handler; null if no method handles the event's type.</summary>
     /// <exception cref="UnprocessableEventException">The data cannot be read.</exception>
-    public Func<object, CancellationToken, Task>? Bind(string topic, ReceivedEvent received) =>
-        (_byType.GetValueOrDefault(received.Type) ?? _forOtherTypes)?.Bind(topic, received);
+    public Func<object, CancellationToken, Task>? Bind(ConsumerDefinition consumer, ReceivedEvent received) =>
+        (_byType.GetValueOrDefault(received.Type) ?? _forOtherTypes)?.Bind(consumer, received);
 
     private abstract class Method
     {
-        public abstract Func<object, CancellationToken, Task> Bind(string topic, ReceivedEvent received);
+        public abstract Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received);
     }
 
     private sealed class Method<T> : Method
     {
-        public override Func<object, CancellationToken, Task> Bind(string topic, ReceivedEvent received)
+        public override Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received)
         {
             var typed = new TopicEvent<T>(Read(received))
             {
-                Topic = topic,
+                Topic = consumer.Topic,
+                Group = consumer.Group,
                 Offset = received.Offset,
                 At = received.At,
                 Type = received.Type,

@@ -10,6 +10,9 @@ public sealed record TopicEvent<T>(T Data)
     /// <summary>The topic. With <see cref="Offset"/>, it identifies the event across deliveries.</summary>
     public string Topic { get; init; } = "";
 
+    /// <summary>The consumer group that was handed the event.</summary>
+    public string Group { get; init; } = "";
+
     /// <inheritdoc cref="Event.Offset"/>
     public long Offset { get; init; } = 1;
 
