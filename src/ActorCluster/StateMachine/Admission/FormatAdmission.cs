@@ -10,7 +10,12 @@ namespace ActorCluster.StateMachine;
 internal sealed class FormatAdmission(FormatAgreement agreement, Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>
-        agreement.IsAgreedOn(LogFormat.Known) ? execute(command, token) : AgreeFirstAsync(command, token);
+        agreement.IsAgreedOn(LogFormat.Known) || agreement.IsAgreedOn(Math.Max(RequirementOf(command), RevisionOf(command)))
+            ? execute(command, token)
+            : AgreeFirstAsync(command, token);
+
+    /// <summary>Earlier formats have no agreement; <see cref="UpgradeGate"/> checks them.</summary>
+    private static int RequirementOf(ParsedCommand command) => command.Format >= LogFormat.CheckedOutcomes ? command.Format : 0;
 
     private static int RevisionOf(ParsedCommand command)
     {
@@ -30,7 +35,7 @@ internal sealed class FormatAdmission(FormatAgreement agreement, Func<ParsedComm
     {
         try
         {
-            if (command.Format >= LogFormat.CheckedOutcomes && !await agreement.AgreeOnFormatAsync(command.Format, token))
+            if (!await agreement.AgreeOnFormatAsync(RequirementOf(command), token))
             {
                 var blockers = agreement.BlockersOf(command.Format) is { Count: > 0 } known ? string.Join(", ", known) : "some members";
                 var reason = $"this needs a later release at {blockers}: upgrade or start them first";
