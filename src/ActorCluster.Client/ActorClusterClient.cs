@@ -129,6 +129,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     {
         ArgumentNullException.ThrowIfNull(commit);
         var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(_calls.Values));
+        await commit.VerifyAsync(_calls, cancellationToken).ConfigureAwait(false);
         var response = await _calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
         return response.Deserialize<CommitResult>(TopicsClient.BodyOptions)!;
     }

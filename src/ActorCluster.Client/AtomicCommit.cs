@@ -20,6 +20,7 @@ public sealed class AtomicCommit
 {
     private readonly List<(string List, Action<Utf8JsonWriter, ValueSerializer> Write)> _items = [];
     private readonly List<EventBatch> _batches = [];
+    private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
 
     /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
     internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
@@ -41,6 +42,13 @@ public sealed class AtomicCommit
     {
         ArgumentNullException.ThrowIfNull(read);
         return If(read.Key, json => json.WriteNumber("modRevision", read.ModRevision));
+    }
+
+    /// <summary>Requires that a stream has no new events since it was loaded.</summary>
+    public AtomicCommit IfUnchanged<T>(LoadedStream<T> loaded)
+    {
+        ArgumentNullException.ThrowIfNull(loaded);
+        return Append(loaded.Topic, loaded.Key, loaded.Version);
     }
 
     /// <summary>Requires that a lock is still held.</summary>
@@ -77,18 +85,40 @@ public sealed class AtomicCommit
         });
     }
 
-    /// <summary>Appends events to a key's stream. The version, from before the commit, is a condition of the whole commit.</summary>
+    /// <summary>
+    /// Appends events to a key's stream. The version, from before the commit, is a condition of the whole commit, also without events.
+    /// </summary>
     /// <inheritdoc cref="IStreamsClient.AppendAsync" path="/param"/>
-    public AtomicCommit Append(string topic, string key, long? expectedVersion, params object[] events) =>
-        Publish(StreamEvents.BatchOf(topic, key, expectedVersion, events));
+    public AtomicCommit Append(string topic, string key, long? expectedVersion, params object[] events)
+    {
+        var batch = StreamEvents.BatchOf(topic, key, expectedVersion, events);
+        if (events.Length > 0)
+        {
+            return Publish(batch);
+        }
 
-    /// <summary>Appends events to a stream that must be unchanged since it was loaded.</summary>
+        return expectedVersion is not { } version ? this : Add("streamConditions", (json, _) =>
+        {
+            json.WriteText("topic", topic);
+            json.WriteText("key", key);
+            json.WriteNumber("version", version);
+        });
+    }
+
+    /// <summary>
+    /// Appends events to a stream that must be unchanged since it was loaded. Committing first applies them to a new copy of the aggregate.
+    /// If an <c>Apply</c> throws, so does the commit, and nothing is stored.
+    /// </summary>
     public AtomicCommit Append<T>(LoadedStream<T> loaded, params object[] events)
         where T : class, new()
     {
         ArgumentNullException.ThrowIfNull(loaded);
         AggregateType<T>.Instance.RequireMethodsFor(events);
-        return Append(loaded.Topic, loaded.Key, loaded.Version, events);
+        var (topic, key, version, _) = loaded;
+        Append(topic, key, version, events);
+        _appendChecks[(topic, key, typeof(T))] = (calls, cancellation) =>
+            new AggregateLoader<T>(calls, topic, key).VerifyAsync(version, EventsOfStream(topic, key), cancellation);
+        return this;
     }
 
     /// <summary>Starts a saga. One that exists with the same definition and input is left alone; any other is a conflict.</summary>
@@ -133,6 +163,10 @@ public sealed class AtomicCommit
         });
     }
 
+    /// <summary>Throws if the commit would leave a stream that its aggregate cannot load. Call it before the commit is sent.</summary>
+    internal Task VerifyAsync(ClusterCalls calls, CancellationToken cancellation) =>
+        Task.WhenAll(_appendChecks.Values.Select(check => check(calls, cancellation)));
+
     internal ReadOnlyMemory<byte> ToBody(ValueSerializer values) => Json.Write(json =>
     {
         foreach (var list in _items.GroupBy(item => item.List, item => item.Write))
@@ -161,6 +195,12 @@ public sealed class AtomicCommit
             json.WriteString(name, bytes.Span);
         }
     }
+
+    private List<NewEvent> EventsOfStream(string topic, string key) =>
+    [
+        .. _batches.Where(batch => batch.Topic == topic && batch is { Delay: null, DeliverAt: null })
+            .SelectMany(batch => batch.Events).Where(each => each.Key == key),
+    ];
 
     private AtomicCommit If(Bytes key, Action<Utf8JsonWriter> writeCondition) => Add("conditions", (json, _) =>
     {

@@ -65,6 +65,8 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>The time by which the cluster ends holds and leases. Only a test host replaces it.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    public SnapshotWarnings SnapshotWarnings { get; } = new();
+
     /// <summary>How many endpoints there are.</summary>
     public int Count => Nodes.Length;
 

@@ -32,10 +32,11 @@ internal static class RepeatRules
         && Array.Exists(prepared, static each => each is Publish publish && publish.Events.Any(added => added.MessageId.Length > 0))
         && prepared[0] is not AdvanceSaga;
 
-    /// <summary>Prepares without a check what a repeat skips: plain writes, or a workflow's start. Null for any other operation.</summary>
+    /// <summary>Prepares without a check what a repeat skips: plain writes, a stream's condition or a workflow's start.</summary>
     public static Operation? Unchecked(Operation operation) => operation switch
     {
         Txn([], var writes, []) when writes.All(each => each is Put or DeleteRange) => new DecidedTxn(Succeeded: true, writes),
+        RequireStreamVersion => operation,
         _ => operation as StartWorkflow,
     };
 

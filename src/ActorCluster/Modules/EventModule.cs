@@ -12,6 +12,8 @@ namespace ActorCluster.Modules;
 /// <summary>Topics and consumer groups.</summary>
 internal sealed class EventModule : IFeatureModule
 {
+    public const int StreamConditionKind = 1730;
+
     public IEnumerable<OperationKind> Kinds =>
     [
         new OperationKind<Proto.Publish, Publish>(Field.PublishFieldNumber, EventsTranslation.ToCore)
@@ -64,6 +66,7 @@ internal sealed class EventModule : IFeatureModule
             Format = LogFormat.CheckedOutcomes,
             Cost = operation => new() { NeedsHeap = operation is SaveStreamSnapshot },
         },
+        new HandCodedKind<RequireStreamVersion>(StreamConditionKind, RequireStreamVersion.Decode) { Format = LogFormat.SafeDeployments },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

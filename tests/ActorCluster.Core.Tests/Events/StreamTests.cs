@@ -155,6 +155,21 @@ public sealed class StreamTests
         Assert.InRange(next.Length, 1, 100);
     }
 
+    [Fact]
+    public void A_condition_on_a_stream_decides_its_command_unless_that_is_a_repeat()
+    {
+        _bus.Agree();
+        _bus.Do(Append("k", 0, "a"));
+        var condition = RequireStreamVersion.Decode(new RequireStreamVersion("t", "k", 1).Encode());
+        Operation[] Commit(string id) => [new RequireKeys([]), condition, new Publish("other", [EventBus.EventOf("", id)])];
+        Assert.Null(_bus.Try(Commit("first")).Rejection);
+
+        _bus.Do(Append("k", 1, "b"));
+        Assert.Null(_bus.Try(Commit("first")).Rejection);
+        Assert.Equal(RejectionReason.Conflict, _bus.Try(Commit("second")).Rejection?.Reason);
+        Assert.Single(_bus.Read("other"));
+    }
+
     private static Publish Append(string key, long version, string type, int size = 0) =>
         new("t", [new(type, key, new byte[size])]) { ExpectedVersions = [new(key, version)] };
 }

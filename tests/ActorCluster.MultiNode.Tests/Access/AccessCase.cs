@@ -193,6 +193,7 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("POST /v1/sagas", "write +sagas/order", "{definition:'order',delay:'1h',startAt:null,version:1}"),
 
         new("POST /v1/commit", "write +workflows/w", "{startWorkflows:[{name:'w'}]}"),
+        new("POST /v1/commit", "read +topics/a", "{streamConditions:[{topic:'a',key:'k',version:0}]}"),
         new("POST /v1/workflows", "write +workflows/w", "{name:'w'}"),
         new("GET /v1/workflows", "read +workflows/*"),
         new("GET /v1/workflows/{id}", "read +workflows/order"),

@@ -1,100 +1,129 @@
+using System.Collections.Concurrent;
 using System.Reflection;
-using System.Text.Json;
 
 namespace ActorCluster.Client;
 
-/// <summary>The <c>Apply</c> methods of an aggregate, by the type of event that each takes.</summary>
+/// <summary>Chooses the class that reads each stored type of event, and the <c>Apply</c> method of an aggregate that takes it.</summary>
 internal sealed class AggregateType<T>
     where T : class, new()
 {
     private static AggregateType<T>? s_instance;
 
-    private readonly Dictionary<string, Method> _byType = [];
     private readonly AggregateAttribute _options = typeof(T).GetCustomAttribute<AggregateAttribute>() ?? new();
+    private readonly List<ApplyMethod<T>> _methods = ApplyMethod<T>.FindAll();
+    private readonly ConcurrentDictionary<string, Route?> _routes = new();
+    private readonly Lazy<string> _codeFingerprint;
 
     private AggregateType()
     {
-        const BindingFlags own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-        for (var type = typeof(T); type is not null; type = type.BaseType)
+        if (_methods.Count == 0)
         {
-            foreach (var method in type.GetMethods(own).Where(method => method is { Name: "Apply", IsGenericMethod: false }))
-            {
-                Add(method);
-            }
+            throw new InvalidOperationException($"{typeof(T).Name} needs a method Apply for each class of event");
         }
 
-        if (_byType.Count == 0)
-        {
-            throw new InvalidOperationException($"{typeof(T).Name} needs an instance method Apply for each class of event");
-        }
+        _methods.ForEach(AddRoutes);
+        NeedsMetadata = _methods.Exists(method => method.TakesMetadata);
+        _codeFingerprint = new(() => ApplicationCode.Around(
+            _methods.Select(method => method.EventType).Append(typeof(T)).SelectMany(AssembliesOf)).Fingerprint);
     }
 
-    /// <exception cref="InvalidOperationException">The class is no aggregate.</exception>
+    /// <exception cref="InvalidOperationException">The class is no aggregate, or one of its methods would never be called.</exception>
     public static AggregateType<T> Instance => s_instance ??= new();
 
     public int SnapshotEvery => _options.SnapshotEvery;
 
-    public string SnapshotName { get; } = typeof(T).ToString();
+    /// <summary>Whether the state may depend on an event's time or offset, which only the cluster knows.</summary>
+    public bool NeedsMetadata { get; }
 
-    /// <summary>Changes with every change of the class's assembly.</summary>
-    public string SnapshotTag { get; } = $"{typeof(T).Module.ModuleVersionId:N}";
+    /// <summary>Changes with any code that folding may run.</summary>
+    public string CodeFingerprint => _codeFingerprint.Value;
 
-    public T Apply(T state, Event stored)
+    public T Apply(T state, StreamEvent stored)
     {
-        if (_byType.TryGetValue(stored.Type, out var method))
+        if (RouteOf(stored.Type) is { } route)
         {
-            return method.Apply(state, stored);
+            return route.Method.Apply(state, route.Class.Read(stored), stored);
         }
 
-        return _options.SkipOtherTypes ? state : throw Missing(stored.Type, $"at offset {stored.Offset}");
+        var place = stored.Offset > 0 ? $"at offset {stored.Offset}" : "and nothing was appended";
+        return _options.SkipOtherTypes ? state : throw Missing(stored.Type, place);
     }
 
-    /// <summary>An event that the aggregate cannot fold would make its stream unreadable.</summary>
+    /// <summary>Refuses an event that the aggregate could not fold, or would read as another class.</summary>
     public void RequireMethodsFor(IEnumerable<object> events)
     {
-        var types = events.Select(each => (each as NewEvent)?.Type ?? StreamEvents.TypeOf(each.GetType()));
-        if (!_options.SkipOtherTypes && types.FirstOrDefault(type => !_byType.ContainsKey(type)) is { } missing)
+        foreach (var each in events)
         {
-            throw Missing(missing, "and nothing was appended");
+            var storedType = (each as NewEvent)?.Type ?? StreamEvents.TypeOf(each.GetType());
+            var reader = RouteOf(storedType)?.Class;
+            if (reader is null && !_options.SkipOtherTypes)
+            {
+                throw Missing(storedType, "and nothing was appended");
+            }
+
+            if (reader is not null && each is not NewEvent && reader.Type != each.GetType() && !reader.Upcasts(each.GetType()))
+            {
+                throw StreamEvents.TwoClasses(storedType, reader.Type, each.GetType());
+            }
         }
     }
+
+    private static IEnumerable<Assembly> AssembliesOf(Type type) =>
+        type.GenericTypeArguments.SelectMany(AssembliesOf).Append(type.Assembly);
 
     private static InvalidOperationException Missing(string type, string where) =>
         new($"{typeof(T).Name} has no Apply for events of type '{type}' {where}: add one, or [Aggregate(SkipOtherTypes = true)]");
 
-    private void Add(MethodInfo method)
+    private void AddRoutes(ApplyMethod<T> method)
     {
-        var returnsState = method.ReturnType == typeof(void) || method.ReturnType == typeof(T);
-        if (method.GetParameters() is not [{ ParameterType: var data }] || !returnsState)
+        var own = EventClass.Of(method.EventType);
+        var isAbstract = method.EventType.IsAbstract;
+        var subclasses = isAbstract ? EventClasses.Under(method.EventType, typeof(T).Assembly) : [];
+        if (isAbstract ? subclasses.Count == 0 : own.Name is null)
         {
-            throw new InvalidOperationException($"{typeof(T).Name}.Apply must take one event, and return nothing or a {typeof(T).Name}");
+            var cause = isAbstract ? $"no class of the application is a {own.Type.Name}" : $"a {own.Type.Name} needs an [EventType]";
+            throw new InvalidOperationException($"{method} can never be called: {cause}");
         }
 
-        var made = (Method)Activator.CreateInstance(typeof(Method<>).MakeGenericType(typeof(T), data), method)!;
-        if (!_byType.TryAdd(StreamEvents.TypeOf(data), made) && _byType[StreamEvents.TypeOf(data)].GetType() != made.GetType())
+        // An abstract class keeps its own name too: with [JsonDerivedType], events may be stored under it.
+        foreach (var reader in subclasses.Append(own))
         {
-            throw new InvalidOperationException($"{typeof(T).Name} has two classes for events of type '{StreamEvents.TypeOf(data)}'");
+            var route = new Route(reader.Checked(), MethodFor(reader.Type));
+            foreach (var storedType in reader.StoredTypes)
+            {
+                if (_routes.GetOrAdd(storedType, route)!.Class is var first && first.Type != reader.Type)
+                {
+                    throw StreamEvents.TwoClasses(storedType, first.Type, reader.Type);
+                }
+            }
         }
     }
 
-    private abstract class Method
+    private Route? RouteOf(string storedType) => _routes.TryGetValue(storedType, out var known) ? known : Search(storedType);
+
+    /// <summary>Subclasses of concrete classes are rare, so the application is searched for them only when a type is unknown.</summary>
+    private Route? Search(string storedType)
     {
-        public abstract T Apply(T state, Event stored);
-    }
-
-    private sealed class Method<TEvent>(MethodInfo method) : Method
-    {
-        private readonly Func<T, TEvent, T> _apply = method.ReturnType == typeof(void)
-            ? Returning(method.CreateDelegate<Action<T, TEvent>>())
-            : method.CreateDelegate<Func<T, TEvent, T>>();
-
-        public override T Apply(T state, Event stored) =>
-            _apply(state, stored.DataAs<TEvent>() ?? throw new JsonException($"the data at offset {stored.Offset} is null"));
-
-        private static Func<T, TEvent, T> Returning(Action<T, TEvent> change) => (state, data) =>
+        const int maxRememberedTypes = 10_000;
+        var readers = _methods.Select(method => method.EventType).Where(type => type is { IsSealed: false, IsAbstract: false })
+            .SelectMany(type => EventClasses.Find(storedType, type, typeof(T).Assembly)).DistinctBy(reader => reader.Type).ToList();
+        var route = readers switch
         {
-            change(state, data);
-            return state;
+            [] => null,
+            [var only] => new Route(only.Checked(), MethodFor(only.Type)),
+            [var one, var other, ..] => throw StreamEvents.TwoClasses(storedType, one.Type, other.Type),
         };
+        return _routes.Count < maxRememberedTypes ? _routes.GetOrAdd(storedType, route) : route;
     }
+
+    /// <summary>The most specific method, as C# would choose it.</summary>
+    private ApplyMethod<T> MethodFor(Type eventClass)
+    {
+        var fitting = _methods.FindAll(method => method.EventType.IsAssignableFrom(eventClass));
+        return fitting.Find(method => fitting.TrueForAll(other => other.EventType.IsAssignableFrom(method.EventType)))
+            ?? throw new InvalidOperationException(
+                $"a {eventClass.Name} fits {string.Join(" and ", fitting)}: add an Apply({eventClass.Name})");
+    }
+
+    private sealed record Route(EventClass Class, ApplyMethod<T> Method);
 }

@@ -6,6 +6,7 @@ namespace ActorCluster.Client;
 /// </summary>
 /// <remarks>
 /// An aggregate is a class with a method <c>Apply</c> for each class of event. The method changes the object, or returns a new one.
+/// It can also take a base class or an interface of events, and a <see cref="StreamEvent"/> with the event's version, time and headers.
 /// </remarks>
 public interface IStreamsClient
 {
@@ -32,18 +33,44 @@ public interface IStreamsClient
 
     /// <summary>Folds a stream into an aggregate. An empty stream gives a new object.</summary>
     /// <exception cref="InvalidOperationException">The aggregate has no <c>Apply</c> for the type of an event.</exception>
+    /// <exception cref="System.Text.Json.JsonException">An event does not fit its class, as after a member was renamed.</exception>
     Task<LoadedStream<T>> LoadAsync<T>(string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
         where T : class, new();
+
+    /// <summary>Folds a stream's events up to and including a version. Version 0 gives a new object.</summary>
+    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.NotFound"/>: the stream has a lower version.</exception>
+    Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, long version, CancellationToken cancellationToken = default)
+        where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot load at a version");
+
+    /// <summary>Folds a stream's events up to and including a time, by their <see cref="Event.At"/>.</summary>
+    Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, DateTimeOffset time, CancellationToken cancellationToken = default)
+        where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot load at a time");
 
     /// <summary>
     /// Loads an aggregate, and appends the events that <paramref name="decide"/> returns. If another writer came first, it loads and
     /// decides again, up to 100 times. An exception of <paramref name="decide"/> ends the call, and nothing is appended.
     /// </summary>
-    /// <returns>The aggregate with the new events applied.</returns>
-    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>
+    /// <returns>The aggregate as it is stored: with the new events, or at its current version if their message IDs were known.</returns>
+    /// <exception cref="ActorClusterException">
+    /// With <see cref="ErrorCodes.Conflict"/>: other writers came first every time, or a message ID was used for another event.
+    /// </exception>
     Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
         where T : class, new();
+
+    /// <summary>
+    /// Updates an aggregate once for each request. If the stream has the events of this request, <paramref name="decide"/> does not run,
+    /// and the call returns the current aggregate. A stream remembers the last 1,000 requests that appended events, however old.
+    /// </summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="requestId">The same for each repeat of a request, such as an idempotency key. Other streams can use it too.</param>
+    /// <param name="decide">Returns the events to append. It runs again if another writer came first.</param>
+    /// <param name="cancellationToken">Gives up. The events may be appended nevertheless.</param>
+    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>
+    Task<LoadedStream<T>> UpdateAsync<T>(
+        string topic, string key, string requestId, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
+        where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot recognize repeated requests");
 
     /// <summary>
     /// Erases a key's events, with its snapshots, delayed events and dead letters. No reader gets them afterwards, and each node then

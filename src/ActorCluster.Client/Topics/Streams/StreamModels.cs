@@ -3,7 +3,7 @@ namespace ActorCluster.Client;
 /// <summary>An aggregate, and the version of its stream from which it was folded.</summary>
 public sealed record LoadedStream<T>(string Topic, string Key, long Version, T State);
 
-/// <summary>An event of a stream.</summary>
+/// <summary>An event of a stream. An aggregate's <c>Apply</c> method can take it as a second parameter.</summary>
 public sealed class StreamEvent : Event
 {
     internal StreamEvent(Wire.Topics.Event wire, long version)
@@ -21,13 +21,28 @@ public sealed class EventTypeAttribute(string type) : Attribute
     public string Type => type;
 }
 
+/// <summary>
+/// Marks a static method of an event class that makes the event from an older one, as in
+/// <c>[Upcast] static Deposited From(OldDeposit old)</c>. Readers of the class then get the old events too. Stored events do not change.
+/// </summary>
+/// <param name="storedType">
+/// The type of the old events; null: that of the method's parameter, and those that the parameter's class upcasts in turn. Name it if the
+/// method takes a <see cref="System.Text.Json.JsonElement"/>. With the class's own type, the method reads all of the class's events.
+/// </param>
+[AttributeUsage(AttributeTargets.Method, Inherited = false)]
+public sealed class UpcastAttribute(string? storedType = null) : Attribute
+{
+    /// <summary>The type of the old events; null: that of the method's parameter.</summary>
+    public string? StoredType => storedType;
+}
+
 /// <summary>Options of a class that streams are folded into.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class AggregateAttribute : Attribute
 {
     /// <summary>
-    /// An update that has folded so many events stores a snapshot; 0: never. Only the same build of the class's assembly uses it, so
-    /// changed code never meets an outdated state.
+    /// An update that has folded so many events stores a snapshot; 0: never. Only the same build of the application uses it. A state
+    /// that would not come back exactly is not stored, and a warning names the member.
     /// </summary>
     public int SnapshotEvery { get; set; }
 

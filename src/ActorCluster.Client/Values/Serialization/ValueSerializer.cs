@@ -41,6 +41,10 @@ internal sealed class ValueSerializer
         _options = new(_forSimilarNames) { IncludeFields = true, PropertyNameCaseInsensitive = true };
         _forSimilarNames.MakeReadOnly();
         _options.MakeReadOnly();
+        Fingerprint = string.Join(
+            ' ', given.PropertyNamingPolicy?.ConvertName("TwoWords"), given.DictionaryKeyPolicy?.ConvertName("TwoWords"),
+            given.PreferredObjectCreationHandling, given.UnknownTypeHandling,
+            string.Join(' ', given.Converters.Select(each => each.GetType())));
     }
 
     /// <summary>Names are written in camelCase, and enums as numbers.</summary>
@@ -51,6 +55,9 @@ internal sealed class ValueSerializer
     /// Microsoft's SDK compares names exactly, and would leave the members of camelCase JSON at their defaults.
     /// </summary>
     public ValueSerializer ForWorkflows => this == Default ? s_declaredNames : this;
+
+    /// <summary>Tells apart options with which one program would read the same JSON differently.</summary>
+    public string Fingerprint { get; }
 
     /// <summary>The serializer for an application's options. It does not see later changes to them.</summary>
     public static ValueSerializer For(JsonSerializerOptions? options) =>
@@ -133,6 +140,17 @@ internal sealed class ValueSerializer
     public T? Read<T>(Bytes json) => typeof(T) == typeof(Bytes)
         ? (T)(object)json
         : JsonSerializer.Deserialize(Json.WithoutMark(JsonSurrogates.EscapeHalves(json.Memory)), (JsonTypeInfo<T>)ContractOf(typeof(T)));
+
+    /// <summary>As <see cref="Read"/>, for data that an earlier version of the same class may have written.</summary>
+    /// <exception cref="JsonException">The JSON does not fit the type, or a member seems to have been renamed.</exception>
+    public object? ReadEvent(Bytes json, Type type)
+    {
+        var contract = ContractOf(type);
+        var text = Json.WithoutMark(JsonSurrogates.EscapeHalves(json.Memory));
+        return RenamedMembers.Find(JsonElement.Parse(text, new() { MaxDepth = MaxDepth }), contract) is { } loss
+            ? throw new JsonException($"${loss.Path} {loss.Reason}", $"${loss.Path}", null, null)
+            : JsonSerializer.Deserialize(text, contract);
+    }
 
     /// <summary>Examines a type at its registration.</summary>
     /// <exception cref="JsonException">No value of the type can be read.</exception>

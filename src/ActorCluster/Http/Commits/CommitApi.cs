@@ -15,7 +15,8 @@ internal sealed class CommitApi(ClusterNode node)
         var request = await CommitRequest.ReadAsync(context);
         var ((conditions, writes, batches, starts), workflows) = (request, request.WorkflowStarts);
         var most = node.Settings.Requests.MaxOperations;
-        if (conditions.Count > most || writes.Count > most || starts.Count + workflows.Count > most)
+        if (conditions.Count + request.StreamConditions.Count > most || writes.Count > most
+            || starts.Count + workflows.Count > most)
         {
             throw new BadRequestException(
                 $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
@@ -32,6 +33,7 @@ internal sealed class CommitApi(ClusterNode node)
         [
             LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
             new() { Txn = new() { Success = { writes } } },
+            .. request.StreamConditions.Select(each => LogFormat.OperationOf(Modules.EventModule.StreamConditionKind, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
             .. new EventsApi(node).WithIds(context.Request, batches).Select(TopicService.OperationOf),

@@ -5,11 +5,14 @@ namespace ActorCluster.Http.Commits;
 // The bodies of POST /v1/commit. The OpenAPI document is made from them, and CommitRequest accepts exactly their fields.
 internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
-    CommitSagaBody[]? Start = null, Workflows.StartWorkflowBody[]? StartWorkflows = null);
+    CommitSagaBody[]? Start = null, Workflows.StartWorkflowBody[]? StartWorkflows = null,
+    StreamConditionBody[]? StreamConditions = null);
 
 internal sealed record ConditionBody(
     string? Key = null, string? KeyBase64 = null, bool? Exists = null, long? Version = null, long? ModRevision = null,
     long? CreateRevision = null, JsonElement? Value = null, string? ValueBase64 = null);
+
+internal sealed record StreamConditionBody(string Topic, string Key, long Version);
 
 internal sealed record KeyPutBody(
     string? Key = null, string? KeyBase64 = null, JsonElement? Value = null, string? ValueBase64 = null, long? Lease = null);

@@ -8,6 +8,7 @@ using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Publish = ActorCluster.Core.Events.Publish;
+using RequireStreamVersion = ActorCluster.Core.Events.RequireStreamVersion;
 using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
 using StartWorkflow = ActorCluster.Core.Workflows.StartWorkflow;
 using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
@@ -19,6 +20,8 @@ internal sealed record CommitRequest(
     IReadOnlyList<Compare> Conditions, IReadOnlyList<RequestOp> Writes, IReadOnlyList<Publish> Batches, IReadOnlyList<StartSaga> Starts)
 {
     public IReadOnlyList<StartWorkflow> WorkflowStarts { get; private init; } = [];
+
+    public IReadOnlyList<RequireStreamVersion> StreamConditions { get; private init; } = [];
 
     /// <exception cref="BadRequestException">The body is not a commit. The message names the place.</exception>
     public static async Task<CommitRequest> ReadAsync(HttpContext context) =>
@@ -37,6 +40,8 @@ internal sealed record CommitRequest(
             Items<BatchBody, Publish>(body, "publish", EventBodies.ReadBatch),
             Items<CommitSagaBody, StartSaga>(body, "start", (item, index) => StartOf(item, index, idempotencyKey)))
         {
+            StreamConditions = Items<StreamConditionBody, RequireStreamVersion>(body, "streamConditions", (item, _) =>
+                new(JsonBodies.Text(item, "topic"), JsonBodies.Text(item, "key"), JsonBodies.Number(item, "version", 0, long.MaxValue))),
             WorkflowStarts = Items<StartWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
                 WorkflowsApi.StartOf(TypedBodies.Read<StartWorkflowBody>(item), NewId(idempotencyKey, index))),
         };
@@ -51,7 +56,7 @@ internal sealed record CommitRequest(
             throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
         }
 
-        return request is ([], [], [], []) { WorkflowStarts: [] }
+        return request is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [] }
             ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
             : request;
     }

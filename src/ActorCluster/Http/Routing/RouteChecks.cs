@@ -102,6 +102,11 @@ internal static class RouteChecks
             caller.Require(Write, Named($"+topics/{batch.Topic}"));
         }
 
+        foreach (var condition in commit.StreamConditions)
+        {
+            caller.Require(Read, Named($"+topics/{condition.Topic}"));
+        }
+
         foreach (var start in commit.Starts)
         {
             caller.Require(Write, SagasOf(start.Definition));

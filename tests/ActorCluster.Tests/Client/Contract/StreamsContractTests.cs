@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Tests.Client.Streams;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Contract;
@@ -37,7 +38,10 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
         var streams = Over(transport).Streams;
         await streams.AppendAsync(Name, "k", 0, Enumerable.Repeat(new Deposited(1), 1200));
         await streams.UpdateAsync<Account>(Name, "k", _ => [new Deposited(1)]);
-        Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 1201, State: { Balance: 1201, Folded: 1 } });
+        var applied = AppliedEvents.StartCounting();
+        Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 1201, State.Balance: 1201 });
+        Assert.Equal(1, applied.Value);
+        Assert.Equal(1100, (await streams.LoadAtAsync<Account>(Name, "k", version: 1100)).State.Balance);
 
         Assert.Equal(1201, await streams.EraseAsync(Name, "k"));
         Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 1202, State.Balance: 0 });
@@ -70,6 +74,33 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
         Assert.Equal(10, updated.State.Balance);
     }
 
+    [Theory, BothTransports]
+    public async Task A_request_updates_each_stream_once(Transport transport)
+    {
+        var streams = Over(transport).Streams;
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(i =>
+            streams.UpdateAsync<Account>(Name, $"{i % 2}", "é/1", _ => [new Deposited(5)])));
+        Assert.Equal(["0", "1"], (await Over(transport).Topics.ReadAsync(Name).Select(each => each.Key).ToListAsync()).Order());
+    }
+
+    [Theory, BothTransports]
+    public async Task A_commit_depends_on_a_stream_without_appending_to_it(Transport transport)
+    {
+        var cluster = Over(transport);
+        var empty = await cluster.Streams.LoadAsync<Account>(Name, "ann");
+        await cluster.CommitAsync(new AtomicCommit().IfUnchanged(empty).Put(Name, "0"));
+        await cluster.Streams.AppendAsync(Name, "ann", 0, [new Deposited(100)]);
+        var ann = await cluster.Streams.LoadAsync<Account>(Name, "ann");
+        var commit = new AtomicCommit().Append(ann).Put(Name, "100").Append($"{Name}-other", "bob", 0, new Deposited(1));
+        Assert.True(await cluster.CommitAsync(commit) is { IsRepeat: false, Batches: [{ FirstOffset: 1 }] });
+
+        await cluster.Streams.AppendAsync(Name, "ann", 1, [new Withdrawn(100)]);
+        Assert.True((await cluster.CommitAsync(commit)).IsRepeat);
+        await AssertRefusedAsync(ErrorCodes.Conflict, () => cluster.CommitAsync(new AtomicCommit().Append(ann).Put(Name, "late")));
+        await AssertRefusedAsync(ErrorCodes.Conflict, () => cluster.CommitAsync(new AtomicCommit().IfUnchanged(empty)));
+        Assert.Equal("100", $"{(await cluster.Keys.GetAsync(Name))!.Value}");
+    }
+
     private sealed record Deposited(int Amount);
 
     [EventType("account.withdrawn")]
@@ -92,10 +123,11 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
     {
         public int Balance { get; set; }
 
-        [System.Text.Json.Serialization.JsonIgnore]
-        public int Folded { get; private set; }
-
-        public void Apply(Deposited deposited) => (Balance, Folded) = (Balance + deposited.Amount, Folded + 1);
+        public void Apply(Deposited deposited)
+        {
+            AppliedEvents.Count();
+            Balance += deposited.Amount;
+        }
 
         public void Apply(Withdrawn withdrawn) => Balance -= withdrawn.Amount;
     }

@@ -1,0 +1,123 @@
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <summary>Folds one stream into an aggregate, from its snapshot if it has a usable one.</summary>
+internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, string key)
+    where T : class, new()
+{
+    private readonly AggregateType<T> _type = AggregateType<T>.Instance;
+    private readonly StreamPages _pages = new(calls);
+    private readonly StreamSnapshots<T> _snapshots = new(calls);
+    private readonly string _path = StreamPages.PathOf(topic, key);
+
+    public ReadLevel? Level { get; init; }
+
+    /// <summary>The last version to fold; null for all.</summary>
+    public long? ThroughVersion { get; init; }
+
+    /// <summary>The latest time to fold; null for all.</summary>
+    public DateTimeOffset? ThroughTime { get; init; }
+
+    public async Task<LoadedStream<T>> LoadAsync(CancellationToken cancellation)
+    {
+        var fold = await FoldAsync(hasTwin: false, cancellation).ConfigureAwait(false);
+        return new(topic, key, fold.Version, fold.State);
+    }
+
+    /// <summary>Folds the state and its twin, and stores a snapshot if one is due.</summary>
+    public async Task<Fold<T>> LoadForUpdateAsync(CancellationToken cancellation)
+    {
+        var fold = await FoldAsync(hasTwin: true, cancellation).ConfigureAwait(false);
+        var isDue = _type.SnapshotEvery > 0 && fold.Count >= _type.SnapshotEvery;
+        var isIntact = !isDue || await _snapshots.SaveAsync(topic, key, fold, cancellation).ConfigureAwait(false);
+        return isIntact ? fold : await FoldAsync(hasTwin: true, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Applies events before they are appended, read as later loads will read them. An event that fails here would make the stream
+    /// unloadable. Their offsets are 0 and their times are estimates.
+    /// </summary>
+    public T ApplyNew(T state, long version, IEnumerable<NewEvent> events)
+    {
+        foreach (var each in events)
+        {
+            var sent = EventWire.WireOf(each.With(calls.Values), copies: false);
+            var stored = new Wire.Topics.Event
+            {
+                Type = sent.Type,
+                Key = sent.Key,
+                Data = sent.Data,
+                IsBinary = sent.IsBinary,
+                MessageId = sent.MessageId,
+                Headers = { sent.Headers },
+                AtUnixMs = calls.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            };
+            state = _type.Apply(state, new StreamEvent(stored, ++version) { Values = calls.Values });
+        }
+
+        return state;
+    }
+
+    /// <summary>Throws what loading would throw after these events were appended at a version.</summary>
+    public async Task VerifyAsync(long version, List<NewEvent> events, CancellationToken cancellation)
+    {
+        if (events.Count == 0)
+        {
+            return;
+        }
+
+        // The caller's own object cannot serve: it may have been changed, and must not be.
+        var fold = version == 0 ? Fold<T>.Empty(hasTwin: false) : await FoldAsync(hasTwin: false, cancellation).ConfigureAwait(false);
+
+        // At another version, the cluster refuses the append or recognizes it as a repeat.
+        if (fold.Version == version)
+        {
+            ApplyNew(fold.State, version, events);
+        }
+    }
+
+    private async Task<Fold<T>> FoldAsync(bool hasTwin, CancellationToken cancellation)
+    {
+        var page = await _pages.ReadAsync(_path + (_type.SnapshotEvery > 0 ? _snapshots.Query : ""), Level, cancellation)
+            .ConfigureAwait(false);
+        var fold = page.Snapshot is { } snapshot ? _snapshots.Restore(snapshot, hasTwin) : Fold<T>.Empty(hasTwin);
+        if (fold is null || (page.Snapshot is not null && IsBeyond(fold.Version, fold.LatestAt)))
+        {
+            fold = Fold<T>.Empty(hasTwin);
+            page = await _pages.ReadAsync(_path, Level, cancellation).ConfigureAwait(false);
+        }
+
+        if (ThroughVersion > page.Version)
+        {
+            throw new ActorClusterException(ErrorCodes.NotFound, $"the stream has no version {ThroughVersion}: it is at {page.Version}");
+        }
+
+        var isWhole = await ApplyPagesAsync(fold, page, cancellation).ConfigureAwait(false);
+
+        // An erasure is a version without an event.
+        fold.Version = ThroughVersion ?? (isWhole ? page.Version : fold.Version);
+        return fold;
+    }
+
+    /// <returns>Whether all events were applied.</returns>
+    private async Task<bool> ApplyPagesAsync(Fold<T> fold, StreamResponse first, CancellationToken cancellation)
+    {
+        await foreach (var events in _pages.FollowAsync(_path, first, cancellation).ConfigureAwait(false))
+        {
+            foreach (var each in events)
+            {
+                if (IsBeyond(each.Version, each.At))
+                {
+                    return false;
+                }
+
+                fold.Apply(each);
+            }
+        }
+
+        return true;
+    }
+
+    private bool IsBeyond(long version, DateTimeOffset at) => version > ThroughVersion || at > ThroughTime;
+}
