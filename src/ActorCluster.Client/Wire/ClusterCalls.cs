@@ -147,12 +147,13 @@ internal sealed record ClusterCalls : IDisposable
         CancellationToken cancellation,
         ReadLevel? level = null)
         where TResponse : IMessage<TResponse> =>
-        new Attempts(this, repetition).RunAsync(node => node.CallAsync(method, request, parser, level, cancellation), cancellation);
+        new Attempts(this, repetition) { Call = method }
+            .RunAsync(node => node.CallAsync(method, request, parser, level, cancellation), cancellation);
 
     /// <summary>Sends an HTTP request and reads the answer, which is JSON.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
     public Task<JsonElement> SendAsync(ApiRequest request, Repetition repetition, CancellationToken cancellation) =>
-        new Attempts(this, repetition).RunAsync(node => node.SendAsync(request, cancellation), cancellation);
+        new Attempts(this, repetition) { Call = request.Path }.RunAsync(node => node.SendAsync(request, cancellation), cancellation);
 
     public void Dispose()
     {
