@@ -14,7 +14,10 @@ public static class ActorClusterTables
     public static ModelBuilder AddActorClusterTables(this ModelBuilder model, string? schema = null)
     {
         ArgumentNullException.ThrowIfNull(model);
-        model.Entity<OutboxRow>().ToTable("ActorClusterOutbox", schema).HasIndex(row => new { row.State, row.Lane });
+
+        // Writes must pass the row's setters, which protect a message from the application's interceptors.
+        var outbox = model.Entity<OutboxRow>().ToTable("ActorClusterOutbox", schema).UsePropertyAccessMode(PropertyAccessMode.Property);
+        outbox.HasIndex(row => new { row.State, row.Lane });
         model.Entity<OutboxIdentityRow>().ToTable("ActorClusterOutboxIdentity", schema).Property(row => row.Id).ValueGeneratedNever();
 
         var inbox = model.Entity<InboxRow>().ToTable("ActorClusterInbox", schema);

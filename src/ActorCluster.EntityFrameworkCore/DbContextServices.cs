@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.EntityFrameworkCore;
 
@@ -19,7 +20,7 @@ namespace ActorCluster.EntityFrameworkCore;
 /// </summary>
 public static class DbContextServices
 {
-    /// <summary>The name of the health check that is degraded while background work fails or a message is parked.</summary>
+    /// <summary>The name of the health check that is degraded while background work fails or stalls, or a message is parked.</summary>
     public const string HealthCheck = "actorcluster-database";
 
     /// <summary>Adds an <see cref="Outbox{TContext}"/> and its relay. Any number of instances may share the database.</summary>
@@ -32,12 +33,17 @@ public static class DbContextServices
         var (interval, signal) = (pollInterval ?? TimeSpan.FromSeconds(1), new CommitSignal());
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(interval, TimeSpan.Zero, nameof(pollInterval));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(interval, TimeSpan.FromDays(1), nameof(pollInterval));
-        services.AddOnce(provider => new Outbox<TContext>(DatabaseOf<TContext>(provider), ClusterOf(provider), signal, TimeOf(provider)));
-        services.ConfigureDbContext<TContext>(options => options.AddInterceptors(signal));
+        services.AddOnce(provider => new Outbox<TContext>(
+            DatabaseOf<TContext>(provider), ClusterOf(provider), signal, RelayedOf<TContext>(provider), TimeOf(provider), LogOf(provider)));
+        services.AddKeyedSingleton(typeof(TContext), (provider, _) => new RelayedDatabase(DatabaseOf<TContext>(provider), LogOf(provider)));
+        services.ConfigureDbContext<TContext>((provider, options) =>
+            options.AddInterceptors(signal, new RelayedDatabaseInterceptor(RelayedOf<TContext>(provider))));
         return services.AddWorker((provider, loggers) =>
         {
             var metrics = new OutboxMetrics(typeof(TContext).Name, provider.GetRequiredService<IMeterFactory>(), TimeOf(provider));
-            return new OutboxRelay(DatabaseOf<TContext>(provider), ClusterOf(provider), signal, interval, metrics, loggers);
+            return new OutboxRelay(
+                DatabaseOf<TContext>(provider), RelayedOf<TContext>(provider), ClusterOf(provider), signal, interval, metrics,
+                TimeOf(provider), loggers);
         });
     }
 
@@ -50,7 +56,7 @@ public static class DbContextServices
     {
         var age = keepFor ?? TimeSpan.FromDays(7);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(age, TimeSpan.Zero, nameof(keepFor));
-        services.AddOnce(provider => new Inbox<TContext>(TimeOf(provider)));
+        services.AddOnce(provider => new Inbox<TContext>(new(() => ClusterOf(provider).Topics, TimeOf(provider), LogOf(provider))));
         return services.AddWorker((provider, loggers) =>
             new InboxCleaner(DatabaseOf<TContext>(provider), ClusterOf(provider).Topics, age, TimeOf(provider), loggers));
     }
@@ -82,8 +88,16 @@ public static class DbContextServices
         services.AddSingleton(definition).TryAddScoped<TProjection>();
         services.TryAddSingleton(provider => new DbProjections<TContext>(
             DatabaseOf<TContext>(provider), provider.GetServices<ProjectionDefinition>(), ClusterOf(provider).Topics));
-        return services.AddWorker((provider, loggers) =>
-            new ProjectionRunner(DatabaseOf<TContext>(provider), definition, ClusterOf(provider), loggers));
+        services.AddKeyedSingleton(definition, (provider, _) =>
+        {
+            var database = DatabaseOf<TContext>(provider);
+            var table = new ProjectionTable(database, definition, provider.GetServices<ProjectionDefinition>());
+            return new ProjectionRunner(database, table, ClusterOf(provider), TimeOf(provider), LoggersOf(provider));
+        });
+        return services.AddWorker((provider, _) => RunnerIn(provider)).AddWorker((provider, loggers) =>
+            new ProjectionWatch(RunnerIn(provider), ClusterOf(provider).Topics, TimeOf(provider), loggers));
+
+        ProjectionRunner RunnerIn(IServiceProvider provider) => provider.GetRequiredKeyedService<ProjectionRunner>(definition);
     }
 
     private static void AddOnce<T>(this IServiceCollection services, Func<IServiceProvider, T> create)
@@ -105,11 +119,19 @@ public static class DbContextServices
             services.AddHealthChecks().AddCheck<HostedWorkers>(HealthCheck, HealthStatus.Degraded);
         }
 
-        return services.AddSingleton(provider => create(provider, provider.GetRequiredService<ILoggerFactory>()));
+        return services.AddSingleton(provider => create(provider, LoggersOf(provider)));
     }
 
     private static Database DatabaseOf<TContext>(IServiceProvider provider) =>
         new(provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext));
+
+    private static RelayedDatabase RelayedOf<TContext>(IServiceProvider provider) =>
+        provider.GetRequiredKeyedService<RelayedDatabase>(typeof(TContext));
+
+    private static ILoggerFactory LoggersOf(IServiceProvider provider) =>
+        provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
+
+    private static ILogger LogOf(IServiceProvider provider) => LoggersOf(provider).CreateLogger(Worker.TelemetryName);
 
     private static IActorCluster ClusterOf(IServiceProvider provider) => provider.GetService<IActorCluster>()
         ?? throw new InvalidOperationException("the host has no cluster: call AddActorCluster() or AddActorClusterClient()");

@@ -23,7 +23,7 @@ public sealed class DbProjections<TContext>
     internal DbProjections(Database database, IEnumerable<ProjectionDefinition> definitions, ITopicsClient topics)
     {
         _tables = definitions.Where(each => each.Context == typeof(TContext))
-            .ToDictionary(each => each.Name, each => new ProjectionTable(database, each));
+            .ToDictionary(each => each.Name, each => new ProjectionTable(database, each, definitions));
         _topics = topics;
     }
 

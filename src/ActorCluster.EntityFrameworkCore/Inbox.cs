@@ -13,9 +13,12 @@ namespace ActorCluster.EntityFrameworkCore;
 public sealed class Inbox<TContext>
     where TContext : DbContext
 {
-    private readonly TimeProvider _time;
+    /// <summary>An insert can lose once to another group, and then once to another delivery of the same group.</summary>
+    private const int MaxConflicts = 2;
 
-    internal Inbox(TimeProvider time) => _time = time;
+    private readonly InboxTable _table;
+
+    internal Inbox(InboxTable table) => _table = table;
 
     /// <summary>
     /// Records the event, calls <paramref name="handle"/> and saves the context, all in one transaction, unless the event is recorded
@@ -32,7 +35,7 @@ public sealed class Inbox<TContext>
         TContext db, string group, TopicEvent<T> received, Func<Task> handle, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(received);
-        return HandleOnceAsync(db, RowOf(received.Topic, group, received.Offset, received.At), handle, cancellationToken);
+        return HandleOnceAsync(db, new InboxEvent(received.Topic, group, received.Offset, received.At), handle, cancellationToken);
     }
 
     /// <summary>The same for an event from your own receive loop. Acknowledge the event after this call.</summary>
@@ -42,10 +45,10 @@ public sealed class Inbox<TContext>
         TContext db, string topic, string group, Event received, Func<Task> handle, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(received);
-        return HandleOnceAsync(db, RowOf(topic, group, received.Offset, received.At), handle, cancellationToken);
+        return HandleOnceAsync(db, new InboxEvent(topic, group, received.Offset, received.At), handle, cancellationToken);
     }
 
-    private static async Task<bool> HandleOnceAsync(TContext db, InboxRow row, Func<Task> handle, CancellationToken cancellation)
+    private async Task<bool> HandleOnceAsync(TContext db, InboxEvent received, Func<Task> handle, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(db);
         ArgumentNullException.ThrowIfNull(handle);
@@ -54,44 +57,35 @@ public sealed class Inbox<TContext>
             throw new InvalidOperationException("the context has unsaved changes or a transaction: make all changes in the callback");
         }
 
-        var isRecorded = false;
-        try
+        for (var conflicts = 0; await _table.GetMissingRowsAsync(db, received, cancellation).ConfigureAwait(false) is [_, ..] rows;)
         {
-            return !await IsKnownAsync(db, row, cancellation).ConfigureAwait(false)
-                && await SingleAttempt.InTransactionAsync(db, RecordAndHandleAsync, cancellation).ConfigureAwait(false);
-        }
-        catch (Exception failure)
-        {
-            db.ChangeTracker.Clear();
-            if (failure is DbUpdateException && !isRecorded && await IsKnownAsync(db, row, cancellation).ConfigureAwait(false))
+            var isRecorded = false;
+            try
             {
-                return false;
+                return await SingleAttempt.InTransactionAsync(
+                    db, $"offset {received.Offset} of topic '{received.Topic}'", RecordAndHandleAsync,
+                    () => InboxTable.ContainsAsync(db, received, cancellation), cancellation).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                db.ChangeTracker.Clear();
+                if (failure is not DbUpdateException || isRecorded || ++conflicts > MaxConflicts)
+                {
+                    throw;
+                }
             }
 
-            throw;
+            // The insert comes first, so that a concurrent delivery waits for the primary key and never calls the handler.
+            async Task<bool> RecordAndHandleAsync()
+            {
+                await _table.InsertAsync(db, rows, cancellation).ConfigureAwait(false);
+                isRecorded = true;
+                await handle().ConfigureAwait(false);
+                await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+                return true;
+            }
         }
 
-        // The insert comes first, so that a concurrent delivery waits for the primary key and never calls the handler.
-        async Task<bool> RecordAndHandleAsync()
-        {
-            var entry = db.Add(row);
-            await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
-            (entry.State, isRecorded) = (EntityState.Detached, true);
-            await handle().ConfigureAwait(false);
-            await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
-            return true;
-        }
+        return false;
     }
-
-    private static Task<bool> IsKnownAsync(TContext db, InboxRow row, CancellationToken cancellation) => db.Set<InboxRow>().AnyAsync(
-        known => known.Consumer == row.Consumer && known.Offset == row.Offset && known.PublishedAtUnixMs == row.PublishedAtUnixMs,
-        cancellation);
-
-    private InboxRow RowOf(string topic, string group, long offset, DateTimeOffset publishedAt) => new()
-    {
-        Consumer = ConsumerName.Of(topic, group),
-        Offset = offset,
-        PublishedAtUnixMs = publishedAt.ToUnixTimeMilliseconds(),
-        HandledAtUnixMs = _time.GetUtcNow().ToUnixTimeMilliseconds(),
-    };
 }

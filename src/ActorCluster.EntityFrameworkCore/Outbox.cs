@@ -3,6 +3,7 @@ using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore;
 
@@ -10,7 +11,10 @@ namespace ActorCluster.EntityFrameworkCore;
 /// Adds events and starts to a context, so that <c>SaveChanges</c> stores them with your own changes. After the transaction commits, they
 /// reach the cluster exactly once, and each key's events in order. <c>AddOutbox</c> registers one instance for all threads.
 /// </summary>
-/// <remarks>Values are serialized at once. A <see cref="System.Text.Json.JsonException"/> names a member that would be lost.</remarks>
+/// <remarks>
+/// Values are serialized at once. A <see cref="System.Text.Json.JsonException"/> names a member that would be lost. A context whose
+/// database has no relay is refused with an <see cref="InvalidOperationException"/>.
+/// </remarks>
 /// <typeparam name="TContext">The application's context.</typeparam>
 public sealed class Outbox<TContext>
     where TContext : DbContext
@@ -18,10 +22,19 @@ public sealed class Outbox<TContext>
     private readonly OutboxTable _table;
     private readonly PayloadSerializer _payloads;
     private readonly CommitSignal _signal;
+    private readonly RelayedDatabase _relayed;
     private readonly TimeProvider _time;
+    private readonly ILogger _log;
 
-    internal Outbox(Database database, IActorCluster cluster, CommitSignal signal, TimeProvider time) =>
-        (_table, _payloads, _signal, _time) = (new(database), new(cluster), signal, time);
+    internal Outbox(Database database, IActorCluster cluster, CommitSignal signal, RelayedDatabase relayed, TimeProvider time, ILogger log)
+    {
+        _table = new(database);
+        _payloads = new(cluster);
+        _signal = signal;
+        _relayed = relayed;
+        _time = time;
+        _log = log;
+    }
 
     /// <summary>Adds an event to the context's unsaved changes.</summary>
     /// <param name="db">The context.</param>
@@ -47,7 +60,7 @@ public sealed class Outbox<TContext>
         ArgumentException.ThrowIfNullOrEmpty(definition);
         var key = id ?? $"{Guid.NewGuid():N}";
         var data = input is null ? null : _payloads.SerializeSagaInput(input).Span.ToArray();
-        Add(db, new() { Kind = MessageKind.Saga, Target = definition, Key = key, Data = data }, hasRandomKey: id is null);
+        Add(db, OutboxMessages.StartOf(MessageKind.Saga, definition, key, version: null, data), hasRandomKey: id is null);
         return key;
     }
 
@@ -63,7 +76,7 @@ public sealed class Outbox<TContext>
         ArgumentException.ThrowIfNullOrEmpty(name);
         var key = id ?? $"{Guid.NewGuid():N}";
         var data = input is null ? null : _payloads.SerializeWorkflowInput(input).Span.ToArray();
-        Add(db, new() { Kind = MessageKind.Workflow, Target = name, Key = key, Type = version, Data = data }, hasRandomKey: id is null);
+        Add(db, OutboxMessages.StartOf(MessageKind.Workflow, name, key, version, data), hasRandomKey: id is null);
         return key;
     }
 
@@ -105,16 +118,30 @@ public sealed class Outbox<TContext>
     private void Add(TContext db, OutboxRow row, bool hasRandomKey = false)
     {
         ArgumentNullException.ThrowIfNull(db);
-        (row.Nonce, row.CreatedAtUnixMs) = (Random.Shared.NextInt64(), _time.GetUtcNow().ToUnixTimeMilliseconds());
+        var message = new AddedMessage(row, hasRandomKey);
+        var unsaved = UnsavedRows.Of(db, _log);
+        SaveOrder.Place(row, unsaved.Last, _time.GetUtcNow());
+        PackedRows.PackIfNeeded(db, row);
+        row.Freeze();
+
         var entry = db.Add(row);
-        if (!entry.Property(nameof(OutboxRow.Id)).IsTemporary)
+        try
+        {
+            if (!entry.Property(nameof(OutboxRow.Id)).IsTemporary)
+            {
+                throw new InvalidOperationException(
+                    "the outbox needs IDs from the database to keep events in order: apply UseHiLo to your entities, not to the model");
+            }
+
+            _relayed.Require(db);
+        }
+        catch
         {
             entry.State = EntityState.Detached;
-            throw new InvalidOperationException(
-                "the outbox needs IDs from the database to keep events in order: apply UseHiLo to your entities, not to the whole model");
+            throw;
         }
 
-        UnsavedRows.ReplaceEqual(db, row, hasRandomKey);
+        unsaved.Add(message);
         _signal.ExpectCommitOf(db);
     }
 

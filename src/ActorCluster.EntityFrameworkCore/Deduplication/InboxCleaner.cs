@@ -11,7 +11,7 @@ namespace ActorCluster.EntityFrameworkCore.Deduplication;
 /// an event whose acknowledgement was lost. The position alone is not enough either: a paused handler may still hold the event.
 /// </summary>
 internal sealed class InboxCleaner(Database database, ITopicsClient topics, TimeSpan keepFor, TimeProvider time, ILoggerFactory loggers)
-    : Worker($"inbox of {database.Name}", database, loggers)
+    : Worker($"inbox of {database.Name}", database, time, loggers)
 {
     /// <summary>Short statements keep handlers from waiting for locks.</summary>
     private const int RowsPerDelete = 1000;
@@ -22,9 +22,10 @@ internal sealed class InboxCleaner(Database database, ITopicsClient topics, Time
     {
         for (var consumer = ""; await NextConsumerAsync(consumer, stop) is { } next; consumer = next)
         {
-            var (topic, group) = ConsumerName.Parse(next);
-            var position = (await topics.GetGroupAsync(topic, group, stop))?.Position ?? long.MaxValue;
-            await Database.UseAsync(db => DeleteAsync(db, next, position, stop));
+            for (var hasMore = true; hasMore;)
+            {
+                hasMore = await Database.UseAsync(db => DeleteOldestAsync(db, next, stop));
+            }
         }
 
         Succeeded();
@@ -32,25 +33,27 @@ internal sealed class InboxCleaner(Database database, ITopicsClient topics, Time
     }
 
     /// <summary>One index seek for each consumer, where DISTINCT would read every row.</summary>
-    private Task<string?> NextConsumerAsync(string after, CancellationToken stop) => Database.UseAsync(db => db.Set<InboxRow>()
+    private Task<string?> NextConsumerAsync(string after, CancellationToken stop) => Database.UseAsync(db => db.Rows<InboxRow>()
         .Select(row => row.Consumer).Where(name => string.Compare(name, after) > 0).OrderBy(name => name).FirstOrDefaultAsync(stop));
 
-    private async Task<long> DeleteAsync(DbContext db, string consumer, long position, CancellationToken stop)
+    /// <summary>If the collation ignores case, the name matches the rows of several groups. All of them must have passed a row.</summary>
+    /// <returns>Whether any row was deleted.</returns>
+    private async Task<bool> DeleteOldestAsync(DbContext db, string consumer, CancellationToken stop)
     {
-        var cutoffUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() - (long)keepFor.TotalMilliseconds;
-        var passed = db.Set<InboxRow>().Where(row => row.Consumer == consumer && row.Offset <= position);
-        var total = 0L;
-        while (await passed.OrderBy(row => row.Offset).Take(RowsPerDelete).MaxAsync(row => (long?)row.Offset, stop) is { } upTo)
+        var rows = db.Rows<InboxRow>().Where(row => row.Consumer == consumer);
+        var oldest = rows.OrderBy(row => row.Offset).Take(RowsPerDelete);
+        if (await oldest.MaxAsync(row => (long?)row.Offset, stop) is not { } upTo)
         {
-            var deleted = await passed.Where(row => row.Offset <= upTo && row.HandledAtUnixMs < cutoffUnixMs).ExecuteDeleteAsync(stop);
-            if (deleted == 0)
-            {
-                break;
-            }
-
-            total += deleted;
+            return false;
         }
 
-        return total;
+        foreach (var name in (await rows.Where(row => row.Offset <= upTo).Select(row => row.Consumer).ToListAsync(stop)).Distinct())
+        {
+            var (topic, group) = ConsumerName.Parse(name.TrimEnd());
+            upTo = Math.Min(upTo, (await topics.GetGroupAsync(topic, group, stop))?.Position ?? long.MaxValue);
+        }
+
+        var cutoffUnixMs = Time.GetUtcNow().ToUnixTimeMilliseconds() - (long)keepFor.TotalMilliseconds;
+        return await rows.Where(row => row.Offset <= upTo && row.HandledAtUnixMs < cutoffUnixMs).ExecuteDeleteAsync(stop) > 0;
     }
 }

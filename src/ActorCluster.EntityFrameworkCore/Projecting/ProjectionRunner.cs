@@ -10,18 +10,29 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// Follows a topic while this instance holds the projection's lock. The lock only keeps the other instances idle: the fence that protects
 /// the rows is in the database, in <see cref="ProjectionTable"/>.
 /// </summary>
-internal sealed class ProjectionRunner(Database database, ProjectionDefinition definition, IActorCluster cluster, ILoggerFactory loggers)
-    : Worker($"projection '{definition.Name}' of {database.Name}", database, loggers)
+internal sealed class ProjectionRunner(
+    Database database, ProjectionTable table, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
+    : Worker($"projection '{table.Name}' of {database.Name}", database, time, loggers)
 {
     private const int MaxBatchEvents = 128;
 
     private static readonly TimeSpan IdleCheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ProjectionTable _table = new(database, definition);
+    /// <summary>A slower batch is halved, so that the position of a slow projection still shows its progress.</summary>
+    private static readonly TimeSpan SlowBatch = StallTimeout / 8;
+
+    private volatile string _state = "has not started";
+
+    public ProjectionTable Table => table;
+
+    /// <summary>What this instance does, as the cause of a stall.</summary>
+    public string State => _state;
 
     protected override async Task WorkAsync(CancellationToken stop)
     {
-        var identity = (await _table.GetOrAddAsync(stop)).Identity;
+        _state = "waits for the projection's row in the database";
+        var identity = (await table.GetOrAddAsync(stop)).Identity;
+        _state = "waits for the projection's lock, which another instance may hold";
         await using var held = await cluster.Locks.AcquireAsync($"actorcluster/projections/{identity:N}", cancellationToken: stop);
         using var run = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
         try
@@ -37,9 +48,10 @@ internal sealed class ProjectionRunner(Database database, ProjectionDefinition d
     private async Task FollowAsync(CancellationTokenSource run)
     {
         var owner = Guid.NewGuid();
-        await _table.TakeOverAsync(owner, run.Token);
-        var row = await _table.ReadAsync(run.Token);
-        await ProjectionSource.RequireAsync(cluster.Topics, _table.Topic, row, run.Token);
+        _state = "waits for the projection's row, which another instance's transaction may have locked";
+        await table.TakeOverAsync(owner, run.Token);
+        var row = await table.ReadAsync(run.Token);
+        await ProjectionSource.RequireAsync(cluster.Topics, table.Topic, row, run.Token);
 
         var events = Channel.CreateBounded<Event>(MaxBatchEvents);
         var subscription = SubscribeAsync(row.Position + 1, events.Writer, run.Token);
@@ -57,7 +69,7 @@ internal sealed class ProjectionRunner(Database database, ProjectionDefinition d
     /// <summary>Returns when it is fenced. Batches start small, so that retries get as far as the event before one that fails.</summary>
     private async Task ApplyAsync(Guid owner, long position, ChannelReader<Event> events, CancellationToken cancellation)
     {
-        for (var limit = 1; await WaitAsOwnerAsync(owner, events, cancellation); limit = Math.Min(2 * limit, MaxBatchEvents))
+        for (var limit = 1; await WaitAsOwnerAsync(owner, events, cancellation);)
         {
             List<Event> batch = [];
             while (batch.Count < limit && events.TryRead(out var next))
@@ -65,12 +77,15 @@ internal sealed class ProjectionRunner(Database database, ProjectionDefinition d
                 batch.Add(next);
             }
 
-            if (!await _table.ApplyAsync(owner, position, batch, cancellation))
+            _state = $"is still applying {table.Describe(batch)}";
+            var startedAt = Time.GetTimestamp();
+            if (!await table.ApplyAsync(owner, position, batch, cancellation))
             {
                 return;
             }
 
             position = batch[^1].Offset;
+            limit = Time.GetElapsedTime(startedAt) > SlowBatch ? Math.Max(batch.Count / 2, 1) : Math.Min(2 * limit, MaxBatchEvents);
             Succeeded();
         }
     }
@@ -78,10 +93,11 @@ internal sealed class ProjectionRunner(Database database, ProjectionDefinition d
     /// <summary>Waits for an event. False if a rebuild or another instance takes the row meanwhile.</summary>
     private async Task<bool> WaitAsOwnerAsync(Guid owner, ChannelReader<Event> events, CancellationToken cancellation)
     {
+        _state = "waits for events from the cluster";
         var ready = events.WaitToReadAsync(cancellation).AsTask();
         while (await Task.WhenAny(ready, Task.Delay(IdleCheckInterval, cancellation)) != ready)
         {
-            if ((await _table.ReadAsync(cancellation)).Owner != owner)
+            if ((await table.ReadAsync(cancellation)).Owner != owner)
             {
                 return false;
             }
@@ -97,7 +113,7 @@ internal sealed class ProjectionRunner(Database database, ProjectionDefinition d
     {
         try
         {
-            await foreach (var each in cluster.Topics.SubscribeAsync(_table.Topic, from, cancellation))
+            await foreach (var each in cluster.Topics.SubscribeAsync(table.Topic, from, cancellation))
             {
                 await events.WriteAsync(each, cancellation);
             }

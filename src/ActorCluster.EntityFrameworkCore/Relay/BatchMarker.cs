@@ -9,11 +9,10 @@ namespace ActorCluster.EntityFrameworkCore.Relay;
 /// <param name="Checksum">Of the rows' nonces.</param>
 internal sealed record BatchMarker(IReadOnlyList<BatchMarker.Run> Runs, long Checksum)
 {
-    /// <param name="rows">Ordered by ID.</param>
     public static BatchMarker Of(IReadOnlyList<OutboxRow> rows)
     {
         List<Run> runs = [];
-        foreach (var row in rows)
+        foreach (var row in rows.OrderBy(row => row.Id))
         {
             if (runs is [.., var last] && last.First + last.Count == row.Id)
             {

@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Security.Cryptography;
-using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Tables;
 
@@ -23,9 +21,12 @@ internal static class OutboxMessages
         Type = added.Type,
         Data = data.Span.ToArray(),
         MessageId = added.MessageId,
-        Headers = HeadersOf(added) is { Count: > 0 } headers ? JsonSerializer.Serialize(headers) : null,
+        Headers = StoredHeaders.Write(added.Headers),
         ExpiresAfterTicks = added.ExpiresAfter?.Ticks,
     };
+
+    public static OutboxRow StartOf(MessageKind kind, string name, string id, string? version, byte[]? input) =>
+        new() { Kind = kind, Target = name, Key = id, Type = version, Data = input, Headers = StoredHeaders.Write(null) };
 
     /// <summary>The first rows that fit into one commit; at least one.</summary>
     public static List<OutboxRow> TakeBatch(List<OutboxRow> rows)
@@ -68,23 +69,11 @@ internal static class OutboxMessages
 
     private static long LaneOf(Bytes topicAndKey) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(topicAndKey.Span));
 
-    /// <summary>One commit carries the events of many traces, so each event names its own in W3C's header.</summary>
-    private static Dictionary<string, string>? HeadersOf(NewEvent added)
-    {
-        var headers = added.Headers?.ToDictionary();
-        if (Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C, Id: { } parent })
-        {
-            (headers ??= [])["traceparent"] = parent;
-        }
-
-        return headers;
-    }
-
     private static NewEvent EventOf(OutboxRow row) => new(row.Type ?? "", row.Key ?? "", row.Data ?? [])
     {
         IsBinary = row.Kind == MessageKind.BinaryEvent,
         MessageId = row.MessageId,
-        Headers = row.Headers is null ? null : JsonSerializer.Deserialize<Dictionary<string, string>>(row.Headers),
+        Headers = StoredHeaders.Read(row.Headers),
         ExpiresAfter = row.ExpiresAfterTicks is { } ticks ? TimeSpan.FromTicks(ticks) : null,
     };
 

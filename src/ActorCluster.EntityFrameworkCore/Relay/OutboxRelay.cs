@@ -19,8 +19,9 @@ namespace ActorCluster.EntityFrameworkCore.Relay;
 /// </code>
 /// </summary>
 internal sealed class OutboxRelay(
-    Database database, IActorCluster cluster, CommitSignal signal, TimeSpan pollInterval, OutboxMetrics metrics, ILoggerFactory loggers)
-    : Worker($"outbox of {database.Name}", database, loggers)
+    Database database, RelayedDatabase relayed, IActorCluster cluster, CommitSignal signal, TimeSpan pollInterval, OutboxMetrics metrics,
+    TimeProvider time, ILoggerFactory loggers)
+    : Worker($"outbox of {database.Name}", database, time, loggers)
 {
     private const int FirstBatchRows = 64;
     private const int MaxBatchRows = 1000;
@@ -30,11 +31,22 @@ internal sealed class OutboxRelay(
 
     private readonly OutboxTable _table = new(database);
     private long _countedAt;
+    private bool _hasIdentity;
 
     public override string? Problem => base.Problem ?? (metrics.Parked is > 0 and var parked ? $"parked messages: {parked}" : null);
 
+    public override void Validate() => Database.Validate(relayed.Accept);
+
     protected override async Task WorkAsync(CancellationToken stop)
     {
+        WaitsFor(TheDatabase);
+        if (!_hasIdentity)
+        {
+            // The identity also tells writers that this database has a relay.
+            await _table.GetIdentityAsync(stop);
+            _hasIdentity = true;
+        }
+
         if (await _table.HasSendableAsync(long.MaxValue, stop))
         {
             var markers = new MarkerTopic(cluster, await _table.GetIdentityAsync(stop));
@@ -62,27 +74,54 @@ internal sealed class OutboxRelay(
     private static bool IsRefusal(ActorClusterException failure) => failure.Code
         is ErrorCodes.Invalid or ErrorCodes.NotFound or ErrorCodes.Conflict or ErrorCodes.TooLarge or ErrorCodes.PermissionDenied;
 
+    /// <summary>A trigger, a security policy or a cache can keep rows in sight. Going on would send them again and again.</summary>
+    private static InvalidOperationException NotDeleted() => new("rows that were sent and deleted are still in the outbox's table");
+
     private async Task RecoverAsync(MarkerTopic markers, CancellationToken stop)
     {
+        WaitsFor(TheCluster);
         if (await markers.ReadAsync(stop) is not { } sent)
         {
             await markers.LimitAsync(Log, stop);
+            return;
         }
-        else if (await _table.ContainsAsync(sent, stop))
+
+        WaitsFor(TheDatabase);
+        if (await _table.ContainsAsync(sent, stop))
         {
             await _table.DeleteAsync(sent, stop);
+            if (await _table.ContainsAsync(sent, stop))
+            {
+                throw NotDeleted();
+            }
         }
+    }
+
+    private async Task<List<OutboxRow>> ReadBatchAsync(int limit, List<OutboxRow> sent, CancellationToken stop)
+    {
+        WaitsFor(TheDatabase);
+        var rows = await _table.ReadSendableAsync(limit, sent, stop);
+        if (rows.IntersectBy(sent.Select(row => (row.Id, row.Nonce)), row => (row.Id, row.Nonce)).Any())
+        {
+            throw NotDeleted();
+        }
+
+        return OutboxMessages.TakeBatch(rows);
     }
 
     /// <summary>The limit follows the last batch, so that few large rows are read in vain, and halving finds a refused row.</summary>
     private async Task DrainAsync(MarkerTopic markers, CancellationToken stop)
     {
-        for (var limit = FirstBatchRows; await _table.ReadSendableAsync(limit, stop) is { Count: > 0 } rows;)
+        List<OutboxRow> sent = [];
+        for (var limit = FirstBatchRows; await ReadBatchAsync(limit, sent, stop) is [_, ..] batch;)
         {
-            var batch = OutboxMessages.TakeBatch(rows);
             try
             {
-                await _table.DeleteAsync(await markers.SendAsync(batch, stop), stop);
+                WaitsFor(TheCluster);
+                var marker = await markers.SendAsync(batch, stop);
+                WaitsFor(TheDatabase);
+                await _table.DeleteAsync(marker, stop);
+                sent = batch;
                 metrics.RecordSent(batch);
                 limit = Math.Min(4 * batch.Count, MaxBatchRows);
             }
@@ -103,6 +142,7 @@ internal sealed class OutboxRelay(
 
     private async Task ParkAsync(OutboxRow row, ActorClusterException refusal, CancellationToken stop)
     {
+        WaitsFor(TheDatabase);
         await _table.ParkAsync(row.Id, refusal.Message, stop);
         _countedAt = 0;
         Log.LogError(
@@ -117,6 +157,7 @@ internal sealed class OutboxRelay(
         var own = markers.Offset;
         for (var seen = own; ; seen = markers.Offset)
         {
+            WaitsFor(TheCluster);
             await markers.ReadAsync(stop);
             if (markers.Offset == seen)
             {
@@ -130,6 +171,7 @@ internal sealed class OutboxRelay(
 
     private async Task ReportProgressAsync(CancellationToken stop)
     {
+        WaitsFor(TheDatabase);
         if (metrics.Parked > 0 || Stopwatch.GetElapsedTime(_countedAt) >= CountInterval)
         {
             (metrics.Parked, _countedAt) = (await _table.CountParkedAsync(stop), Stopwatch.GetTimestamp());

@@ -12,8 +12,19 @@ internal sealed class OutboxTable(Database database)
         return (await database.GetOrAddAsync(rows => rows, added, cancellation).ConfigureAwait(false)).Identity;
     }
 
-    public Task<List<OutboxRow>> ReadSendableAsync(int limit, CancellationToken cancellation) =>
-        database.UseAsync(db => Sendable(db).OrderBy(row => row.Id).Take(limit).ToListAsync(cancellation));
+    /// <summary>The next rows, in the order in which they are sent.</summary>
+    /// <param name="limit">The most rows.</param>
+    /// <param name="sent">The previous batch. It spares the search for the beginning of a save that continues from there.</param>
+    /// <param name="cancellation">Cancels the queries.</param>
+    public Task<List<OutboxRow>> ReadSendableAsync(int limit, IReadOnlyList<OutboxRow> sent, CancellationToken cancellation) =>
+        database.UseAsync(async db =>
+        {
+            var page = await Sendable(db).OrderBy(row => row.Id).Take(limit).ToListAsync(cancellation);
+            var rows = page.Count == limit && SaveOrder.TimesOfGaps(page, sent) is [_, ..] times
+                ? await CloseGapsAsync(db, page, times, cancellation)
+                : SaveOrder.Arrange(page, []);
+            return rows.ConvertAll(PackedRows.Unpack);
+        });
 
     public Task<long?> GetLastSendableIdAsync(CancellationToken cancellation) =>
         database.UseAsync(db => Sendable(db).MaxAsync(row => (long?)row.Id, cancellation));
@@ -29,27 +40,49 @@ internal sealed class OutboxTable(Database database)
         await RowsOf(db, sent).Select(row => row.Nonce).ToListAsync(cancellation).ConfigureAwait(false) is { Count: > 0 } nonces
         && BatchMarker.ChecksumOf(nonces) == sent.Checksum);
 
-    public Task ParkAsync(long id, string error, CancellationToken cancellation) => database.UseAsync(db => db.Set<OutboxRow>()
-        .Where(row => row.Id == id && row.State == MessageState.Pending)
-        .ExecuteUpdateAsync(
-            set => set.SetProperty(row => row.State, MessageState.Parked).SetProperty(row => row.Error, error), cancellation));
+    public Task ParkAsync(long id, string error, CancellationToken cancellation) => database.UseAsync(db =>
+    {
+        var stored = TextColumn.Of<OutboxRow>(db, nameof(OutboxRow.Error)).Shorten(error);
+        return db.Rows<OutboxRow>().Where(row => row.Id == id && row.State == MessageState.Pending).ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.State, MessageState.Parked).SetProperty(row => row.Error, stored), cancellation);
+    });
 
     public Task<int> UnparkAsync(long id, MessageState state, CancellationToken cancellation) => database.UseAsync(db =>
         Parked(db).Where(row => row.Id == id).ExecuteUpdateAsync(set => set.SetProperty(row => row.State, state), cancellation));
 
     public Task<int> CountParkedAsync(CancellationToken cancellation) => database.UseAsync(db => Parked(db).CountAsync(cancellation));
 
-    public Task<List<OutboxRow>> ReadParkedAsync(long afterId, int limit, CancellationToken cancellation) =>
-        database.UseAsync(db => Parked(db).Where(row => row.Id > afterId).OrderBy(row => row.Id).Take(limit).ToListAsync(cancellation));
+    public Task<List<OutboxRow>> ReadParkedAsync(long afterId, int limit, CancellationToken cancellation) => database.UseAsync(async db =>
+    {
+        var page = Parked(db).Where(row => row.Id > afterId).OrderBy(row => row.Id).Take(limit);
+        return (await page.ToListAsync(cancellation).ConfigureAwait(false)).ConvertAll(PackedRows.Unpack);
+    });
 
-    private static IQueryable<OutboxRow> Parked(DbContext db) =>
-        db.Set<OutboxRow>().AsNoTracking().Where(row => row.State == MessageState.Parked);
+    /// <summary>Exchanges rows of the page for the earlier messages of their saves. It reads the data only of those.</summary>
+    private static async Task<List<OutboxRow>> CloseGapsAsync(
+        DbContext db, List<OutboxRow> page, List<long> times, CancellationToken cancellation)
+    {
+        var lastId = page[^1].Id;
+        var later = await Sendable(db).Where(row => row.Id > lastId && times.Contains(row.CreatedAtUnixMs))
+            .Select(row => new OutboxRow { Id = row.Id, Nonce = row.Nonce, CreatedAtUnixMs = row.CreatedAtUnixMs })
+            .ToListAsync(cancellation);
+        var arranged = SaveOrder.Arrange(page, later);
+        var ids = arranged.Select(row => row.Id).Where(id => id > lastId).ToList();
+        var moved = await Sendable(db).Where(row => ids.Contains(row.Id)).ToListAsync(cancellation);
+        var whole = page.Concat(moved).ToDictionary(row => row.Id);
 
+        // A row is missing if another relay has sent or parked it meanwhile. Rows behind it must not overtake it.
+        return [.. arranged.TakeWhile(row => whole.ContainsKey(row.Id)).Select(row => whole[row.Id])];
+    }
+
+    private static IQueryable<OutboxRow> Parked(DbContext db) => db.Rows<OutboxRow>().Where(row => row.State == MessageState.Parked);
+
+    /// <summary>Rows are sent in order, so every row that shares its lane with a parked one is behind it, whatever their IDs are.</summary>
     private static IQueryable<OutboxRow> Sendable(DbContext db)
     {
         var parked = Parked(db);
-        return db.Set<OutboxRow>().AsNoTracking().Where(row =>
-            row.State != MessageState.Parked && !parked.Any(other => other.Lane != null && other.Lane == row.Lane && other.Id < row.Id));
+        return db.Rows<OutboxRow>().Where(row =>
+            row.State != MessageState.Parked && !parked.Any(other => other.Lane != null && other.Lane == row.Lane));
     }
 
     private static IQueryable<OutboxRow> RowsOf(DbContext db, BatchMarker marker)
@@ -57,10 +90,10 @@ internal sealed class OutboxTable(Database database)
         if (marker.Runs is [var only])
         {
             var (first, end) = (only.First, only.First + only.Count);
-            return db.Set<OutboxRow>().Where(row => row.Id >= first && row.Id < end);
+            return db.Rows<OutboxRow>().Where(row => row.Id >= first && row.Id < end);
         }
 
         var ids = marker.Runs.SelectMany(run => Enumerable.Range(0, run.Count).Select(index => run.First + index)).ToList();
-        return db.Set<OutboxRow>().Where(row => ids.Contains(row.Id));
+        return db.Rows<OutboxRow>().Where(row => ids.Contains(row.Id));
     }
 }

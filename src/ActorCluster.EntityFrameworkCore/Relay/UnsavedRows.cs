@@ -1,49 +1,182 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Update;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Relay;
 
 /// <summary>
-/// The rows that a context's transactions have added. An execution strategy repeats a failed transaction with the same context, which still
-/// has the unsaved rows. Adding an entity again changes nothing then, and adding a message again must not either.
+/// The messages that one context has not saved yet. A failed transaction leaves them in the context, and its repetition adds them again.
+/// Each new message then replaces one leftover with the same topic, type and key. A leftover that is not added again stays, because the
+/// application may have taken it from a list of domain events.
+/// <para>
+/// Only an execution strategy proves that a transaction is a repetition. Without that proof, a transaction that adds new entities is
+/// further work: its save stores the entities of both transactions, so it keeps the messages of both.
+/// </para>
 /// </summary>
-internal sealed class UnsavedRows
+internal sealed class UnsavedRows(DbContext db, ILogger log)
 {
     private static readonly ConditionalWeakTable<DbContext, UnsavedRows> OfContexts = [];
 
-    private readonly List<OutboxRow> _ofCurrent = [];
-    private List<OutboxRow> _ofEnded = [];
-    private Guid _transaction;
+    private readonly List<AddedMessage> _current = [];
+    private readonly List<Leftover> _leftovers = [];
 
-    /// <summary>Withdraws an unsaved row of an earlier transaction that has the same message.</summary>
-    /// <param name="db">The context.</param>
-    /// <param name="added">The new row.</param>
-    /// <param name="hasRandomKey">Whether the outbox has drawn the key, which then differs in each attempt.</param>
-    public static void ReplaceEqual(DbContext db, OutboxRow added, bool hasRandomKey)
+    /// <summary>The rows that were replaced without proof. A new entity brings them back.</summary>
+    private readonly List<OutboxRow> _presumedRepeated = [];
+
+    private Attempt _attempt;
+    private SaveFailure? _failure;
+    private long _addedEntities;
+
+    /// <summary>The newest row that the next save will insert.</summary>
+    public OutboxRow? Last => _current.FindLast(IsUnsaved)?.Row ?? _leftovers.FindLast(each => IsUnsaved(each.Message))?.Message.Row;
+
+    public static UnsavedRows Of(DbContext db, ILogger log) => OfContexts.GetOrAdd(db, static (db, log) => new(db, log), log);
+
+    public static UnsavedRows? Find(DbContext? db) => db is not null && OfContexts.TryGetValue(db, out var rows) ? rows : null;
+
+    /// <param name="message">Its row is in the context.</param>
+    public void Add(AddedMessage message)
     {
-        if (db.Database.CurrentTransaction is not { TransactionId: var transaction })
+        if (Last is null)
+        {
+            _current.Clear();
+            _presumedRepeated.Clear();
+            Subscribe();
+        }
+
+        FollowAttempt();
+        _current.Add(message);
+        if (FindRepeated(message) is { } repeated)
+        {
+            Withdraw(repeated, message);
+        }
+    }
+
+    /// <summary>No later transaction repeats one that has committed.</summary>
+    public void Committed() => _attempt = default;
+
+    private bool IsUnsaved(AddedMessage message) => db.Entry(message.Row).State == EntityState.Added;
+
+    /// <summary>A pooled context loses its subscribers when it returns to the pool, and another context keeps them.</summary>
+    private void Subscribe()
+    {
+        db.SavingChanges -= OnSaving;
+        db.SavingChanges += OnSaving;
+        db.SavedChanges -= OnSaved;
+        db.SavedChanges += OnSaved;
+        db.SaveChangesFailed -= OnFailed;
+        db.SaveChangesFailed += OnFailed;
+        db.ChangeTracker.Tracked -= OnTracked;
+        db.ChangeTracker.Tracked += OnTracked;
+    }
+
+    /// <summary>If another attempt has begun, the unsaved messages become leftovers.</summary>
+    private void FollowAttempt()
+    {
+        var attempt = Attempt.Of(db);
+        if (attempt == _attempt && _failure is not { IsConflict: true })
         {
             return;
         }
 
-        var rows = OfContexts.GetOrCreateValue(db);
-        if (rows._transaction != transaction)
-        {
-            rows._ofEnded = [.. rows._ofEnded.Concat(rows._ofCurrent).Where(row => db.Entry(row).State == EntityState.Added)];
-            rows._ofCurrent.Clear();
-            rows._transaction = transaction;
-        }
-
-        rows._ofCurrent.Add(added);
-        if (rows._ofEnded.Find(row => IsEqual(row) && db.Entry(row).State == EntityState.Added) is { } earlier)
-        {
-            db.Entry(earlier).State = EntityState.Detached;
-            rows._ofEnded.Remove(earlier);
-        }
-
-        bool IsEqual(OutboxRow row) =>
-            (row.Kind, row.Target, row.Type, row.MessageId) == (added.Kind, added.Target, added.Type, added.MessageId)
-            && (hasRandomKey || row.Key == added.Key) && row.Data.AsSpan().SequenceEqual(added.Data);
+        _leftovers.AddRange(_current.Select(message => new Leftover(message, _attempt, _failure, _addedEntities)));
+        _leftovers.RemoveAll(each => !IsUnsaved(each.Message));
+        _current.Clear();
+        _attempt = attempt;
+        _failure = null;
     }
+
+    private Leftover? FindRepeated(AddedMessage message) =>
+        _leftovers.Find(each => each.Message.HasContentOf(message) && (IsProven(each, message) || IsPresumed(each)))
+        ?? _leftovers.Find(each => each.Message.HasSubjectOf(message) && (IsProven(each, message) || IsPresumed(each)))
+
+        // The key can be an ID that the failed attempt has generated. If no unsaved entity remains, nothing has that ID any more.
+        ?? _leftovers.Find(each => each.Failure is { HasEntities: false } && each.Message.HasTypeOf(message) && IsProven(each, message));
+
+    private bool IsProven(Leftover leftover, AddedMessage message) =>
+        _attempt.Repeats(leftover.Attempt) || (IsInOtherTransaction(leftover) && leftover.Message.HasContentOf(message));
+
+    private bool IsPresumed(Leftover leftover) =>
+        leftover.AddedEntities == _addedEntities && (IsInOtherTransaction(leftover) || leftover.Failure is { IsConflict: true });
+
+    private bool IsInOtherTransaction(Leftover leftover) =>
+        leftover.Attempt.Transaction is { } earlier && _attempt.Transaction is { } current && !earlier.Equals(current);
+
+    private void Withdraw(Leftover leftover, AddedMessage replacement)
+    {
+        _leftovers.Remove(leftover);
+        var entry = db.Entry(leftover.Message.Row);
+        if (entry.State == EntityState.Added && !IsProven(leftover, replacement))
+        {
+            _presumedRepeated.Add(entry.Entity);
+        }
+        else if (entry.State == EntityState.Unchanged && _attempt.Transaction is not null)
+        {
+            // The repetition has saved once before it publishes, and so has inserted the leftover. No relay can see it yet.
+            var id = entry.Entity.Id;
+            db.Rows<OutboxRow>().Where(row => row.Id == id).ExecuteDelete();
+        }
+
+        entry.State = EntityState.Detached;
+    }
+
+    private void OnTracked(object? sender, EntityTrackedEventArgs tracked)
+    {
+        if (tracked.Entry.State != EntityState.Added || tracked.Entry.Entity is OutboxRow || _current.Count + _leftovers.Count == 0)
+        {
+            return;
+        }
+
+        FollowAttempt();
+        _addedEntities++;
+        if (_presumedRepeated.Count > 0 && Last is not null)
+        {
+            db.AddRange(_presumedRepeated);
+        }
+
+        _presumedRepeated.Clear();
+    }
+
+    private void OnSaving(object? sender, SavingChangesEventArgs saving) => FollowAttempt();
+
+    private void OnFailed(object? sender, SaveChangesFailedEventArgs failed)
+    {
+        var changed = db.GetService<IUpdateAdapterFactory>().Create().Entries.Where(entry => entry.EntityState != EntityState.Unchanged);
+        var hasEntities = changed.Any(entry => entry.EntityType.ClrType != typeof(OutboxRow));
+        _failure = new(failed.Exception is DbUpdateConcurrencyException, hasEntities);
+        _presumedRepeated.Clear();
+    }
+
+    private void OnSaved(object? sender, SavedChangesEventArgs saved)
+    {
+        if (_presumedRepeated.Count > 0)
+        {
+            log.LogWarning(
+                "The outbox of {Context} has replaced {Count} messages of a failed transaction by later ones with the same topic, type "
+                + "and key. Call ChangeTracker.Clear() before you repeat a transaction, or use an execution strategy",
+                db.GetType().Name, _presumedRepeated.Count);
+            _presumedRepeated.Clear();
+        }
+
+        _failure = null;
+        if (saved.AcceptAllChangesOnSuccess)
+        {
+            _current.Clear();
+            _leftovers.RemoveAll(each => !_attempt.Repeats(each.Attempt));
+        }
+    }
+
+    /// <param name="IsConflict">A concurrency conflict, after which an application decides again, also without a transaction.</param>
+    /// <param name="HasEntities">Whether changes of the application's own entities remain unsaved.</param>
+    private sealed record SaveFailure(bool IsConflict, bool HasEntities);
+
+    /// <param name="Message">The message.</param>
+    /// <param name="Attempt">The attempt that has added it.</param>
+    /// <param name="Failure">Null unless a save of that attempt has failed.</param>
+    /// <param name="AddedEntities">How many entities the application had added when that attempt ended.</param>
+    private sealed record Leftover(AddedMessage Message, Attempt Attempt, SaveFailure? Failure, long AddedEntities);
 }

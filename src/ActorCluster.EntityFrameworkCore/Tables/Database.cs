@@ -10,8 +10,9 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
 {
     public string Name => contextType.Name;
 
+    /// <param name="inspect">Gets the valid context.</param>
     /// <exception cref="InvalidOperationException">The context is not registered or not relational, or lacks the tables.</exception>
-    public void Validate()
+    public void Validate(Action<DbContext>? inspect = null)
     {
         using var scope = scopes.CreateScope();
         var db = (DbContext)scope.ServiceProvider.GetRequiredService(contextType);
@@ -20,10 +21,8 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
             throw new InvalidOperationException($"{Name} needs a relational provider, not {db.Database.ProviderName}: test with SQLite");
         }
 
-        if (db.Model.FindEntityType(typeof(OutboxRow)) is null)
-        {
-            throw new InvalidOperationException($"{Name} lacks ActorCluster's tables: call AddActorClusterTables() in OnModelCreating");
-        }
+        db.TypeOf<OutboxRow>();
+        inspect?.Invoke(db);
     }
 
     /// <summary>Any query would create an empty SQLite file, for which EF Core then does not turn on write-ahead logging.</summary>
@@ -51,7 +50,7 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
     public Task<T> GetOrAddAsync<T>(Func<IQueryable<T>, IQueryable<T>> find, T added, CancellationToken cancellation)
         where T : class => UseAsync(async db =>
     {
-        var query = find(db.Set<T>().AsNoTracking());
+        var query = find(db.Rows<T>());
         if (await query.SingleOrDefaultAsync(cancellation).ConfigureAwait(false) is { } found)
         {
             return found;
@@ -59,8 +58,10 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
 
         try
         {
-            db.Add(added);
-            await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+            // Only the application knows a valid value for a foreign key that it has added.
+            var needsApplication = db.AddedColumnsOf<T>().Any(column => !column.IsNullable && column.IsForeignKey());
+            var insert = needsApplication ? db.InsertBySaveAsync(added, cancellation) : db.InsertDirectlyAsync(added, cancellation);
+            await insert.ConfigureAwait(false);
             return added;
         }
         catch (DbUpdateException)

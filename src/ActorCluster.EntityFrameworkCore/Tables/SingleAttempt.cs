@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -10,7 +11,14 @@ namespace ActorCluster.EntityFrameworkCore.Tables;
 internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRetryCount: 0, TimeSpan.Zero)
 {
     /// <summary>Commits if the work returns true, and otherwise rolls back.</summary>
-    public static Task<bool> InTransactionAsync(DbContext db, Func<Task<bool>> work, CancellationToken cancellation) =>
+    /// <param name="db">The context.</param>
+    /// <param name="subject">Names the work in an error.</param>
+    /// <param name="work">Writes one of this package's rows, and then calls the application's code.</param>
+    /// <param name="hasFirstWrite">Whether the transaction still sees that row.</param>
+    /// <param name="cancellation">Cancels the transaction.</param>
+    /// <exception cref="InvalidOperationException">The transaction has failed, although the work has returned normally.</exception>
+    public static Task<bool> InTransactionAsync(
+        DbContext db, string subject, Func<Task<bool>> work, Func<Task<bool>> hasFirstWrite, CancellationToken cancellation) =>
         new SingleAttempt(db).ExecuteAsync(async () =>
         {
             var transaction = await db.Database.BeginTransactionAsync(cancellation).ConfigureAwait(false);
@@ -21,10 +29,32 @@ internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRet
                     return false;
                 }
 
+                await RequireIntactAsync(subject, hasFirstWrite).ConfigureAwait(false);
                 await transaction.CommitAsync(cancellation).ConfigureAwait(false);
                 return true;
             }
         });
 
     protected override bool ShouldRetryOn(Exception exception) => false;
+
+    /// <summary>
+    /// A commit can succeed and store nothing. After an SQL error, PostgreSQL refuses every query and turns COMMIT into ROLLBACK. After
+    /// a deadlock, MySQL has rolled back already, and COMMIT finds nothing to do.
+    /// </summary>
+    private static async Task RequireIntactAsync(string subject, Func<Task<bool>> hasFirstWrite)
+    {
+        var lost = $"the transaction for {subject} cannot commit";
+        const string Remedy = "If your code catches an SQL error, set a savepoint before the statement and roll back to it";
+        try
+        {
+            if (!await hasFirstWrite().ConfigureAwait(false))
+            {
+                throw new InvalidOperationException($"{lost}: the database has rolled it back. {Remedy}");
+            }
+        }
+        catch (DbException cause)
+        {
+            throw new InvalidOperationException($"{lost}: {cause.Message}. {Remedy}", cause);
+        }
+    }
 }

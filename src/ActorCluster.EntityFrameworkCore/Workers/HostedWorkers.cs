@@ -15,7 +15,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker> workers) : IHostedLifecy
     {
         foreach (var worker in workers)
         {
-            worker.Database.Validate();
+            worker.Validate();
         }
 
         return Task.CompletedTask;

@@ -4,17 +4,27 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Workers;
 
-/// <summary>A background loop over a database. A failure is logged, degrades the health check, and is retried with backoff.</summary>
-internal abstract class Worker(string name, Database database, ILoggerFactory loggers)
+/// <summary>
+/// A background loop over a database. A failure is logged, degrades the health check, and is retried with backoff. A call that hangs
+/// degrades the health check too.
+/// </summary>
+internal abstract class Worker(string name, Database database, TimeProvider time, ILoggerFactory loggers)
 {
     /// <summary>The name of the log category and of the meter.</summary>
     public const string TelemetryName = "ActorCluster.EntityFrameworkCore";
+
+    protected const string TheDatabase = "the database";
+    protected const string TheCluster = "the cluster";
+
+    /// <summary>How long work may stand still before it is reported. A projection's takeover needs about half of this.</summary>
+    protected static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     private volatile Failure? _failure;
+    private volatile Call? _call;
     private Failure? _logged;
     private TimeSpan _backoff = FirstBackoff;
 
@@ -23,9 +33,18 @@ internal abstract class Worker(string name, Database database, ILoggerFactory lo
     public Database Database => database;
 
     /// <summary>Null while healthy. A failure expires, because its retry may wait for a lock while another instance works.</summary>
-    public virtual string? Problem => _failure is { IsRecent: true } failure ? failure.Message : null;
+    public virtual string? Problem => _failure is { IsRecent: true } failure ? failure.Message : Stall;
+
+    protected TimeProvider Time => time;
 
     protected ILogger Log { get; } = loggers.CreateLogger(TelemetryName);
+
+    private string? Stall => _call is { } call && time.GetElapsedTime(call.Timestamp) >= StallTimeout
+        ? $"{call.Target} has not responded for over {StallTimeout.TotalSeconds} s"
+        : null;
+
+    /// <exception cref="InvalidOperationException">The host's context cannot serve this worker.</exception>
+    public virtual void Validate() => database.Validate();
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -36,8 +55,10 @@ internal abstract class Worker(string name, Database database, ILoggerFactory lo
         {
             try
             {
+                WaitsFor(TheDatabase);
                 await (exists ? Task.CompletedTask : database.RequireAsync(stop));
                 exists = true;
+                _call = null;
                 await WorkAsync(stop);
             }
             catch (Exception cause) when (stop.IsCancellationRequested)
@@ -57,10 +78,19 @@ internal abstract class Worker(string name, Database database, ILoggerFactory lo
     /// <summary>Does one round of work, including the wait for the next round.</summary>
     protected abstract Task WorkAsync(CancellationToken stop);
 
-    protected void Succeeded() => (_failure, _backoff) = (null, FirstBackoff);
+    /// <summary>Marks the start of a call, which ends with the next call, a success or a failure.</summary>
+    protected void WaitsFor(string target) => _call = new(target, time.GetTimestamp());
+
+    protected void Succeeded()
+    {
+        _failure = null;
+        _call = null;
+        _backoff = FirstBackoff;
+    }
 
     private void Report(Exception cause)
     {
+        _call = null;
         _failure = new(cause.Message, Stopwatch.GetTimestamp());
         if (_logged is not { IsRecent: true } || _logged.Message != cause.Message)
         {
@@ -68,6 +98,8 @@ internal abstract class Worker(string name, Database database, ILoggerFactory lo
             Log.LogError(cause, "The {Worker} has failed and will retry: {Reason}", name, cause.Message);
         }
     }
+
+    private sealed record Call(string Target, long Timestamp);
 
     private sealed record Failure(string Message, long Timestamp)
     {

@@ -37,6 +37,8 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
 
     protected IActorCluster Cluster => node.Host.Cluster;
 
+    protected bool IsPostgres => Connection?.StartsWith("Host=", StringComparison.Ordinal) == true;
+
     protected string Topic { get; } = $"orders-{Guid.NewGuid():N}";
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -64,12 +66,7 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
     /// <summary>Builds an instance and creates the tables. Its background work begins when the test starts it.</summary>
     internal async Task<Instance> BuildAsync(Action<IServiceCollection> configure, IActorCluster? cluster = null)
     {
-        Connection ??= $"Data Source={Path.Combine(_folder.FullName, "shop.db")};Pooling=false";
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddProvider(Log);
-        configure(ShopDb.AddTo(builder.Services, Connection).AddSingleton(cluster ?? Cluster));
-        var instance = new Instance(builder.Build());
-        _hosts.Add(instance.Host);
+        var instance = Build(services => configure(ShopDb.AddTo(services, Connection!).AddSingleton(cluster ?? Cluster)));
         await instance.UseAsync(db => db.Database.EnsureCreatedAsync());
         return instance;
     }
@@ -80,6 +77,24 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
         await instance.Host.StartAsync();
         return instance;
     }
+
+    /// <summary>Starts an instance whose context is not the shop's.</summary>
+    internal async Task<Instance> StartAsync<TContext>(Action<IServiceCollection> configure)
+        where TContext : DbContext
+    {
+        var instance = Build(services => configure(services.AddSingleton(Cluster).AddDbContextFactory<TContext>(options =>
+            _ = IsPostgres ? options.UseNpgsql(Connection) : options.UseSqlite(Connection))));
+        await using (var db = instance.NewContext<TContext>())
+        {
+            await db.Database.EnsureCreatedAsync();
+        }
+
+        await instance.Host.StartAsync();
+        return instance;
+    }
+
+    /// <summary>A connection string for a database beside the test's own. It does not exist yet.</summary>
+    protected string OtherDatabase() => IsPostgres ? $"{Connection};Database={Topic}" : SqliteFile("other.db");
 
     protected async Task StopAllAsync()
     {
@@ -96,6 +111,19 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
     protected async Task<List<int>> PublishedAsync(string? customer = null) =>
         await Cluster.Topics.ReadAsync(Topic, key: customer).Select(each => each.DataAs<Order>()!.Total).ToListAsync();
 
+    private string SqliteFile(string name) => $"Data Source={Path.Combine(_folder.FullName, name)};Pooling=false";
+
+    private Instance Build(Action<IServiceCollection> configure)
+    {
+        Connection ??= SqliteFile("shop.db");
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(Log);
+        configure(builder.Services);
+        var instance = new Instance(builder.Build());
+        _hosts.Add(instance.Host);
+        return instance;
+    }
+
     internal sealed record Instance(IHost Host)
     {
         public Outbox<ShopDb> Outbox => Get<Outbox<ShopDb>>();
@@ -105,7 +133,10 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
         public T Get<T>()
             where T : notnull => Host.Services.GetRequiredService<T>();
 
-        public ShopDb NewContext() => Get<IDbContextFactory<ShopDb>>().CreateDbContext();
+        public ShopDb NewContext() => NewContext<ShopDb>();
+
+        public TContext NewContext<TContext>()
+            where TContext : DbContext => Get<IDbContextFactory<TContext>>().CreateDbContext();
 
         public async Task<T> UseAsync<T>(Func<ShopDb, Task<T>> use)
         {
@@ -123,8 +154,11 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
             return db.SaveChangesAsync();
         });
 
-        public Task WaitForHealthAsync(HealthStatus status) => Eventually.HoldsAsync($"the instance is {status}", async () =>
-            (await Get<HealthCheckService>().CheckHealthAsync()).Entries[DbContextServices.HealthCheck].Status == status);
+        public async Task<HealthReportEntry> HealthAsync() =>
+            (await Get<HealthCheckService>().CheckHealthAsync()).Entries[DbContextServices.HealthCheck];
+
+        public Task WaitForHealthAsync(HealthStatus status) =>
+            Eventually.HoldsAsync($"the instance is {status}", async () => (await HealthAsync()).Status == status);
     }
 
     public class Interceptor : DispatchProxy

@@ -11,7 +11,7 @@ namespace ActorCluster.Tests.EntityFrameworkCore;
 public sealed class PostgresTests : DatabaseTest
 {
     private static readonly Dictionary<string, MethodInfo> Shared =
-        new[] { typeof(OutboxTests), typeof(RelayTests), typeof(InboxTests), typeof(DbProjectionTests) }
+        typeof(DatabaseTest).Assembly.GetTypes().Where(type => type.BaseType == typeof(DatabaseTest) && type != typeof(PostgresTests))
             .SelectMany(type => type.GetMethods()).Where(method => method.IsDefined(typeof(FactAttribute)))
             .ToDictionary(method => method.Name);
 
@@ -57,6 +57,17 @@ public sealed class PostgresTests : DatabaseTest
         });
         await app.Outbox.FlushAsync();
         Assert.Equal([1, 3, 2], await PublishedAsync());
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_schema_that_only_the_search_path_chooses_is_refused_without_a_relay()
+    {
+        Connection = _server.NewDatabase();
+        var app = await StartAsync(services => services.AddOutbox<ShopDb>());
+        await using var db = app.NewContext();
+        PostgresServer.Execute(Connection, $"CREATE SCHEMA acme; SET search_path = acme; {db.Database.GenerateCreateScript()}");
+        db.Database.SetConnectionString($"{Connection};Search Path=acme");
+        Assert.Contains("no relay reads", Assert.Throws<InvalidOperationException>(() => app.Outbox.Publish(db, Topic, Placed(1))).Message);
     }
 
     [FactNeeding("postgres")]

@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore.Tables;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.EntityFrameworkCore.Deduplication;
+
+/// <summary>An event that a group has delivered.</summary>
+internal sealed record InboxEvent(string Topic, string Group, long Offset, DateTimeOffset PublishedAt)
+{
+    /// <summary>The name that the handler has given instead of its group's; null for none. Release 0.6.0 records events under it.</summary>
+    public string? Alias { get; init; }
+
+    public InboxKey KeyFor(string group) => new(ConsumerName.Of(Topic, group), Offset, PublishedAt.ToUnixTimeMilliseconds());
+}
+
+/// <summary>The queries of an inbox, on the handler's own context.</summary>
+internal sealed class InboxTable(Func<ITopicsClient> topics, TimeProvider time, ILogger log)
+{
+    private readonly ConcurrentDictionary<(string Topic, string Group), bool> _warned = [];
+
+    public static async Task<bool> ContainsAsync(DbContext db, InboxEvent received, CancellationToken cancellation) =>
+        (await received.KeyFor(received.Group).ReadAsync(db, cancellation).ConfigureAwait(false)).IsHandled;
+
+    /// <summary>The rows that record the event; none for a duplicate.</summary>
+    public async Task<InboxRow[]> GetMissingRowsAsync(DbContext db, InboxEvent received, CancellationToken cancellation)
+    {
+        var key = received.KeyFor(received.Group);
+        var found = await key.ReadAsync(db, cancellation).ConfigureAwait(false);
+        if (found.IsHandled)
+        {
+            return [];
+        }
+
+        if (received.Alias is not { } alias)
+        {
+            return [key.RowFor(found)];
+        }
+
+        // A record under the alias is this handler's own from release 0.6.0, unless a group has that name.
+        WarnOnce(received);
+        var aliasKey = received.KeyFor(alias);
+        var underAlias = await aliasKey.ReadAsync(db, cancellation).ConfigureAwait(false);
+        if (underAlias.IsHandled && await topics().GetGroupAsync(received.Topic, alias, cancellation).ConfigureAwait(false) is null)
+        {
+            return [];
+        }
+
+        // A collation may give the copy the same primary key as the record.
+        var isOtherCase = alias.Equals(received.Group, StringComparison.OrdinalIgnoreCase);
+        return [key.RowFor(isOtherCase ? found with { IsKeyTaken = true } : found), .. aliasKey.CopyFor(underAlias)];
+    }
+
+    /// <exception cref="DbUpdateException">A concurrent delivery has taken a key.</exception>
+    public async Task InsertAsync(DbContext db, InboxRow[] rows, CancellationToken cancellation)
+    {
+        // The application may rely on the columns that it has added, for example in a row-level security policy.
+        var needsApplication = db.AddedColumnsOf<InboxRow>().Any();
+        foreach (var row in rows)
+        {
+            row.HandledAtUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var insert = needsApplication ? db.InsertBySaveAsync(row, cancellation) : db.InsertDirectlyAsync(row, cancellation);
+            await insert.ConfigureAwait(false);
+        }
+    }
+
+    private void WarnOnce(InboxEvent received)
+    {
+        if (_warned.TryAdd((received.Topic, received.Group), true))
+        {
+            log.LogWarning(
+                "A handler of group '{Group}' of topic '{Topic}' gives the inbox the group '{Alias}'. The inbox uses the delivery's group: "
+                + "remove the argument",
+                received.Group, received.Topic, received.Alias);
+        }
+    }
+}
