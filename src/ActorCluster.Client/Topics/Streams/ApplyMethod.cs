@@ -1,6 +1,5 @@
 using System.Linq.Expressions;
 using System.Reflection;
-using System.Reflection.Emit;
 
 namespace ActorCluster.Client;
 
@@ -57,13 +56,18 @@ internal sealed class ApplyMethod<T>
             }
         }
 
-        return found;
+        return found.FindAll(method => !method.DispatchesTo(found));
     }
 
     public T Apply(T state, object data, StreamEvent stored) =>
         _apply(state, data, stored) ?? throw new InvalidOperationException($"{this} returned null");
 
     public override string ToString() => Describe(_method);
+
+    /// <summary><c>Apply(object e) => Apply((dynamic)e)</c> would call itself without end for an event that no other takes.</summary>
+    private bool DispatchesTo(List<ApplyMethod<T>> methods) =>
+        methods.Exists(other => other != this && EventType.IsAssignableFrom(other.EventType))
+        && MethodCalls.IncludesDynamic(_method, "Apply");
 
     private bool Overrides(MethodInfo other) => _method.DeclaringType != other.DeclaringType && _method.IsStatic == other.IsStatic;
 
@@ -114,28 +118,7 @@ internal sealed class ApplyMethod<T>
 
         var callers = Hierarchy().SelectMany(type => type.GetNestedTypes(BindingFlags.NonPublic).Append(type))
             .SelectMany(type => type.GetMethods(AllDeclared).Concat<MethodBase>(type.GetConstructors(AllDeclared)));
-        return (method.IsStatic || method.IsGenericMethod) && callers.Any(caller => caller != method && Calls(caller, method));
-    }
-
-    private static bool Calls(MethodBase caller, MethodInfo callee)
-    {
-        var code = caller.GetMethodBody()?.GetILAsByteArray() ?? [];
-        return Enumerable.Range(0, Math.Max(0, code.Length - sizeof(int)))
-            .Where(at => code[at] == OpCodes.Call.Value || code[at] == OpCodes.Callvirt.Value)
-            .Any(at => Resolve(caller, BitConverter.ToInt32(code, at + 1))?.HasSameMetadataDefinitionAs(callee) == true);
-    }
-
-    private static MethodBase? Resolve(MethodBase caller, int token)
-    {
-        try
-        {
-            var ofMethod = caller.IsGenericMethod ? caller.GetGenericArguments() : null;
-            return caller.Module.ResolveMethod(token, caller.DeclaringType!.GetGenericArguments(), ofMethod);
-        }
-        catch (Exception cause) when (cause is ArgumentException or BadImageFormatException)
-        {
-            // The byte was a part of an operand, and no instruction.
-            return null;
-        }
+        return (method.IsStatic || method.IsGenericMethod)
+            && callers.Any(caller => caller != method && MethodCalls.Includes(caller, method));
     }
 }

@@ -57,43 +57,64 @@ internal static class RenamedMembers
     private static ValueLoss? InObject(JsonElement json, JsonTypeInfo contract)
     {
         var members = s_members.GetValue(contract, MembersOf);
-        List<JsonProperty>? unknown = null;
+        List<JsonProperty>? unread = null;
         foreach (var stored in json.EnumerateObject())
         {
-            if (!members.TryGetValue(stored.Name, out var member))
+            if (!members.TryGetValue(stored.Name, out var member) || !TypeFields.IsRead(member))
             {
-                (unknown ??= []).Add(stored);
+                (unread ??= []).Add(stored);
             }
-            else if (member.CustomConverter is null && TypeFields.IsRead(member)
-                && Find(stored.Value, member.PropertyType, contract.Options) is { } inner)
+            else if (member.CustomConverter is null && Find(stored.Value, member.PropertyType, contract.Options) is { } inner)
             {
                 return inner.Under($".{TypeFields.NameOf(member)}");
             }
         }
 
-        unknown?.RemoveAll(stored => stored.Value.ValueKind == JsonValueKind.Null || IsMetadata(stored.Name, contract.Type));
-        return unknown is null or [] || contract.Properties.Any(member => member.IsExtensionData) ? null : Missing(json, contract, unknown);
+        return unread is null || contract.Properties.Any(member => member.IsExtensionData) ? null : Missing(json, contract, unread);
     }
 
-    private static ValueLoss? Missing(JsonElement json, JsonTypeInfo contract, List<JsonProperty> unknown)
+    private static ValueLoss? Missing(JsonElement json, JsonTypeInfo contract, List<JsonProperty> unread)
     {
         var members = s_members.GetValue(contract, MembersOf);
         var present = json.EnumerateObject().Select(stored => members.GetValueOrDefault(stored.Name)).ToHashSet();
         var stateful = contract.Properties.Where(member => member.Get is not null && TypeFields.IsRead(member));
         foreach (var member in stateful.Where(member => !present.Contains(member)))
         {
-            var isOptional = member.IsGetNullable || member.AssociatedParameter is { HasDefaultValue: true };
-            var index = HasOwnDefault(member, contract) ? -1 : unknown.FindIndex(stored => !isOptional || Fits(stored.Value, member));
+            var index = HasOwnDefault(member, contract) ? -1 : unread.FindIndex(stored => MayBeValueOf(member, stored));
             if (index >= 0)
             {
-                var old = unknown[index].Name;
+                var old = unread[index].Name;
                 return new($".{TypeFields.NameOf(member)}", $"is missing, and no member takes \"{old}\". If it was renamed, add "
                     + $"[JsonPropertyName(\"{old}\")] or an [Upcast]. If it is new, give it a default other than 0");
             }
         }
 
         return null;
+
+        bool MayBeValueOf(JsonPropertyInfo member, JsonProperty stored)
+        {
+            if (stored.Value.ValueKind == JsonValueKind.Null || IsMetadata(stored.Name, contract.Type))
+            {
+                return false;
+            }
+
+            // Computed members are written too. One counts only if it is the member's former name, as in Amount => Value.
+            if (members.GetValueOrDefault(stored.Name) is { Get: not null } computed)
+            {
+                return Forwards(computed, member);
+            }
+
+            var isOptional = member.IsGetNullable || member.AssociatedParameter is { HasDefaultValue: true };
+            return !isOptional || Fits(stored.Value, member);
+        }
     }
+
+    /// <summary>Whether a getter does nothing but return another property: ldarg.0, a call with its token, ret.</summary>
+    private static bool Forwards(JsonPropertyInfo computed, JsonPropertyInfo member) =>
+        computed.AttributeProvider is PropertyInfo { GetMethod: { } getter }
+        && member.AttributeProvider is PropertyInfo { GetMethod: { } target }
+        && getter.Module == target.Module && getter.GetMethodBody()?.GetILAsByteArray() is { Length: 7 } code
+        && BitConverter.ToInt32(code, 2) == target.MetadataToken;
 
     private static Dictionary<string, JsonPropertyInfo> MembersOf(JsonTypeInfo contract)
     {

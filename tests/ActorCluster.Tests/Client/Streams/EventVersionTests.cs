@@ -12,6 +12,8 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     [InlineData(typeof(Renamed), """{"amount": 5}""", "$.Value")]
     [InlineData(typeof(Settable), """{"amount": 5, "owner": "ann"}""", "$.Value")]
     [InlineData(typeof(Settable), """{"value": 5, "name": "ann"}""", "$.Owner")]
+    [InlineData(typeof(Forwarding), """{"amount": 5}""", "$.Value")]
+    [InlineData(typeof(Forwarding), """{"sum": 5}""", "$.Value")]
     [InlineData(typeof(ZeroByDefault), """{"amount": 5}""", "$.Value")]
     [InlineData(typeof(Optional), """{"amount": 5, "charge": 1}""", "$.Fee")]
     [InlineData(typeof(Nested), """{"lines": [{"value": 1}, {"amount": 5}]}""", "$.Lines[1].Value")]
@@ -29,6 +31,7 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     [InlineData(typeof(Settable), """{"value": 5, "name": null}""")]
     [InlineData(typeof(Settable), """{"value": 5, "owner": "ann", "by": "bob"}""")]
     [InlineData(typeof(Renamed), """{"value": 5, "by": "ann"}""")]
+    [InlineData(typeof(Forwarding), """{"value": 5, "amount": 5, "net": 5}""")]
     [InlineData(typeof(Aliased), """{"amount": 5}""")]
     [InlineData(typeof(CardMeans), """{"kind": "card"}""")]
     public void Added_and_removed_members_are_no_error(Type type, string json) =>
@@ -88,6 +91,16 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     }
 
     private sealed record Renamed(decimal Value);
+
+    private sealed record Forwarding(decimal Value, decimal Fee)
+    {
+        public decimal Amount => Value;
+
+        [JsonIgnore]
+        public decimal Sum => Value;
+
+        public decimal Net => Value - Fee;
+    }
 
     private sealed record ZeroByDefault(decimal Value = 0);
 

@@ -48,6 +48,13 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
     }
 
     [Fact]
+    public async Task A_dynamic_dispatcher_is_not_given_the_events_that_no_other_method_takes()
+    {
+        await AppendAsync(new CashIn(100), new CashOut(30));
+        Assert.Equal(100, (await LoadAsync<Dispatching>()).State.Balance);
+    }
+
+    [Fact]
     public async Task Two_classes_with_one_name_are_refused()
     {
         const string problem = "two classes for events of type 'Charged'";
@@ -177,6 +184,16 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
 
         private void Apply<TEvent>(TEvent data, int times)
             where TEvent : IMovement => Balance = Apply(Balance, data.Change * times);
+    }
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class Dispatching
+    {
+        public decimal Balance { get; set; }
+
+        public void Apply(object data) => Apply((dynamic)data);
+
+        public void Apply(CashIn data) => Balance += data.Amount;
     }
 
     private sealed class Audited
