@@ -36,6 +36,7 @@ public static class ForeignProgram
         "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
         "git" => WhyMissing(name, "git"),
+        "zdump" => WhyMissing(name, "libc-bin") ?? WhyMissing("/usr/share/zoneinfo/tzdata.zi", "tzdata"),
         "prlimit" => WhyMissing(name, "util-linux"),
         "postgres" => WhyMissing(name, "postgresql"),
         "ip" => WhyMissing(name, "iproute2") ?? WhyNetworksAreRefused(),

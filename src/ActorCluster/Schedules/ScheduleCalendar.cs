@@ -13,14 +13,18 @@ internal sealed class ScheduleCalendar
 
     private readonly ScheduleTiming _timing;
     private readonly CronExpression? _cron;
-    private readonly TimeZoneInfo _zone;
+    private readonly ITimeZone _zone;
+
+    /// <summary>Whether the expression fires in both passes of a repeated hour.</summary>
+    private readonly bool _isPeriodic;
 
     /// <exception cref="FormatException">The expression is invalid, or this node does not know the zone.</exception>
-    public ScheduleCalendar(ScheduleTiming timing)
+    public ScheduleCalendar(ScheduleTiming timing, TimeZones? zones = null)
     {
         _timing = timing;
         _cron = timing.Cron.Length == 0 ? null : Parse(timing.Cron);
-        _zone = timing.TimeZone.Length == 0 ? TimeZoneInfo.Utc : ZoneOf(timing.TimeZone);
+        _zone = timing.TimeZone.Length == 0 ? TimeZones.Utc : ZoneOf(timing.TimeZone, zones ?? TimeZones.OfSystem);
+        _isPeriodic = _cron is not null && IsPeriodic(FieldsOf(timing.Cron));
     }
 
     /// <summary>The first occurrence after a time; null if there is none.</summary>
@@ -28,7 +32,7 @@ internal sealed class ScheduleCalendar
     {
         var (after, every, start) = (Math.Max(unixMs, _timing.StartUnixMs - 1), _timing.EveryMs, _timing.StartUnixMs);
         var next = after >= LatestUnixMs ? null
-            : _cron is not null ? _cron.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(after), _zone)?.ToUnixTimeMilliseconds()
+            : _cron is not null ? NextInZone(after)
             : start + ((after - start + every) / every * every);
         return next <= (_timing.EndUnixMs > 0 ? Math.Min(_timing.EndUnixMs, LatestUnixMs) : LatestUnixMs) ? next : null;
     }
@@ -38,13 +42,50 @@ internal sealed class ScheduleCalendar
     {
         for (var next = NextAfter(unixMs); next is { } each; next = NextAfter(each))
         {
-            yield return TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(each), _zone);
+            var offset = TimeSpan.FromMinutes(_zone.PeriodAt(each).OffsetMs / 60_000);
+            yield return DateTimeOffset.FromUnixTimeMilliseconds(each).ToOffset(offset);
         }
     }
 
+    /// <summary>Searches one period of the zone after the other. Within each, the clock is a fixed distance from UTC.</summary>
+    private long? NextInZone(long afterUnixMs)
+    {
+        for (var period = _zone.PeriodAt(afterUnixMs); ; period = _zone.PeriodAt(period.EndUnixMs))
+        {
+            // Where the clock jumps from 2:00 to 3:00, these are 2:00 and 3:00.
+            var (start, end, offset) = period;
+            var clockBefore = start + (start > 0 ? _zone.PeriodAt(start - 1).OffsetMs : offset);
+            var clockAfter = start + offset;
+            var isGapAhead = start > afterUnixMs && clockBefore < clockAfter;
+            if (isGapAhead && NextOnClock(clockBefore - 1) < clockAfter)
+            {
+                return start;
+            }
+
+            var from = Math.Max(afterUnixMs + offset, clockAfter - 1);
+            var next = NextOnClock(_isPeriodic ? from : Math.Max(from, clockBefore - 1)) - offset;
+            if (next is null || next < end)
+            {
+                return next;
+            }
+        }
+    }
+
+    private long? NextOnClock(long afterMs) =>
+        _cron!.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(afterMs).UtcDateTime) is { } next
+            ? new DateTimeOffset(next).ToUnixTimeMilliseconds()
+            : null;
+
+    /// <summary>Whether the seconds, minutes or hours have a wildcard, a range or a step.</summary>
+    private static bool IsPeriodic(string[] fields) => fields is [var word]
+        ? word.ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND"
+        : fields[..^3].Any(part => part.AsSpan().ContainsAny("*?-/"));
+
+    private static string[] FieldsOf(string text) => text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
+
     private static CronExpression Parse(string text)
     {
-        var fields = text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
+        var fields = FieldsOf(text);
         if (text.Length > MaxTextLength || fields is not ({ Length: 5 or 6 } or [['@', ..]]))
         {
             throw Invalid("give minute, hour, day, month and weekday, optionally after a second, or a word such as @daily");
@@ -69,15 +110,8 @@ internal sealed class ScheduleCalendar
         FormatException Invalid(string why) => new($"the cron expression '{Shown(text)}' is invalid: {why}");
     }
 
-    /// <summary>
-    /// A name must mean the same at every node. But .NET ignores case only for zones that it has cached, and "localtime" is a link to the
-    /// machine's own zone.
-    /// </summary>
-    private static TimeZoneInfo ZoneOf(string name) =>
-        name is [>= 'A' and <= 'Z', ..] && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) && zone.Id == name
-            ? zone
-            : throw new FormatException(
-                $"this node does not know the time zone '{Shown(name)}': give a name from its time zone database, such as Europe/Berlin");
+    private static ITimeZone ZoneOf(string name, TimeZones zones) => zones.Find(name) ?? throw new FormatException(
+        $"this node does not know the time zone '{Shown(name)}': give a name from its time zone database, such as Europe/Berlin");
 
     private static string Shown(string text) => PlainText.OneLine(Sagas.SagaText.Short(text, MaxTextLength));
 }
