@@ -12,10 +12,23 @@ internal sealed class ProduceApi(Session session)
     /// <summary>By the space of a spread topic's partition; "" for the connection's own.</summary>
     private readonly Dictionary<string, ProduceQueue> _queues = [];
 
-    public static async Task<InitProducerIdResponse> InitAsync(Session session, InitProducerIdRequest request) =>
-        request.Transaction is { Length: > 0 }
-            ? throw ProducedRecords.NoTransactions()
-            : new(KafkaError.None, (await session.Cluster.ExecuteAsync<Outcome>(new NewProducer(), session.Closed)).Number, 0);
+    public static async Task<InitProducerIdResponse> InitAsync(Session session, InitProducerIdRequest request)
+    {
+        if (request.Transaction is { Length: > 0 })
+        {
+            throw ProducedRecords.NoTransactions();
+        }
+
+        try
+        {
+            return new(KafkaError.None, (await session.Cluster.ExecuteAsync<Outcome>(new NewProducer(), session.Closed)).Number, 0);
+        }
+        catch (KafkaException refusal) when (refusal.IsTransient)
+        {
+            // A producer without a transactional ID has no coordinator to look for. With this code, it asks again.
+            return new(KafkaError.CoordinatorLoadInProgress);
+        }
+    }
 
     /// <summary>The batches have their place in the order when this returns.</summary>
     /// <returns>Null for acks=0.</returns>

@@ -7,9 +7,11 @@ internal sealed class KafkaException(KafkaError error, string message) : Excepti
 {
     public KafkaError Error => error;
 
+    /// <summary>Whether the cluster has no leader, or is too busy.</summary>
+    public bool IsTransient => error is KafkaError.NotLeaderOrFollower or KafkaError.RequestTimedOut;
+
     /// <summary>The code in a response about a group. Clients then look for a coordinator again.</summary>
-    public KafkaError GroupError =>
-        error is KafkaError.NotLeaderOrFollower or KafkaError.RequestTimedOut ? KafkaError.NotCoordinator : error;
+    public KafkaError GroupError => IsTransient ? KafkaError.NotCoordinator : error;
 
     public Outcome Outcome => new(error, Message);
 

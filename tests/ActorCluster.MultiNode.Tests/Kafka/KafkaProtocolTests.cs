@@ -5,6 +5,7 @@ using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Apis;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
+using ActorCluster.Kafka.Serving;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Kafka;
@@ -98,6 +99,18 @@ public sealed class KafkaProtocolTests(KafkaNode node) : IDisposable
         }
 
         Assert.InRange(accepted, 500, 2500);
+    }
+
+    [Fact]
+    public async Task A_producer_is_told_to_ask_again_for_its_ID_while_there_is_no_leader()
+    {
+        await using var alone = new ServedNode("n1", $"{ServedNode.Member("n1")}{ServedNode.Member("n2")}");
+        await alone.StartAsync("actorcluster.requests.timeout = 1s");
+        using var session = new Session(Cluster.Of(alone.Node), "", () => { }, default);
+
+        var response = await ApiTable.Find(new(22, 1, 0, ""))!.HandleAsync(session, new InitProducerIdRequest(null, 1000));
+
+        Assert.Equal(new InitProducerIdResponse(KafkaError.CoordinatorLoadInProgress), response);
     }
 
     private static ProduceRequest Produce(string topic, byte[] batch, short acks) => new(null, acks, 0, [new(topic, [new(0, batch)])]);
