@@ -54,17 +54,17 @@ public sealed class ClientListener : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _web.DisposeAsync();
 
-    /// <summary>A server for another protocol, with the same limits.</summary>
+    /// <summary>A server for another protocol, within the same budget of connections.</summary>
     internal static WebApplication BuildFor(ClusterNode node, HostPort address, ConnectionDelegate serve)
     {
         var builder = ClientPipeline.CreateBareBuilder();
-        Limit(builder, node, node.Settings);
+        Limit(builder, node);
         builder.WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel => ClientPorts.Listen(kestrel, address, node.Settings, node.System.Log, serve));
         return builder.Build();
     }
 
-    private static void Limit(WebApplicationBuilder builder, ClusterNode node, NodeSettings settings)
+    private static void Limit(WebApplicationBuilder builder, ClusterNode node)
     {
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
 
@@ -72,15 +72,14 @@ public sealed class ClientListener : IAsyncDisposable
         builder.Services.Configure<SocketTransportOptions>(options => options.MaxReadBufferSize = 2 * MemoryBudget.SmallBytes);
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedConnections(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(services),
-            OpenFiles.ForClients,
-            settings.Self.Http.Port,
+            ConnectionBudget.OfProcess,
             node.Checkup.NoteRefusedClient));
     }
 
     private static WebApplication Build(ClusterNode node, NodeSettings settings)
     {
         var builder = ClientPipeline.CreateBuilder(node);
-        Limit(builder, node, settings);
+        Limit(builder, node);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

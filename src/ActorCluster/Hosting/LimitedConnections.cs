@@ -1,35 +1,23 @@
+using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 
 namespace ActorCluster.Hosting;
 
 /// <summary>
-/// Closes a connection beyond the limit before it accepts the next one. Kestrel's own limit closes it later, so a burst of connections
-/// could still use up the process's files. The last connections are kept for the HTTP port, which liveness probes use.
+/// Keeps a server's connections within a <see cref="ConnectionBudget"/>. It closes a connection beyond the limit before it accepts the next
+/// one. Kestrel's own limit closes it later, so a burst of connections could still use up the process's files.
 /// </summary>
-internal sealed class LimitedConnections(IConnectionListenerFactory sockets, long limit, int httpPort, Action onRefusal)
+internal sealed class LimitedConnections(IConnectionListenerFactory sockets, ConnectionBudget budget, Action onShortage)
     : IConnectionListenerFactory
 {
-    private long _open;
-
-    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken), this);
-
-    private bool TryAdmit(ConnectionContext connection)
+    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        var kept = (connection.LocalEndPoint as IPEndPoint)?.Port == httpPort ? 0 : Math.Min(limit / 8, 32);
-        if (Interlocked.Increment(ref _open) > limit - kept)
-        {
-            Interlocked.Decrement(ref _open);
-            onRefusal();
-            return false;
-        }
-
-        connection.ConnectionClosed.UnsafeRegister(_ => Interlocked.Decrement(ref _open), null);
-        return true;
+        budget.Review();
+        return new Listener(await sockets.BindAsync(endpoint, cancellationToken), budget, new(onShortage));
     }
 
-    private sealed class Listener(IConnectionListener inner, LimitedConnections connections) : IConnectionListener
+    private sealed class Listener(IConnectionListener inner, ConnectionBudget budget, ConnectionBudget.Listener share) : IConnectionListener
     {
         public EndPoint EndPoint => inner.EndPoint;
 
@@ -37,8 +25,10 @@ internal sealed class LimitedConnections(IConnectionListenerFactory sockets, lon
         {
             while (await inner.AcceptAsync(cancellationToken) is { } connection)
             {
-                if (connections.TryAdmit(connection))
+                if (budget.TryAdmit(share, connection.Abort) is { } slot)
                 {
+                    connection.Transport = new WatchedTransport(connection.Transport, slot);
+                    connection.ConnectionClosed.UnsafeRegister(_ => slot.Dispose(), null);
                     return connection;
                 }
 
@@ -52,5 +42,50 @@ internal sealed class LimitedConnections(IConnectionListenerFactory sockets, lon
         public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => inner.UnbindAsync(cancellationToken);
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
+    }
+
+    /// <summary>Tells the budget when the server has seen the client's first bytes.</summary>
+    private sealed class WatchedTransport(IDuplexPipe inner, ConnectionBudget.Slot slot) : PipeReader, IDuplexPipe
+    {
+        private readonly PipeReader _input = inner.Input;
+        private bool _hasRead;
+
+        public PipeReader Input => this;
+
+        public PipeWriter Output => inner.Output;
+
+        public override bool TryRead(out ReadResult result)
+        {
+            var isRead = _input.TryRead(out result);
+            Note(result);
+            return isRead;
+        }
+
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
+            _hasRead ? _input.ReadAsync(cancellationToken) : ReadFirstAsync(cancellationToken);
+
+        public override void AdvanceTo(SequencePosition consumed) => _input.AdvanceTo(consumed);
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => _input.AdvanceTo(consumed, examined);
+
+        public override void CancelPendingRead() => _input.CancelPendingRead();
+
+        public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+        private async ValueTask<ReadResult> ReadFirstAsync(CancellationToken cancellation)
+        {
+            var read = await _input.ReadAsync(cancellation);
+            Note(read);
+            return read;
+        }
+
+        private void Note(ReadResult read)
+        {
+            if (!_hasRead && !read.Buffer.IsEmpty)
+            {
+                _hasRead = true;
+                slot.MarkActive();
+            }
+        }
     }
 }

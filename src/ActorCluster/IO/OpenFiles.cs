@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Runtime.InteropServices;
 
 namespace ActorCluster;
@@ -14,12 +15,16 @@ internal static class OpenFiles
     private const long Reserved = 600;
 
     private const int NoFileOnLinux = 7;
+    private const int TooManyOpenFiles = 24;
 
     /// <summary>The process's limit of open files; null if unknown. .NET has already raised the soft limit to the hard limit.</summary>
     public static long? Limit =>
         OperatingSystem.IsLinux() && GetLimit(NoFileOnLinux, out var limit) == 0 && limit.Soft < int.MaxValue ? (long)limit.Soft : null;
 
-    /// <summary>The maximum number of client connections.</summary>
+    /// <summary>Clients' connections give way if the process uses more descriptors than this. The rest is for sudden needs.</summary>
+    public static long ForAll => Limit is { } limit ? limit - Math.Max(160, limit / 32) : int.MaxValue;
+
+    /// <summary>The maximum number of client connections, at all listeners together.</summary>
     public static long ForClients => Share(70);
 
     /// <summary>The maximum number of concurrent HTTP calls by sagas.</summary>
@@ -28,8 +33,22 @@ internal static class OpenFiles
     /// <summary>The maximum number of connections to services that stay open after their call.</summary>
     public static long ForReuse => Share(5);
 
-    /// <summary>The maximum number of connections to the remoting port that have not sent a message yet.</summary>
+    /// <summary>The maximum number of connections to the remoting port that have not sent a greeting yet.</summary>
     public static int ForUngreeted => (int)Math.Min(Share(5), 256);
+
+    /// <summary>How many descriptors the process has open; null if unknown.</summary>
+    public static long? Count()
+    {
+        try
+        {
+            return Limit is null ? null : new FileSystemEnumerable<bool>("/proc/self/fd", (ref _) => true).LongCount();
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            // Without /proc, only the fixed shares apply.
+            return cause.HResult == TooManyOpenFiles ? Limit : null;
+        }
+    }
 
     private static long Share(int percent) => Math.Max(16, ((Limit ?? int.MaxValue) - Reserved) * percent / 100);
 

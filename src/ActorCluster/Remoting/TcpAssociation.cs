@@ -57,7 +57,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     /// <summary>Whether any byte has arrived.</summary>
     public bool HasReceived { get; private set; }
 
-    /// <summary>Called when the first message has arrived.</summary>
+    /// <summary>Called when a node's greeting has arrived.</summary>
     public Action? OnGreeted { get; init; }
 
     /// <summary>Asked before remoting sees the other side's greeting. False closes the connection.</summary>
@@ -264,17 +264,18 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
                 var payload = buffer.AsMemory(taken + HeaderBytes, there);
                 taken += HeaderBytes + there;
                 var frame = there == length ? ByteString.CopyFrom(payload.Span) : await ReceiveRestAsync(payload, (int)length);
-                if (!isGreeted && PeerGreeting.Read(frame.Memory) is { } greeting && !Admits(this, greeting))
+                if (!isGreeted && PeerGreeting.Read(frame.Memory) is { } greeting)
                 {
-                    return;
-                }
+                    if (!Admits(this, greeting))
+                    {
+                        return;
+                    }
 
-                if (!isGreeted)
-                {
-                    (limit, isGreeted) = (_maxFrameBytes, true);
                     OnGreeted?.Invoke();
                 }
 
+                limit = _maxFrameBytes;
+                isGreeted = true;
                 if (!Volatile.Read(ref _isClosing))
                 {
                     listener.Notify(new InboundPayload(frame));

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace ActorCluster.Remoting;
 
 /// <summary>
-/// The accepted connections that have sent no message yet, such as a port scanner's. Beyond the limit the oldest is closed. A node speaks
+/// The accepted connections that have sent no greeting yet, such as a port scanner's. Beyond the limit the oldest is closed. A node speaks
 /// at once, so it still gets through.
 /// </summary>
 internal sealed class UngreetedSockets(int limit)

@@ -158,17 +158,21 @@ public sealed class TcpTransportTests()
     }
 
     [Fact]
-    public async Task Of_too_many_silent_connections_the_oldest_is_closed_and_one_that_has_spoken_stays()
+    public async Task Of_too_many_connections_without_a_greeting_the_oldest_is_closed_and_a_nodes_stays()
     {
         var inbound = new InboundAssociations();
         var (address, listener) = await Transport().Listen();
         listener.SetResult(inbound);
         using var peer = await ConnectPlainAsync(address);
         var server = new TestEnd(await inbound.NextAsync());
-        await peer.SendAsync(Frame(announced: 10, sent: 10));
+
+        // A frame with the nested fields that name the sender: host "h", port 1.
+        await peer.SendAsync((byte[])[11, 0, 0, 0, 0x12, 9, 0x12, 7, 0x0a, 5, 0x12, 1, (byte)'h', 0x18, 1]);
         await server.ReceiveAsync();
         using var oldest = await ConnectPlainAsync(address);
         var evicted = new TestEnd(await inbound.NextAsync());
+        await oldest.SendAsync(Frame(announced: 10, sent: 10));
+        await evicted.ReceiveAsync();
 
         var silent = await Task.WhenAll(Enumerable.Range(0, OpenFiles.ForUngreeted).Select(_ => ConnectPlainAsync(address)));
 

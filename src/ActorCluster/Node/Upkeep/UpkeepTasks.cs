@@ -15,6 +15,7 @@ internal sealed class UpkeepTasks(ClusterNode node)
         using var stop = new CancellationTokenSource();
         var all = Task.WhenAll(
             RepeatAsync("Measuring the disk", TimeSpan.FromSeconds(1), () => ShareDiskLevelAsync(disk), stop.Token),
+            node.IsRoot ? RepeatAsync("Counting open files", TimeSpan.FromSeconds(2), CountFilesAsync, stop.Token) : Task.CompletedTask,
             RepairAsync(stop.Token),
             RepeatAsync("Freeing disk space", TimeSpan.FromSeconds(5), reclaim.RunOnceAsync, stop.Token),
             RepeatAsync("Removing erased events", TimeSpan.FromSeconds(3), erasure.RunOnceAsync, stop.Token),
@@ -27,6 +28,12 @@ internal sealed class UpkeepTasks(ClusterNode node)
     /// <summary>The only care that a simulated node gets.</summary>
     public Task RepairAsync(CancellationToken stopping) =>
         RepeatAsync("Repairing files", TimeSpan.FromSeconds(1), new SelfRepair(node, node.Fault, stopping).RunOnceAsync, stopping);
+
+    private static Task CountFilesAsync()
+    {
+        ConnectionBudget.OfProcess.Review();
+        return Task.CompletedTask;
+    }
 
     private Task ShareDiskLevelAsync(DiskReserve disk)
     {

@@ -9,6 +9,8 @@ namespace ActorCluster.Sagas;
 /// <summary>The HTTP client of sagas and web hooks. It keeps nothing of one call for the next, and follows no redirects.</summary>
 internal sealed class ServiceClient : DelegatingHandler
 {
+    private static readonly MemoryBudget KeptInProcess = new(OpenFiles.ForReuse, TimeProvider.System);
+
     private ServiceClient(IWebProxy? proxy, MemoryBudget kept) => InnerHandler = new SocketsHttpHandler
     {
         Proxy = proxy,
@@ -33,9 +35,12 @@ internal sealed class ServiceClient : DelegatingHandler
 
     /// <summary>It has no time limit: a step's or a web hook's own ends a call.</summary>
     /// <param name="proxy">Null: the one that the environment names.</param>
-    /// <param name="maxKept">So many connections stay open after their call; null: as many as the limit of open files allows.</param>
+    /// <param name="maxKept">So many connections stay open after their call; null: the process's share of open files.</param>
     public static HttpClient Create(IWebProxy? proxy = null, long? maxKept = null) =>
-        new(new ServiceClient(proxy, new(maxKept ?? OpenFiles.ForReuse, TimeProvider.System))) { Timeout = Timeout.InfiniteTimeSpan };
+        new(new ServiceClient(proxy, maxKept is { } own ? new(own, TimeProvider.System) : KeptInProcess))
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+        };
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
