@@ -21,6 +21,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
     public async Task An_application_runs_on_the_library_and_the_tool_talks_to_it()
     {
         var tool = await packed.InstallToolOnceAsync();
+        Assert.NotEmpty(Directory.GetFiles(Path.GetDirectoryName(tool)!, "THIRD-PARTY-NOTICES.txt", SearchOption.AllDirectories));
         var app = packed.WriteProject("app", "Microsoft.NET.Sdk.Web", """
             using ActorCluster.AkkaPlugins;
             using ActorCluster.Client;
