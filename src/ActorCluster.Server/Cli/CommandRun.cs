@@ -89,6 +89,10 @@ internal static partial class CommandRun
         {
             return Say(e.Message, ExitCodes.Refused);
         }
+        catch (Exception e) when (NativeLibraries.IsLoadFailure(e.GetBaseException()) && NativeLibraries.SqliteProblem() is { } problem)
+        {
+            return Say(problem, ExitCodes.Refused);
+        }
         catch (IOException e)
         {
             return Say(PlainText.OneLine(e.Message), ExitCodes.Failed);

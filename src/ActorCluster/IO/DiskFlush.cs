@@ -59,13 +59,14 @@ internal static class DiskFlush
         }
 
         using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
-
-        // Some file systems, such as the shared folders of virtual machines, cannot flush a folder at all.
-        if (ErrorOf(Fsync, folder) is not (0 or InvalidArgument or BadDescriptor) and var error && error != NotSupported)
+        if (ErrorOf(Fsync, folder) is not 0 and var error && !IsUnsupportedForFolder(error))
         {
             throw new IOException($"the folder {path} cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}");
         }
     }
+
+    /// <summary>Some file systems, such as the shared folders of virtual machines, cannot flush a folder at all.</summary>
+    public static bool IsUnsupportedForFolder(int error) => error is InvalidArgument or BadDescriptor || error == NotSupported;
 
     /// <summary>
     /// Makes the next flush write the whole file. After a failed flush, also one of an earlier process, the cache shows bytes that the

@@ -31,7 +31,8 @@ public sealed partial class ClusterNode
     /// <param name="name">The name of the member that this node runs.</param>
     /// <param name="sagas">Saga definitions written in C#. They must be the same at every node.</param>
     /// <exception cref="SettingsException">
-    /// The settings are invalid, a saga file is not a valid definition, or the data directory cannot be written or is in use.
+    /// The settings are invalid, a saga file is not a valid definition, the data directory cannot be written or is in use, or a native
+    /// library cannot be loaded.
     /// </exception>
     /// <exception cref="RemoteTransportException">Remoting cannot listen at its address.</exception>
     /// <exception cref="ArgumentException">Two saga definitions have the same name, or a definition has no steps.</exception>
@@ -63,6 +64,7 @@ public sealed partial class ClusterNode
         IReadOnlyList<Setup> setups)
     {
         var settings = NodeSettings.Read(config, name);
+        RequiredLibraries.Load(settings);
         var values = setups.OfType<ApplicationValues>().SingleOrDefault()?.Serializer;
         var features = new NodeFeatures(settings, sagas, projections, values) { CallsFile = DataDirectory.SagaCallsFile(settings) };
         var claim = DataDirectory.Claim(settings);

@@ -3,6 +3,8 @@ namespace ActorCluster;
 /// <summary>Collects the warnings of a node's features for its status.</summary>
 internal static class NodeWarnings
 {
+    private const string ErasureIsLate = "erased events are still in this node's files";
+
     public static NodeStatus AddTo(NodeStatus status, ClusterNode node, NodeFeatures features)
     {
         // Warnings are shown without a login, and a cause can quote data.
@@ -12,6 +14,7 @@ internal static class NodeWarnings
             .Concat(node.SagaService.Stranded.Warnings(withCauses))
             .Concat(node.SagaService.Warnings?.Current(withCauses) ?? [])
             .Concat(node.ScheduledBackups?.Problem is { } problem ? [withCauses ? problem : "the scheduled backup failed"] : [])
+            .Concat(node.View.ErasureProblem is { } obstacle ? [$"{ErasureIsLate}{(withCauses ? $": {obstacle}" : "")}"] : [])
             .Concat(node.Forwarders.Warnings(withCauses))
             .Concat(features.ClassWarnings())
             .Concat(features.Warnings());

@@ -4,13 +4,29 @@ namespace ActorCluster.Storage;
 
 /// <summary>
 /// The parts of RocksDB's C API that the store uses. They are declared here because the package's wrapper generates code for the whole API
-/// at every start.
+/// at every start. Three kinds of calls discard their status. <see cref="StoreCompaction"/> checks the result of a compaction. Adding to a
+/// batch fails only from 4 GiB on, which no array reaches. After a failed close nothing is lost, because a store is never reopened.
 /// </summary>
 internal static unsafe class Rocks
 {
     private const string Library = "rocksdb";
 
-    public static bool IsAvailable { get; } = TryLoad(Library) || TryLoad($"{Library}-musl");
+    private static readonly (nint Handle, string? Problem) Loaded = Load();
+
+    public static bool IsAvailable => Loaded.Problem is null;
+
+    /// <summary>Why the library cannot be loaded; null if it is.</summary>
+    public static string? LoadProblem => Loaded.Problem;
+
+    public static nint Handle => Loaded.Handle;
+
+    /// <summary>Whether the package has a library for this platform.</summary>
+    public static bool IsIncluded => RuntimeInformation.ProcessArchitecture switch
+    {
+        Architecture.X64 => OperatingSystem.IsLinux() || OperatingSystem.IsMacOS() || OperatingSystem.IsWindows(),
+        Architecture.Arm64 => OperatingSystem.IsLinux() || OperatingSystem.IsMacOS(),
+        _ => false,
+    };
 
     /// <summary>Returns the text of a call's error and frees it; null if the call succeeded.</summary>
     public static string? Take(nint error)
@@ -93,6 +109,9 @@ internal static unsafe class Rocks
 
     [DllImport(Library, EntryPoint = "rocksdb_write")]
     public static extern void Write(RocksDatabase database, nint options, nint batch, nint* error);
+
+    [DllImport(Library, EntryPoint = "rocksdb_delete_cf")]
+    public static extern void DeleteNow(RocksDatabase database, nint options, nint family, byte[] key, nint keyLength, nint* error);
 
     [DllImport(Library, EntryPoint = "rocksdb_readoptions_create")]
     public static extern nint CreateReadOptions();
@@ -193,14 +212,50 @@ internal static unsafe class Rocks
     [DllImport(Library, EntryPoint = "rocksdb_livefiles_storage_info_destroy")]
     public static extern void DestroyFileList(nint files);
 
-    private static bool TryLoad(string file)
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles")]
+    public static extern nint LiveFiles(RocksDatabase database);
+
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles_count")]
+    public static extern int LiveFileCount(nint files);
+
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles_name")]
+    public static extern nint LiveFileName(nint files, int index);
+
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles_column_family_name")]
+    public static extern nint LiveFileFamily(nint files, int index);
+
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles_size")]
+    public static extern long LiveFileSize(nint files, int index);
+
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles_smallestkey")]
+    public static extern byte* SmallestKey(nint files, int index, nint* length);
+
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles_largestkey")]
+    public static extern byte* LargestKey(nint files, int index, nint* length);
+
+    [DllImport(Library, EntryPoint = "rocksdb_livefiles_destroy")]
+    public static extern void DestroyLiveFiles(nint files);
+
+    private static (nint Handle, string? Problem) Load()
     {
-        if (!NativeLibrary.TryLoad(file, typeof(Rocks).Assembly, null, out var library))
+        var isMusl = RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal);
+        var file = isMusl ? $"{Library}-musl" : Library;
+        var otherFile = isMusl ? Library : $"{Library}-musl";
+        var assembly = typeof(Rocks).Assembly;
+        nint library;
+        try
         {
-            return false;
+            library = NativeLibrary.Load(file, assembly, null);
+        }
+        catch (Exception cause) when (NativeLibraries.IsLoadFailure(cause))
+        {
+            if (!NativeLibrary.TryLoad(otherFile, assembly, null, out library))
+            {
+                return (0, NativeLibraries.Explain(file, cause));
+            }
         }
 
-        NativeLibrary.SetDllImportResolver(typeof(Rocks).Assembly, (name, _, _) => name == Library ? library : 0);
-        return true;
+        NativeLibrary.SetDllImportResolver(assembly, (name, _, _) => name == Library ? library : 0);
+        return (library, null);
     }
 }

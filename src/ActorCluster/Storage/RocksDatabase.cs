@@ -14,6 +14,8 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     public const int Values = 1;
     public const string FileBytes = "rocksdb.live-sst-files-size";
 
+    private const long SpareBytes = 1 << 20;
+
     private const string Common = """
         create_if_missing=true; create_missing_column_families=true; max_open_files=256; max_file_opening_threads=1;
         skip_stats_update_on_db_open=true; avoid_flush_during_shutdown=true; allow_fallocate=false; bytes_per_sync=1M;
@@ -71,6 +73,9 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     /// <summary>Runs after the last user has released the database.</summary>
     public Action? Closed { get; init; }
 
+    /// <summary>Whether the store is disposed, which cancels its compactions.</summary>
+    public bool IsClosing { get; private set; }
+
     /// <summary>Puts the table's number before a key, in the buffer if it fits.</summary>
     public static Span<byte> KeyOf(Table table, ReadOnlySpan<byte> key, Span<byte> buffer)
     {
@@ -114,24 +119,16 @@ internal sealed unsafe class RocksDatabase : NativeHandle
         return Rocks.Property(this, Families[family], Rocks.Text(name), &value) == 0 ? value : throw new ArgumentException(name);
     }
 
-    /// <summary>Rewrites a family's files without the deleted rows, and waits for that. Any thread may call it.</summary>
-    public void Compact(int family) => Compact(family, [], []);
+    /// <summary>Whether the disk can take the write buffers and so many more bytes. A failed flush would stop all writes.</summary>
+    public bool HasRoomFor(long bytes) =>
+        DiskSpace.Of(Folder) is not { } disk || disk.FreeBytes >= bytes + Sum("rocksdb.cur-size-all-mem-tables") + SpareBytes;
 
-    /// <summary>The same for the tables from one through another.</summary>
-    public void Compact(Table first, Table last) => Compact(Others, [first.Number], EndOf(last, []));
-
-    private void Compact(int family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    /// <summary>Cancels compactions, and closes the database when its last user has released it.</summary>
+    public void BeginClose()
     {
-        const byte alsoLastLevel = 3;
-        using var use = Hold();
-        var options = Rocks.CreateCompactOptions();
-        Rocks.SetLastLevel(options, alsoLastLevel);
-        fixed (byte* begin = from, end = to)
-        {
-            Rocks.Compact(use.Pointer, Families[family], options, begin, from.Length, end, to.Length);
-        }
-
-        Rocks.DestroyCompactOptions(options);
+        IsClosing = true;
+        Rocks.StopManualCompactions(handle);
+        Dispose();
     }
 
     /// <exception cref="IOException">The call has failed.</exception>

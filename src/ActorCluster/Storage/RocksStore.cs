@@ -14,11 +14,12 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     private static readonly TimeSpan FullDiskPause = TimeSpan.FromMilliseconds(250);
     private static readonly Table Own = new(0);
     private static readonly nint ReadOptions = Rocks.CreateReadOptions();
-    private static readonly nint WriteOptions = WithoutLog();
 
     private readonly RowBuffer _buffer = new();
     private nint _batch = Rocks.CreateBatch();
     private long _appliedIndex;
+
+    public static nint WriteOptions { get; } = WithoutLog();
 
     public RocksDatabase Database => database;
 
@@ -94,8 +95,7 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
         if (Interlocked.Exchange(ref _batch, 0) is not 0 and var batch)
         {
             Rocks.DestroyBatch(batch);
-            Rocks.StopManualCompactions(database.DangerousGetHandle());
-            database.Dispose();
+            database.BeginClose();
         }
     }
 

@@ -7,8 +7,6 @@ internal sealed unsafe class StoreCheckpoint : IDisposable
 {
     public const string ManifestPrefix = "MANIFEST-";
 
-    private const long SpareBytes = 1 << 20;
-
     private static readonly nint ListOptions = Rocks.CreateListOptions();
 
     public StoreCheckpoint(RocksStore store)
@@ -17,7 +15,7 @@ internal sealed unsafe class StoreCheckpoint : IDisposable
         var database = store.Database;
 
         // A failed flush would stop all writes, whereas a missed snapshot only keeps the journal longer.
-        if (DiskSpace.Of(database.Folder)?.FreeBytes < database.Sum("rocksdb.cur-size-all-mem-tables") + SpareBytes)
+        if (!database.HasRoomFor(0))
         {
             throw new IOException("the disk is too full for a checkpoint");
         }

@@ -14,14 +14,25 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
 {
     private const long OfflineMemoryBytes = 64 << 20;
 
+    /// <summary>A store opens a quarter of its 256 tables at once, and a few other files.</summary>
+    private const int DescriptorsAtStart = 80;
+
     private readonly ConcurrentDictionary<string, RocksStore> _open = [];
     private readonly Lazy<BlockCache> _cache = cacheOwner?._cache ?? new(() => new BlockCache(memoryBytes / 2));
 
     public long FileBytes => _open.Values.Sum(store => store.Database.Sum(RocksDatabase.FileBytes));
 
     /// <summary>For a command that reads a state without a node; null without RocksDB.</summary>
-    public static StoreFolder? TemporaryIn(string parent, Action<string> warn) =>
-        Rocks.IsAvailable ? new(Path.Combine(parent, $"actorcluster-store-{Guid.NewGuid():N}"), OfflineMemoryBytes, warn) : null;
+    public static StoreFolder? TemporaryIn(string parent, Action<string> warn)
+    {
+        if (Rocks.LoadProblem is { } problem)
+        {
+            warn($"the whole state must fit in memory, because {problem}");
+            return null;
+        }
+
+        return new(Path.Combine(parent, $"actorcluster-store-{Guid.NewGuid():N}"), OfflineMemoryBytes, warn);
+    }
 
     /// <summary>Deletes what an earlier process has left.</summary>
     public void Clear() => Delete(path);
@@ -29,18 +40,20 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     /// <param name="fill">Puts a checkpoint's files into the new store's folder, and returns their size; null for an empty store.</param>
     public RocksStore Open(Func<string, long>? fill = null)
     {
-        OwnerOnly.CreateFolder(path);
-        var folder = OwnerOnly.CreateFolder(Path.Combine(path, Path.GetRandomFileName()[..8])).FullName;
+        ConnectionBudget.OfProcess.MakeRoom(DescriptorsAtStart);
         try
         {
-            var bytes = fill?.Invoke(folder) ?? 0;
-            var database = new RocksDatabase(folder, memoryBytes, _cache.Value) { Closed = () => Delete(folder) };
-            return _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
+            return OpenInNewFolder(fill);
         }
-        catch
+        catch (IOException cause) when (RocksFolderFlush.HasFailed(cause))
         {
-            Delete(folder);
-            throw;
+            if (!RocksFolderFlush.TryTolerate())
+            {
+                const string remedy = "move the data directory to a local disk, or set actorcluster.store.engine = memory on all members";
+                throw new IOException($"the file system of {path} cannot flush a folder: {remedy} ({cause.Message})", cause);
+            }
+
+            return OpenInNewFolder(fill);
         }
     }
 
@@ -57,6 +70,23 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         }
 
         Clear();
+    }
+
+    private RocksStore OpenInNewFolder(Func<string, long>? fill)
+    {
+        OwnerOnly.CreateFolder(path);
+        var folder = OwnerOnly.CreateFolder(Path.Combine(path, Path.GetRandomFileName()[..8])).FullName;
+        try
+        {
+            var bytes = fill?.Invoke(folder) ?? 0;
+            var database = new RocksDatabase(folder, memoryBytes, _cache.Value) { Closed = () => Delete(folder) };
+            return _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
+        }
+        catch
+        {
+            Delete(folder);
+            throw;
+        }
     }
 
     private void Delete(string folder)

@@ -127,6 +127,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Snapshots drop the log through this entry, because it holds erased events.</summary>
     public LogIndex DropsThrough { get; set; }
 
+    /// <summary>Why erased events cannot be removed from this node's files now; null if nothing is in the way.</summary>
+    public string? ErasureProblem { get; set; }
+
     /// <summary>The heap for recently used keys.</summary>
     public long KeyCacheBytes { get; init; } = Settings.StoreSettings.InMemory.HeapBytes;
 

@@ -1,4 +1,6 @@
 using ActorCluster.Client;
+using ActorCluster.Storage;
+using ActorCluster.Upkeep;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Upkeep;
@@ -38,6 +40,29 @@ public sealed class ErasureTests
             .. cluster.Nodes.SelectMany(node => Directory.GetFiles(node.Folder, "*", SearchOption.AllDirectories))
                 .Where(file => new FileInfo(file) is { Exists: true, Length: > 0 } && Has(file, text)),
         ];
+    }
+
+    [Fact]
+    [Long]
+    public async Task An_erasure_warns_and_is_not_reported_as_done_while_replaced_tables_remain()
+    {
+        await using var cluster = await FilledCluster.StartAsync(1);
+        var node = cluster.Nodes[0].Node;
+        var record = Path.Combine(node.Settings.DataDirectory, "erased");
+        await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
+        await client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
+
+        // The store deletes no file while a checkpoint is open.
+        using (await node.InspectAsync(state => ((RocksStore)state.Store).Checkpoint()))
+        {
+            await client.Streams.EraseAsync("people", "ann");
+            await Eventually.HoldsAsync("the status warns", Warns);
+            Assert.False(File.Exists(record));
+        }
+
+        await Eventually.HoldsAsync("the erasure has finished", () => File.Exists(record) && !Warns());
+
+        bool Warns() => node.Status().Warnings.Any(warning => warning.StartsWith("erased events are still", StringComparison.Ordinal));
     }
 
     private static bool Has(string file, string text)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
+using ActorCluster.Snapshots;
 using ActorCluster.Storage;
 using Akka.Event;
 
@@ -14,41 +15,130 @@ internal sealed class Erasure(ClusterNode node)
 {
     private const string RecordName = "erased";
     private const long BetweenRoundsMs = 30_000;
+    private const long ShortestRetryMs = 3000;
+    private const long WarnAfterMs = 60_000;
 
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
 
     private readonly string _record = Path.Combine(node.Settings.DataDirectory, RecordName);
     private long? _finished;
-    private long _nextRoundMs;
+    private long _nextStepMs;
+    private Round? _round;
 
-    /// <summary>The round in progress: its erasure's index, when that was seen, and the last entry to drop.</summary>
-    private (long Index, long SeenUnixSeconds, LogIndex Through)? _round;
-
+    /// <exception cref="IOException">The files cannot be rewritten or deleted now. A later call tries again.</exception>
     public async Task RunOnceAsync()
     {
-        if (_round is not var (index, seenUnixSeconds, through))
+        if (Environment.TickCount64 < _nextStepMs)
         {
-            // The work begins at the next call. By then a follower that is only a moment behind no longer needs the log before it.
-            var last = await node.InspectAsync(state => EraseStream.LastIndex(state.Store));
-            var isDue = last > 0 && last != (_finished ??= ReadRecord()) && Environment.TickCount64 >= _nextRoundMs;
-            _round = isDue ? (last, DateTimeOffset.UtcNow.ToUnixTimeSeconds(), node.View.Machine.Applied.Index) : null;
             return;
         }
 
-        if (node.View.Member.Base < through || node.View.DropsThrough != through)
+        if (_round is not { } round)
         {
-            if (!await CompactStoreAsync(seenUnixSeconds) || !await RewriteFilesAsync(through))
+            // The work begins at the next call. By then a follower that is only a moment behind no longer needs the log before it.
+            var last = await node.InspectAsync(state => EraseStream.LastIndex(state.Store));
+            var isDue = last > 0 && last != (_finished ??= ReadRecord());
+            _round = isDue ? new Round(last, node.View.Machine.Applied.Index) : null;
+            return;
+        }
+
+        var isLate = Environment.TickCount64 - round.BeganMs >= WarnAfterMs;
+        if (isLate)
+        {
+            node.View.ErasureProblem ??= "the work has taken more than a minute";
+        }
+
+        try
+        {
+            if (await ContinueAsync(round) is not { } obstacle)
             {
-                return;
+                await FinishAsync(round);
+            }
+            else if (isLate)
+            {
+                node.View.ErasureProblem = obstacle;
+            }
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            node.View.ErasureProblem = cause.Message;
+            round.RetryMs = Math.Clamp(2 * round.RetryMs, ShortestRetryMs, BetweenRoundsMs);
+            _nextStepMs = Environment.TickCount64 + round.RetryMs;
+            throw;
+        }
+    }
+
+    /// <returns>What the round waits for; null once no file has the events.</returns>
+    private async Task<string?> ContinueAsync(Round round)
+    {
+        if (!await CompactStoreAsync(round))
+        {
+            return "a backup or a long read still uses them";
+        }
+
+        if (node.View.Member.Base < round.Through || node.View.DropsThrough != round.Through)
+        {
+            round.OldSnapshotFiles = node.Log.Snapshots.Names();
+            if (!await RewriteFilesAsync(round.Through))
+            {
+                return "no snapshot can be written";
             }
         }
 
-        if (await node.Log.PurgeJournalAsync(through, PurgeTimeout))
+        if (!await node.Log.PurgeJournalAsync(round.Through, PurgeTimeout))
         {
-            await File.WriteAllTextAsync(_record, index.ToString(CultureInfo.InvariantCulture));
-            (_finished, _round, _nextRoundMs) = (index, null, Environment.TickCount64 + BetweenRoundsMs);
-            node.Scope.Log.Info("Events that were erased up to entry {0} have left this node's files.", index);
+            return "the journal has not dropped them yet";
         }
+
+        if (!round.OldTables.Any(DiskPath.Exists) && !HasOldSnapshotFiles(round))
+        {
+            return null;
+        }
+
+        // Deletions follow their snapshot by a moment. If one has failed, only a further snapshot repeats it.
+        const string undeleted = "the replaced files are still in use, or cannot be deleted";
+        if (!round.HasAwaitedDeletions)
+        {
+            round.HasAwaitedDeletions = true;
+            return undeleted;
+        }
+
+        if (HasOldSnapshotFiles(round))
+        {
+            node.View.DropsThrough = default;
+        }
+
+        throw new IOException(undeleted);
+    }
+
+    private async Task FinishAsync(Round round)
+    {
+        await File.WriteAllTextAsync(_record, round.Index.ToString(CultureInfo.InvariantCulture));
+        _finished = round.Index;
+        _round = null;
+        _nextStepMs = Environment.TickCount64 + BetweenRoundsMs;
+        node.View.ErasureProblem = null;
+        node.Scope.Log.Info("Events that were erased up to entry {0} have left this node's files.", round.Index);
+    }
+
+    /// <summary>Whether a file from before the round is left that no newer snapshot refers to.</summary>
+    private bool HasOldSnapshotFiles(Round round)
+    {
+        var folder = node.Log.Snapshots;
+        var snapshots = new SnapshotFiles(folder);
+        var left = folder.Names().Intersect(round.OldSnapshotFiles).ToHashSet();
+        foreach (var id in snapshots.List())
+        {
+            if (left.Contains(Path.GetFileName(snapshots.PathOf(id))))
+            {
+                return true;
+            }
+
+            using var snapshot = snapshots.Open(id);
+            left.ExceptWith((EventManifest.Read(snapshot, folder) ?? []).Select(file => file.Name));
+        }
+
+        return left.Any(name => Path.GetExtension(name) is EventFile.Suffix or EventFile.TableSuffix);
     }
 
     /// <summary>A missing or torn record only costs a round.</summary>
@@ -56,19 +146,30 @@ internal sealed class Erasure(ClusterNode node)
         File.Exists(_record) && long.TryParse(File.ReadAllText(_record), CultureInfo.InvariantCulture, out var index) ? index : 0;
 
     /// <returns>False while a backup or a long read still uses the rows from before the erasure.</returns>
-    private async Task<bool> CompactStoreAsync(long seenUnixSeconds)
+    private async Task<bool> CompactStoreAsync(Round round)
     {
         var database = await node.InspectAsync(state =>
         {
             (state.Store as RocksStore)?.WritePending();
             return (state.Store as RocksStore)?.Database;
         });
-        if (database?.Property(RocksDatabase.Others, "rocksdb.oldest-snapshot-time") is > 0 and var oldest && oldest <= seenUnixSeconds)
+
+        // A snapshot from the leader replaces the store, and its tables may have the events too.
+        if (database is null || database == round.CompactedStore)
+        {
+            return true;
+        }
+
+        var oldestSnapshot = database.Property(RocksDatabase.Others, "rocksdb.oldest-snapshot-time");
+        if (oldestSnapshot > 0 && oldestSnapshot <= round.SeenUnixSeconds)
         {
             return false;
         }
 
-        await Task.Factory.StartNew(() => database?.Compact(EventTables.Versions, EventTables.Delayed), TaskCreationOptions.LongRunning);
+        round.OldTables.AddRange(await Task.Factory.StartNew(
+            () => database.Compact(EventTables.Versions, EventTables.Delayed), TaskCreationOptions.LongRunning));
+        round.CompactedStore = database;
+        node.View.DropsThrough = default;
         return true;
     }
 
@@ -104,5 +205,26 @@ internal sealed class Erasure(ClusterNode node)
 
         node.View.DropsThrough = default;
         return false;
+    }
+
+    /// <param name="Index">The entry of the last erasure that the round covers.</param>
+    /// <param name="Through">The last entry to drop from the journal.</param>
+    private sealed record Round(long Index, LogIndex Through)
+    {
+        public long SeenUnixSeconds { get; } = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+
+        public long BeganMs { get; } = Environment.TickCount64;
+
+        public RocksDatabase? CompactedStore { get; set; }
+
+        /// <summary>The paths of the store's files that the compaction has replaced.</summary>
+        public List<string> OldTables { get; } = [];
+
+        /// <summary>The names in the snapshots' folder before the round's own snapshots.</summary>
+        public IReadOnlyList<string> OldSnapshotFiles { get; set; } = [];
+
+        public bool HasAwaitedDeletions { get; set; }
+
+        public long RetryMs { get; set; }
     }
 }

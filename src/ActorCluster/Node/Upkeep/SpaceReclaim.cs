@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Storage;
+using Akka.Event;
 
 namespace ActorCluster.Upkeep;
 
@@ -14,6 +15,7 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
     private const long MinBytes = 4 << 20;
     private const long AlwaysWorthBytes = 256 << 20;
     private const int IdleEntries = 1000;
+    private const int AfterFailureMs = 30_000;
 
     /// <summary>Compactions for space take at most one part in so many of the time.</summary>
     private const int CompactionShare = 30;
@@ -69,7 +71,24 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
             return;
         }
 
-        var (database, deletions, began) = (store.Database, store.Deletions, Stopwatch.GetTimestamp());
+        var began = Stopwatch.GetTimestamp();
+        try
+        {
+            CompactFamilies(store.Database, store.Deletions, keyBytes);
+        }
+        catch (IOException cause)
+        {
+            // Replacing the snapshots may still free space.
+            node.Scope.Log.Warning("The space of deleted rows is freed later: {0}", cause.Message);
+            _compactsFromMs = Environment.TickCount64 + AfterFailureMs;
+        }
+
+        var pauseMs = CompactionShare * (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+        _compactsFromMs = Math.Max(_compactsFromMs, Environment.TickCount64 + pauseMs);
+    }
+
+    private void CompactFamilies(RocksDatabase database, long deletions, long keyBytes)
+    {
         var free = DiskSpace.Of(database.Folder)?.FreeBytes ?? long.MaxValue;
 
         // Each checkpoint adds a file of values, however few there are.
@@ -87,8 +106,6 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
             database.Compact(RocksDatabase.Others);
             _compactedDeletions = deletions;
         }
-
-        _compactsFromMs = Environment.TickCount64 + (CompactionShare * (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
     }
 
     private async Task<(long Used, long Unused)> UnusedAsync()

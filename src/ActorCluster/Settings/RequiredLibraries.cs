@@ -1,0 +1,27 @@
+using ActorCluster.Storage;
+
+namespace ActorCluster.Settings;
+
+/// <summary>Loads a node's native libraries before it starts. A failure at their first use would look like one of the disk.</summary>
+internal static class RequiredLibraries
+{
+    /// <exception cref="SettingsException">SQLite or RocksDB cannot be loaded.</exception>
+    public static void Load(NodeSettings settings)
+    {
+        List<SettingsError> errors = [];
+        if (NativeLibraries.SqliteProblem() is { } sqlite)
+        {
+            errors.Add(new("actorcluster.data-directory", settings.DataDirectory, $"its files need SQLite, but {sqlite}"));
+        }
+
+        if (settings.Store.IsOnDisk && Rocks.IsIncluded && Rocks.LoadProblem is { } rocks)
+        {
+            errors.Add(new("actorcluster.store.engine", "rocksdb", $"{rocks}. The engine 'memory' does not need it"));
+        }
+
+        if (errors.Count > 0)
+        {
+            throw new SettingsException(errors);
+        }
+    }
+}

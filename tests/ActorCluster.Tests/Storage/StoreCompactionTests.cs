@@ -1,0 +1,69 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Storage;
+using Xunit;
+
+namespace ActorCluster.Tests.Storage;
+
+public sealed class StoreCompactionTests : IDisposable
+{
+    private static readonly Table Middle = new(5);
+
+    private readonly StoreFolder _stores = StoreFolder.TemporaryIn(Path.GetTempPath(), Assert.Fail)!;
+    private readonly byte[] _secret = new byte[20_000];
+
+    public StoreCompactionTests() => new Random(1).NextBytes(_secret);
+
+    public void Dispose() => _stores.Dispose();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_compaction_that_has_failed_throws(bool isOfRange)
+    {
+        var store = _stores.Open();
+        store.Put(Middle, "a"u8, _secret);
+        store.Checkpoint().Dispose();
+        store.Delete(Middle, "a"u8);
+        store.WritePending();
+        using (var table = File.OpenHandle(Tables(store).Single(), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            RandomAccess.Write(table, new byte[100], fileOffset: 5000);
+        }
+
+        Action compact = isOfRange ? () => store.Database.Compact(Middle, Middle) : () => store.Database.Compact(RocksDatabase.Others);
+
+        Assert.Contains("cannot be compacted", Assert.Throws<IOException>(compact).Message);
+    }
+
+    [Fact]
+    public void A_compaction_replaces_every_file_that_overlaps_its_range_at_any_level()
+    {
+        var store = _stores.Open();
+        var random = new Random(1);
+        for (var round = 0; round < 12; round++)
+        {
+            store.Put(Middle, "secret"u8, _secret);
+            store.Checkpoint().Dispose();
+            store.Delete(Middle, "secret"u8);
+
+            // Some of these files span the range without a key in it.
+            for (var files = random.Next(4); files > 0; files--)
+            {
+                store.Put(new Table((byte)random.Next(1, 10)), [(byte)round], "other"u8);
+                store.Checkpoint().Dispose();
+            }
+
+            store.WritePending();
+            Assert.NotEmpty(store.Database.Compact(Middle, Middle));
+            store.Put(new Table(9), "later"u8, "other"u8);
+            store.Checkpoint().Dispose();
+            store.Database.Compact(Middle, Middle);
+        }
+
+        store.Database.Compact(RocksDatabase.Others);
+        store.Database.Compact(RocksDatabase.Values);
+        Assert.InRange(store.Database.Sum(RocksDatabase.FileBytes), 1, _secret.Length / 2);
+    }
+
+    private static string[] Tables(RocksStore store) => Directory.GetFiles(store.Database.Folder, "*.sst");
+}
