@@ -27,7 +27,7 @@ internal sealed class NodeLines(IReadOnlyList<RunningNode> nodes)
     {
         var table = Tables.Of("name", "pid", "client", "HTTP", "remoting", "role");
         foreach (var node in running)
-            table.AddTexts(node.Name, node.Pid.ToString(), node.Client, (hasTls ? "https://" : "http://") + node.Http, node.Remoting, roles.GetValueOrDefault(node.Name, "gone"));
+            table.AddTexts(node.Name, node.Pid == 0 ? "-" : $"{node.Pid}", node.Client, (hasTls ? "https://" : "http://") + node.Http, node.Remoting, roles.GetValueOrDefault(node.Name, "gone"));
         lock (console)
         {
             Tables.Print(table);

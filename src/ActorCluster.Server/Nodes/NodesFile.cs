@@ -11,6 +11,7 @@ namespace ActorCluster.Server.Nodes;
 public sealed record RunningNode(string Name, int Pid, string Client, string Http, string Remoting);
 
 /// <summary>The file that says which node processes run: <c>{"nodes":[{"name":…,"pid":…,"client":…,"http":…,"remoting":…},…]}</c>.</summary>
+/// <remarks>A node that does not run has no <c>pid</c>.</remarks>
 public static class NodesFile
 {
     /// <summary>The nodes in the file; none where there is no file.</summary>
@@ -44,7 +45,13 @@ public static class NodesFile
             {
                 json.WriteStartObject();
                 json.WriteString("name", node.Name);
-                json.WriteNumber("pid", node.Pid);
+
+                // For kill, the ID 0 means the caller's own process group.
+                if (node.Pid != 0)
+                {
+                    json.WriteNumber("pid", node.Pid);
+                }
+
                 json.WriteString("client", node.Client);
                 json.WriteString("http", node.Http);
                 json.WriteString("remoting", node.Remoting);

@@ -203,7 +203,8 @@ public sealed class CommandLineSpec(CommandLineNode shared) : IDisposable
     private static List<int> Pids(string nodesFile)
     {
         using var json = JsonDocument.Parse(File.ReadAllText(nodesFile));
-        return [.. json.RootElement.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("pid").GetInt32())];
+        return [.. json.RootElement.GetProperty("nodes").EnumerateArray()
+            .Select(node => node.TryGetProperty("pid", out var pid) ? pid.GetInt32() : 0)];
     }
 
     private static bool HasEnded(int pid)

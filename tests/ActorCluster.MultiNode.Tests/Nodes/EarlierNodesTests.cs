@@ -48,6 +48,16 @@ public sealed class EarlierNodesTests : IDisposable
         Assert.Equal(["n1", "n2", "n3"], ClusterLayout.Of(null, _folder, null).Nodes.Select(node => node.Name));
     }
 
+    [Fact]
+    public void A_node_that_does_not_run_has_no_process_id_to_kill()
+    {
+        var file = Path.Combine(_folder, "nodes.json");
+        NodesFile.Write(file, [new("n1", 0, "a:1", "a:2", "a:3"), new("n2", 42, "b:1", "b:2", "b:3")]);
+
+        var nodes = System.Text.Json.Nodes.JsonNode.Parse(File.ReadAllText(file))!["nodes"]!.AsArray();
+        Assert.Equal([null, 42], nodes.Select(node => (int?)node!["pid"]));
+    }
+
     private void Given(int count)
     {
         var layout = ClusterLayout.Of(count, _folder, null);
