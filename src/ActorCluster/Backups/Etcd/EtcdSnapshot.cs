@@ -55,11 +55,11 @@ internal sealed record EtcdSnapshot(ReplicatedState State, string Checksum, IRea
     public static ReplicatedState StateOf(
         Func<string, IEnumerable<BoltEntry>> bucket, byte[] tokenKey, Action<string> warn, IStore? store = null)
     {
-        // etcd records its storage version since 3.6.
+        // etcd records its storage version since 3.6. That of 3.7 has the same buckets and records.
         var version = bucket("meta").FirstOrDefault(entry => entry.Key.Span.SequenceEqual("storageVersion"u8)).Value;
-        if (!version.IsEmpty && !(Version.TryParse(Encoding.ASCII.GetString(version.Span), out var known) && known < new Version(3, 7)))
+        if (!version.IsEmpty && !(Version.TryParse(Encoding.ASCII.GetString(version.Span), out var known) && known < new Version(3, 8)))
         {
-            throw new FormatException("its storage version is later than that of etcd 3.6");
+            throw new FormatException("its storage version is later than that of etcd 3.7");
         }
 
         var state = EtcdKeys.Read(bucket, store ?? new MemoryStore()).Complete(new EtcdUsers(warn).Read(bucket, tokenKey));

@@ -106,7 +106,8 @@ public sealed class EtcdSnapshotTests
     public void Only_known_storage_versions_are_read()
     {
         Assert.Equal(25, With(("meta", [.. "storageVersion"u8], [.. "3.6.0"u8])).Revision.Value);
-        Assert.Throws<FormatException>(() => With(("meta", [.. "storageVersion"u8], [.. "3.7.0"u8])));
+        Assert.Equal(25, With(("meta", [.. "storageVersion"u8], [.. "3.7.0"u8])).Revision.Value);
+        Assert.Throws<FormatException>(() => With(("meta", [.. "storageVersion"u8], [.. "3.8.0"u8])));
     }
 
     [Fact]
