@@ -72,3 +72,30 @@ volumeMounts:
 httpGet: { path: {{ .path }}, port: http, scheme: {{ ternary "HTTPS" "HTTP" .tls.enabled }} }
 timeoutSeconds: 5
 {{- end }}
+
+{{/* Not empty if the chart has its admission policy. The value is missing after --reuse-values from a chart without it. */}}
+{{- define "actorcluster.hasUpgradeGuard" -}}
+{{- if and (ne (toString .Values.upgradeGuard) "false") (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}yes{{ end }}
+{{- end }}
+
+{{/*
+The lowest ordinal that this upgrade may replace. Unless the admission policy is in force already, the ready pods are left alone if one
+of them would be replaced while a lower one is down.
+*/}}
+{{- define "actorcluster.partition" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $isGuarded := and (include "actorcluster.hasUpgradeGuard" .) (dig "metadata" "annotations" "actorcluster/upgrade-guard" "" $set) }}
+{{- $partition := 0 }}
+{{- if not $isGuarded }}
+  {{- $isLowerDown := false }}
+  {{- range $ordinal := until (int (min .Values.replicas (dig "spec" "replicas" 0 $set))) }}
+    {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $.Release.Name $ordinal) }}
+    {{- $isReady := false }}
+    {{- range dig "status" "conditions" list $pod }}
+      {{- if and (eq .type "Ready") (eq .status "True") }}{{ $isReady = true }}{{ end }}
+    {{- end }}
+    {{- if not $isReady }}{{ $isLowerDown = true }}{{ else if $isLowerDown }}{{ $partition = add1 $ordinal }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $partition }}
+{{- end }}

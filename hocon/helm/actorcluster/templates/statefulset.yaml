@@ -5,11 +5,17 @@ metadata:
   {{- include "actorcluster.metadata" . | nindent 2 }}
   annotations:
     actorcluster/members: {{ int .Values.replicas | quote }}
+    {{- if include "actorcluster.hasUpgradeGuard" . }}
+    actorcluster/upgrade-guard: "on"
+    {{- end }}
 spec:
   serviceName: {{ .Release.Name }}-members
   replicas: {{ int .Values.replicas }}
-  # No pod is ready until the others run, so they must start together. Updates still replace one pod at a time.
+  # No pod is ready until the others run, so they must start together. upgradeguard.yaml keeps an update from taking the majority.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: { partition: {{ include "actorcluster.partition" . }} }
   minReadySeconds: 10
   selector:
     matchLabels: {{- include "actorcluster.selector" . | nindent 6 }}
