@@ -92,6 +92,10 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
         return all.Members.Select(member => member.Name).Where(name => name.Length > 0);
     }
 
+    /// <summary>The members that the node has applied. This needs no majority.</summary>
+    public async Task<IReadOnlyList<ClusterMember>> KnownAsync(CancellationToken cancellation) =>
+        Read((await EntriesAsync(linearizable: false, cancellation).ConfigureAwait(false)).Members);
+
     /// <summary>The status of the one node that takes the call.</summary>
     public Task<MemberStatusResponse> NodeStatusAsync(CancellationToken cancellation) =>
         _calls.CallAsync("/etcdserverpb.Maintenance/Status", new NoFields(), MemberStatusResponse.Parser, Repetition.Read, cancellation);

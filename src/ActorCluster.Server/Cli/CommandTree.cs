@@ -20,6 +20,7 @@ internal static class CommandTree
         ["register"] = RegisterCommand.Create,
         ["status"] = StatusCommand.Create,
         ["leader"] = LeaderCommand.Create,
+        ["alarm"] = AlarmCommand.Create,
         ["time"] = TimeCommand.Create,
         ["member"] = MemberCommand.Create,
         ["space"] = SpaceCommand.Create,

@@ -26,11 +26,11 @@ internal sealed class HealthApi(ClusterNode node)
         return context.Response.WriteAsync("ok\n");
     }
 
-    /// <summary><c>GET /readyz</c>: a linearizable read works and no CORRUPT alarm is raised; else 503 with the reason.</summary>
+    /// <summary><c>GET /readyz</c>: a linearizable read works and no CORRUPT alarm names this member; else 503 with the reason.</summary>
     public async Task ReadyAsync(HttpContext context)
     {
         var isCorrupt = !context.Request.Query["exclude"].Contains("data_corruption")
-            && MaintenanceService.Alarms(node).Any(alarm => alarm.Alarm == AlarmType.Corrupt);
+            && MaintenanceService.Alarms(node).Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.MemberID == node.MemberId(node.Name));
         if ((isCorrupt ? "alarm activated: CORRUPT" : await ProblemAsync(node, context.RequestAborted)) is { } problem)
         {
             await HttpReplies.FailAsync(context, StatusCodes.Status503ServiceUnavailable, "unavailable", problem);

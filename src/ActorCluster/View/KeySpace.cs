@@ -30,8 +30,8 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
     public string? Problem(KeyRoom room) =>
         Exceeds(room) ? $"puts are refused: the keys take {CountedBytes} bytes and {NameOf(room)}; {Remedy}"
         : Alarms.Any(alarm => alarm.Kind == (int)Kv.Wire.AlarmType.Corrupt)
-            ? "puts are refused: a CORRUPT alarm is raised; repair the member in 'etcdctl alarm list', then run 'etcdctl alarm disarm'"
-        : Alarms.Count > 0 ? "puts are refused: a client has raised an alarm; 'etcdctl alarm disarm' clears it"
+            ? "puts are refused: a CORRUPT alarm is raised; repair the member in 'actorcluster alarm list', then run 'alarm disarm'"
+        : Alarms.Count > 0 ? "puts are refused: a client has raised an alarm; 'actorcluster alarm disarm' clears it"
         : null;
 
     private static string NameOf(KeyRoom room) => room.QuotaBytes > 0

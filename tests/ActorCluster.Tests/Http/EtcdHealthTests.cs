@@ -7,14 +7,17 @@ namespace ActorCluster.Tests.Http;
 public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
 {
     [Theory]
-    [InlineData("CORRUPT", "NOSPACE", 503)]
-    [InlineData("NOSPACE", "CORRUPT", 200)]
-    public async Task An_alarm_is_named_and_only_corruption_ends_readiness(string alarm, string other, int ready)
+    [InlineData("CORRUPT", "NOSPACE", true, 503)]
+    [InlineData("CORRUPT", "NOSPACE", false, 200)]
+    [InlineData("NOSPACE", "CORRUPT", true, 200)]
+    public async Task An_alarm_is_named_and_only_its_own_corruption_ends_a_members_readiness(
+        string alarm, string other, bool isOwn, int ready)
     {
-        await AlarmAsync("ACTIVATE", alarm);
+        var member = isOwn ? node.Node.MemberId(node.Node.Name) : 7;
+        await AlarmAsync("ACTIVATE", alarm, member);
         using var health = await node.Http.GetAsync($"/health?exclude={other}");
         int[] codes = [await CodeAsync("/readyz"), await CodeAsync($"/health?exclude={alarm}&serializable=true")];
-        await AlarmAsync("DEACTIVATE", alarm);
+        await AlarmAsync("DEACTIVATE", alarm, member);
 
         Assert.Contains($"ALARM {alarm}", await health.Content.ReadAsStringAsync());
         Assert.Equal([ready, 200], codes);
@@ -46,8 +49,8 @@ public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
         node.Node.View.KeySpace = before;
     }
 
-    private Task<JsonElement> AlarmAsync(string action, string alarm) =>
-        node.CallAsync(200, "POST /v3/maintenance/alarm", $$"""{"action":"{{action}}","memberID":"7","alarm":"{{alarm}}"}""");
+    private Task<JsonElement> AlarmAsync(string action, string alarm, ulong member = 7) =>
+        node.CallAsync(200, "POST /v3/maintenance/alarm", $$"""{"action":"{{action}}","memberID":"{{member}}","alarm":"{{alarm}}"}""");
 
     private Task<JsonElement> StatusAsync() => node.CallAsync(200, "POST /v3/maintenance/status", "{}");
 }

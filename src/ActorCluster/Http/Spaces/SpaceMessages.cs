@@ -14,7 +14,8 @@ internal sealed record SpaceReply(
 /// <param name="Role">leader, follower, candidate, learner, recovering, asleep, failed or down.</param>
 /// <param name="IsLeaving">It is deleted when the move ends.</param>
 /// <param name="Applied">Its last applied entry, which shows the progress of a move.</param>
-internal sealed record ReplicaReply(string Node, string Role, bool IsLeaving, long? Applied);
+/// <param name="MemberId">Its ID in the space's log, in hexadecimal, as in an alarm and in the name of its folder.</param>
+internal sealed record ReplicaReply(string Node, string Role, bool IsLeaving, long? Applied, string MemberId);
 
 internal sealed record SpaceNodeReply(string Name, string Zone, bool IsUp, bool IsDraining, int Replicas, int Leaders);
 

@@ -119,7 +119,7 @@ internal sealed class SpacesApi(ClusterNode node)
             .Select(replica => (Replica: replica, Report: beats.Of(replica.Node, layout.Group))).ToList();
         var replicas = reports.Select(each => new ReplicaReply(
             each.Replica.Node.Name, each.Report?.Role ?? (beats.IsUp(each.Replica.Node) ? "asleep" : "down"),
-            layout.Leaving.Contains(each.Replica), each.Report?.Applied));
+            layout.Leaving.Contains(each.Replica), each.Report?.Applied, $"{each.Replica.MemberId:x}"));
         var warnings = reports.SelectMany(each => each.Report?.Warnings ?? [], (each, text) => (each.Replica.Node, Text: text))
             .GroupBy(each => each.Text, each => each.Node).Select(same => $"{string.Join(", ", same)}: {same.Key}");
         return new(
