@@ -6,8 +6,11 @@ namespace ActorCluster.Client.Administration;
 /// <inheritdoc />
 internal sealed class BackupsClient(ClusterCalls calls) : IBackupsClient
 {
+    /// <summary>Without a named space, a node of an earlier release would save only the user's default space.</summary>
+    private readonly ClusterCalls _calls = calls.InSpace(calls.Space ?? "default");
+
     public Task<SavedBackup> SaveAsync(Stream destination, bool allowStale = false, CancellationToken cancellationToken = default) =>
-        new Attempts(calls, Repetition.Read)
+        new Attempts(_calls, Repetition.Read)
             .RunAsync(node => CopyAsync(node, destination, allowStale, cancellationToken), cancellationToken);
 
     private static async Task<SavedBackup> CopyAsync(NodeCalls node, Stream destination, bool allowStale, CancellationToken cancellation)

@@ -1,6 +1,9 @@
 namespace ActorCluster.Client.Administration;
 
-/// <summary>Backups of everything that the log holds. With authentication on, they need the role root.</summary>
+/// <summary>
+/// Backups of the whole cluster, whatever the user's default space is. A client that names a space other than <c>default</c> saves only
+/// that space. With authentication on, they need the role root.
+/// </summary>
 public interface IBackupsClient
 {
     /// <summary>Writes a backup, from which <c>actorcluster snapshot restore</c> founds a new cluster.</summary>

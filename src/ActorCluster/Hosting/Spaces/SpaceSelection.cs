@@ -20,8 +20,16 @@ internal static class SpaceSelection
     /// <summary>Data that is in no space. A request that names one expects an isolation that it would not get.</summary>
     private static readonly string[] BesideSpaces = ["/v1/registers", "/v1/shared"];
 
-    /// <summary>Probes of a node, which a user's default space does not redirect.</summary>
-    private static readonly string[] OfNode = ["/readyz", "/health", "/status", "/metrics", "/ui/api/overview"];
+    /// <summary>
+    /// Probes of a node and upkeep of the cluster. They concern a space only if they name it: a user's default space would silently narrow
+    /// them, for example a backup to that one space.
+    /// </summary>
+    private static readonly string[] OfNode =
+    [
+        "/readyz", "/health", "/status", "/metrics", "/ui/api/overview", "/v1/time/", "/etcdserverpb.Maintenance/Snapshot",
+        "/etcdserverpb.Maintenance/Status", "/etcdserverpb.Maintenance/Alarm", "/etcdserverpb.Maintenance/Defragment",
+        "/etcdserverpb.Maintenance/MoveLeader",
+    ];
 
     /// <summary>The space in the request's header; null if it has none.</summary>
     /// <exception cref="FormatException">It names two.</exception>
