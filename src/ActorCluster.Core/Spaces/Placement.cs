@@ -79,7 +79,7 @@ internal sealed class Placement
         {
             var (version, stage) = (space.Layout.Version + 1, space.Layout.HasData ? SpaceStage.Restoring : SpaceStage.Founding);
             var leader = replicas.Select(replica => replica.Node).MinBy(node => _leaders[node]);
-            Change(space, new(version, _cluster, StableId.Of([$"{_cluster}", $"{space.Id}", $"{version}"]), stage, replicas, [], leader));
+            Change(space, new(version, _cluster, space.GroupAt(_cluster, version), stage, replicas, [], leader));
         }
     }
 

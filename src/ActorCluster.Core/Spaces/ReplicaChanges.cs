@@ -34,6 +34,19 @@ internal static class ReplicaChanges
         return missing.FirstOrDefault() is { } added ? new ConfigurationChange.AddLearner(added) : null;
     }
 
+    /// <summary>
+    /// Whether a replica that has left its group has no write that the others lack. That holds if it never voted, or if its own log shows
+    /// its removal or its successor's vote: it then matched the leader's log at the end of the move (§5.3). A replica that was down or had
+    /// failed may have entries that a majority has lost since.
+    /// </summary>
+    /// <param name="members">The latest configuration in the replica's log.</param>
+    /// <param name="memberId">The replica's member ID.</param>
+    /// <param name="layout">The group's layout, which no longer has the replica.</param>
+    public static bool HasHandedOver(Configuration members, ulong memberId, Layout layout) =>
+        !Votes(members, memberId) || layout.Replicas.All(replica => Votes(members, replica.MemberId));
+
+    private static bool Votes(Configuration members, ulong memberId) => members.Find(memberId) is { } found && members.IsVoter(found.Name);
+
     private static bool HasAllVoters(Configuration members, Layout layout) =>
         !members.IsJoint && layout.Replicas.All(each => members.IsVoter(each.Node) && members.Find(each.Node)!.Id == each.MemberId);
 }

@@ -20,6 +20,13 @@ internal sealed record Space(long Id, string Name, int ReplicaCount, long QuotaB
             ? null
             : new(RejectionReason.Invalid,
                 $"space '{name}': a name begins with a letter, and has up to {MaxNameLength} lower-case letters, digits, '-' and '_'");
+
+    /// <summary>The group that a placement in this version of the layout founds.</summary>
+    public ulong GroupAt(ulong cluster, long version) => StableId.Of([$"{cluster}", $"{Id}", $"{version}"]);
+
+    /// <summary>Whether a group is an earlier placement of this space. A space is placed again only before its first request.</summary>
+    public bool HasGivenUpFounding(ulong group) => group != Layout.Group
+        && Enumerable.Range(1, (int)Layout.Version).Any(version => GroupAt(Layout.Cluster, version) == group);
 }
 
 internal enum SpaceStage : byte

@@ -16,6 +16,8 @@ internal sealed record RestoreSource(
 {
     public bool IsFromEtcd { get; init; }
 
+    public BackupSpaces Spaces { get; private init; } = BackupSpaces.In([]);
+
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
     private IEnumerable<ReadOnlyMemory<byte>> SideBlocks => IsFromEtcd ? [] : Blocks.Where(SideRecord.IsOne);
@@ -51,7 +53,10 @@ internal sealed record RestoreSource(
     }
 
     public static RestoreSource Of(BackupFile backup) =>
-        new(backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum, backup.Blocks());
+        new(backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum, backup.Blocks())
+        {
+            Spaces = BackupSpaces.In(backup.SideBlocks()),
+        };
 
     /// <summary>The state with its revision raised and all earlier revisions compacted; for 0, the unchanged state.</summary>
     /// <exception cref="FormatException">The amount is negative or too large.</exception>
@@ -87,6 +92,9 @@ internal sealed record RestoreSource(
         var (bytes, checksum) = pieces.Aggregate((Bytes: 0L, ReadOnlyMemory<byte>.Empty), (sum, each) => (sum.Bytes + each.Length, each));
         var head = new StateBeginning(pieces.First());
         DateTimeOffset? lastWrite = head.NowUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(head.NowUnixMs);
-        return new(head.Revision.Value, lastWrite, bytes, Convert.ToHexStringLower(checksum.Span), pieces.SkipLast(2));
+        return new(head.Revision.Value, lastWrite, bytes, Convert.ToHexStringLower(checksum.Span), pieces.SkipLast(2))
+        {
+            Spaces = BackupSpaces.In(pieces.SkipLast(2)),
+        };
     }
 }

@@ -22,6 +22,14 @@ internal enum SideKind : byte
 /// <summary>A backup's record of data beside the log. It is framed like a block of the state, with a kind that no block has.</summary>
 internal sealed record SideRecord(SideKind Kind, string Name, long Version, ReadOnlyMemory<byte> Data)
 {
+    /// <summary>No space has this ID, so a restore ignores the record.</summary>
+    private const long SingleSpaceVersion = 0;
+
+    public bool NamesSingleSpace => Kind == SideKind.Space && Version == SingleSpaceVersion;
+
+    /// <summary>Says that the backup's state is that of one space, and not the cluster's.</summary>
+    public static SideRecord OfSingleSpace(string name) => new(SideKind.Space, name, SingleSpaceVersion, default);
+
     public static bool IsOne(ReadOnlyMemory<byte> block) => block.Span is [> 0x80, ..];
 
     /// <exception cref="FormatException">The record is truncated, or its kind is unknown.</exception>

@@ -1,3 +1,4 @@
+using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.Tls;
@@ -100,7 +101,8 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
             warnings.Add($"less than {LowDiskMiB} MiB are free on the disk of the data directory");
         }
 
-        return new(warnings, free, certificates);
+        string[] putAside = [.. PutAsideData.Of(settings.DataDirectory).Select(PutAsideData.WarningOf)];
+        return new([.. warnings, .. putAside], free, certificates) { PutAside = putAside };
     }
 
     /// <summary>
@@ -129,9 +131,13 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     internal sealed record Findings(IReadOnlyList<string> Warnings, long? FreeBytes, IReadOnlyList<CertificateFindings> Certificates)
     {
-        /// <summary>The warnings for callers without a login. They omit the paths of keys and the names in certificates.</summary>
+        /// <summary>The warnings that name folders with data that was put aside.</summary>
+        public IReadOnlyList<string> PutAside { get; init; } = [];
+
+        /// <summary>The warnings for callers without a login. They omit paths, and the names in certificates and of spaces.</summary>
         public IEnumerable<string> PublicWarnings => Certificates.Where(found => found.Warnings.Count > 0)
             .Select(found => $"tls.{found.Section}: a certificate expires soon or cannot be used; the node's log says more")
-            .Concat(Warnings.Except(Certificates.SelectMany(found => found.Warnings)));
+            .Concat(PutAside.Take(1).Select(_ => "data that may be the last copy of some writes was put aside; the node's log says where"))
+            .Concat(Warnings.Except(Certificates.SelectMany(found => found.Warnings)).Except(PutAside));
     }
 }

@@ -75,8 +75,10 @@ internal static class DataDirectory
     }
 
     /// <summary>Why this node must not use the data in its folder, if <see cref="Refuse"/> has said so; otherwise null.</summary>
-    public static string? RefusalIn(NodeSettings settings) =>
-        Path.Combine(settings.DataDirectory, RefusalFile) is var file && File.Exists(file) ? $"{File.ReadAllText(file).Trim()}. Then delete {file}" : null;
+    public static string? RefusalIn(NodeSettings settings) => RefusalIn(settings.DataDirectory);
+
+    public static string? RefusalIn(string dataDirectory) =>
+        Path.Combine(dataDirectory, RefusalFile) is var file && File.Exists(file) ? $"{File.ReadAllText(file).Trim()}. Then delete {file}" : null;
 
     /// <summary>Keeps this node from using its data at later starts, until a person has decided.</summary>
     /// <returns>The reason, and a warning if it could not be saved.</returns>
@@ -107,6 +109,9 @@ internal static class DataDirectory
     public static string SnapshotsFolder(NodeSettings settings) => SnapshotsFolder(settings.DataDirectory);
 
     public static string SnapshotsFolder(string dataDirectory) => Path.Combine(dataDirectory, "snapshots");
+
+    /// <summary>Where the node's replicas of spaces have their folders.</summary>
+    public static string SpacesFolder(string dataDirectory) => Path.Combine(dataDirectory, "spaces");
 
     /// <summary>Where the read models are kept: made from the log, and made again if it is lost.</summary>
     public static string ReadModelsFile(NodeSettings settings) => Path.Combine(settings.DataDirectory, "read-models.db");

@@ -26,7 +26,7 @@ public sealed class RepairSpec
         Assert.Contains(node.Output, line => line.Contains("FATAL", StringComparison.Ordinal)
             && (line.Contains($"sequence number {row} of persistence id raft", StringComparison.Ordinal) || line.Contains($"after sequence number {row - 1}: ", StringComparison.Ordinal)) && line.Contains("actorcluster member repair n2 --config", StringComparison.Ordinal));
 
-        Assert.Contains("nothing needs it any more", (await RepairAsync(cluster, 0, "n2")).Output);
+        Assert.Contains("Its old data is in", (await RepairAsync(cluster, 0, "n2")).Output);
         Assert.True(File.Exists(Path.Combine(Assert.Single(AsideOf(node)), "journal.db")));
         node.Start();
         await VotesAsync(others, "n2");

@@ -54,7 +54,7 @@ internal static class RepairCommand
         Stdio.Out.WriteLine(staysLearner
             ? $"{settings.Name} has no data now, and stays a learner."
             : $"{settings.Name} is a learner without data now, and votes again as soon as it has caught up.");
-        Stdio.Out.WriteLine(aside is null ? $"There was no old data in {settings.DataDirectory}." : $"Its old data is in {aside}; nothing needs it any more.");
+        Stdio.Out.WriteLine(aside is null ? $"There was no old data in {settings.DataDirectory}." : $"Its old data is in {aside}; delete that once you know that the cluster lacks no write.");
         Stdio.Out.WriteLine(endpoints is null
             ? "Start its node as always, for example:"
             : "Start its node; it needs --join once, unless its file names a present member:");

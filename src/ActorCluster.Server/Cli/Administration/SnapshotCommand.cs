@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
+using ActorCluster.Replication;
 using ActorCluster.Storage;
 
 namespace ActorCluster.Server.Cli;
@@ -10,7 +11,7 @@ internal static class SnapshotCommand
 {
     private static readonly Argument<FileInfo> Backup = new("file") { Description = "The backup" };
     private static readonly Argument<FileInfo> Source =
-        new("file") { Description = "A backup, its manifest, or a snapshot of etcd 3.4 to 3.6" };
+        new("file") { Description = "A backup, its manifest, or a snapshot of etcd 3.4 to 3.7" };
     private static readonly Option<bool> SkipHashCheck = new("--skip-hash-check")
     {
         Description = "Accept a copy of etcd's member/snap/db, which has no checksum. A wrong checksum is still refused",
@@ -22,7 +23,7 @@ internal static class SnapshotCommand
     private static Command Save()
     {
         var local = new Option<bool>("--local") { Description = "Take what the node has, if it has lost its majority" };
-        var command = new Command("save", "Writes the cluster's data into a file") { Backup, local };
+        var command = new Command("save", "Writes the data of all spaces into a file, or only of the one in --space") { Backup, local };
         return command.Printing(async (client, parsed, _) =>
         {
             var path = PathToWrite(parsed.GetValue(Backup)!);
@@ -40,12 +41,13 @@ internal static class SnapshotCommand
     {
         var from = new Option<DirectoryInfo[]>("--from")
         {
-            Description = "A stopped node's own folder, such as data/n1. Repeat it for the spaces that this node does not hold",
+            Description = "A stopped node's own folder, such as data/n1, or one that 'status' names. "
+                + "Repeat it for the spaces that this node does not hold",
             Required = true,
         };
         var output = CommandRun.OutputOption();
         var force = new Option<bool>("--force") { Description = "Take an older state if the journal is short, damaged or missing" };
-        var command = new Command("salvage", "Makes a backup from one node's folder, if the majority is lost")
+        var command = new Command("salvage", "Makes a backup from a node's or a replica's folder, if the majority or its writes are lost")
         {
             Backup, from, force, output,
         };
@@ -58,16 +60,20 @@ internal static class SnapshotCommand
             }
 
             using var stores = ScratchIn(Path.GetDirectoryName(path)!);
-            string[] folders = [.. parsed.GetValue(from)!.Select(folder => folder.FullName)];
+            string[] folders = [.. parsed.GetValue(from)!.Select(folder => Path.TrimEndingDirectorySeparator(folder.FullName))];
             Action<string> onLoss = loss => Stdio.Error.WriteLine(
                 parsed.GetValue(force) ? $"warning: {loss}" : throw new FormatException($"{loss}. --force takes what is left"));
-            var state = SalvagedState.Read(folders[0], stores, onLoss);
-            var spaces = SalvagedSpaces.ReadAsync(state, folders, stores, onLoss);
+            var (state, spaces) = new SalvagedSpaces(folders, stores, onLoss).Read();
             var backup = await Interruption.AllowCleanupAsync(
                 stop => WriteAsync(path, file => BackupWriter.WriteAsync(state, bytes => file.WriteAsync(bytes, stop).AsTask(), spaces)));
             await Stdio.Error.WriteLineAsync(
                 $"warning: the backup ends in term {state.Applied.Term} with entry {state.Applied.Index}. "
                 + "Later writes are missing, as are registers, shared data and rows whose source is gone");
+            foreach (var unused in folders.SelectMany(PutAsideData.Of).Except(folders))
+            {
+                await Stdio.Error.WriteLineAsync($"warning: the backup lacks the data that was put aside in {unused}");
+            }
+
             return PrintoutOf(backup).PrintAs(parsed.GetValue(output));
         }));
         return command;
@@ -120,7 +126,7 @@ internal static class SnapshotCommand
         var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
         var restored = await Interruption.AllowCleanupAsync(
             stop => WriteAsync(target, file => BackupWriter.WriteAsync(blocks, bytes => file.WriteAsync(bytes, stop).AsTask())));
-        PrintoutOf(RestoreSource.Of(restored) with { IsFromEtcd = source.IsFromEtcd }).Print();
+        PrintoutOf(restored with { IsFromEtcd = source.IsFromEtcd }).Print();
         Stdio.Out.WriteLine((source.IsFromEtcd ? "The etcd snapshot is converted. " : "")
             + $"On several machines, restore this same file on each{(bumpRevisions == 0 ? "" : ", with the same --bump-revision")}.");
         if (bumpRevisions != 0)
@@ -164,7 +170,7 @@ internal static class SnapshotCommand
     /// <summary>
     /// The file gets its name only when it is whole, checked and on disk: an earlier backup of that name is safe until then.
     /// </summary>
-    private static async Task<BackupFile> WriteAsync(string path, Func<Stream, Task> write)
+    private static async Task<RestoreSource> WriteAsync(string path, Func<Stream, Task> write)
     {
         var part = path + BackupFile.PartSuffix;
         var file = OwnerOnly.OpenFile(part, FileMode.Create);
@@ -176,7 +182,7 @@ internal static class SnapshotCommand
                 file.FlushToDisk();
             }
 
-            var backup = new BackupFile(part);
+            var backup = RestoreSource.Of(new BackupFile(part));
             File.Move(part, path, overwrite: true);
             FlushName(path);
             return backup;
@@ -187,14 +193,13 @@ internal static class SnapshotCommand
         }
     }
 
-    private static Printout PrintoutOf(BackupFile backup) => PrintoutOf(RestoreSource.Of(backup));
-
     private static Printout PrintoutOf(RestoreSource backup) => new(
-        new { backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum },
+        new { backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum, Spaces = backup.Spaces.Names },
         $"revision    {backup.Revision}",
         $"last write  {backup.LastWrite?.ToString("u") ?? (backup.IsFromEtcd ? "unknown" : "none")}",
         $"bytes       {backup.Bytes}",
-        $"checksum    {backup.Checksum}");
+        $"checksum    {backup.Checksum}",
+        $"spaces      {backup.Spaces}");
 
     /// <summary>A folder may allow writing only, and some file systems do not flush folders.</summary>
     private static void FlushName(string path)

@@ -41,7 +41,7 @@ internal sealed class ScheduledBackups(ClusterNode node, BackupSettings settings
         }
     }
 
-    private async Task SaveIfDueAsync()
+    internal async Task SaveIfDueAsync()
     {
         var now = DateTimeOffset.UtcNow;
         Volatile.Write(ref _lastGoodUnixMs, _folder.NewestUntil(now)?.ToUnixTimeMilliseconds() ?? 0);

@@ -19,7 +19,9 @@ internal sealed record SideData(IAsyncEnumerable<SideRecord> Records, IReadOnlyL
     public static async Task<SideData> ReadAsync(ClusterNode node, CancellationToken token, bool allowsStale = false)
     {
         List<string> gaps = [];
-        List<SideRecord> own = node.IsRoot ? [.. await RegistersAsync(node, gaps, token), .. await SharedAsync(node, gaps, token)] : [];
+        List<SideRecord> own = node.Scope.Space is { } space
+            ? [SideRecord.OfSingleSpace(space)]
+            : [.. await RegistersAsync(node, gaps, token), .. await SharedAsync(node, gaps, token)];
         var records = own.ToAsyncEnumerable().Concat(Spaces.SpaceBackups.ReadAllAsync(node.Spaces, allowsStale, token));
         var rows = (await node.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}");
         if (string.Join(" and ", gaps.Concat(rows)) is not { Length: > 0 } lacking)

@@ -25,6 +25,7 @@ internal sealed partial class MemberActor
     private SnapshotMessage.Loaded? _loaded;
     private Exception? _snapshotFailure;
     private bool _hasLookedForBackup;
+    private bool _hasKeptSnapshots;
     private int _journals = 1;
     private TimeSpan _pause = FirstPause;
     private TimeSpan _journalFailedAt;
@@ -97,6 +98,12 @@ internal sealed partial class MemberActor
         if (loaded.Info is { } newer && !recovered.Log.Holds(newer.Last))
         {
             _log.Warning("{0} is not used: the journal's {1} does not hold its last entry", newer, recovered.Log);
+            if (_parts.Mark is not null && !_hasKeptSnapshots && newer.Last.CompareTo(recovered.Log.Last) > 0)
+            {
+                PutAsideData.KeepSnapshots(_parts.Settings, newer.Id);
+                _hasKeptSnapshots = true;
+            }
+
             (loaded.State?.Context.Store as IDisposable)?.Dispose();
             _snapshots.Tell(new SnapshotMessage.LoadNewest(newer.Id), Self);
             return;

@@ -17,12 +17,21 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Clust
 
     /// <summary>
     /// Whether a failed replica should give way to an empty one. That needs the others' majority; without it, the damaged data may be the
-    /// best that is left.
+    /// best that is left. A replica that has recorded a refusal knows more than its leader, and waits for an operator.
     /// </summary>
-    public static bool IsReplaceable(NodeSpaces spaces, Space space, NodeFailureKind kind) => space.Layout.IsServedIn(spaces.Root.ClusterId)
-        ? kind is NodeFailureKind.Damaged or NodeFailureKind.Refused or NodeFailureKind.Removed
-            && spaces.Root.Settings.Repair.IsAutomatic && spaces.Beats.LeaderOf(space.Layout) is { } leader && leader != spaces.Root.Name
-        : kind is NodeFailureKind.Refused;
+    public static bool IsReplaceable(NodeSpaces spaces, SpaceReplica replica, NodeFailureKind kind)
+    {
+        var layout = replica.Space.Layout;
+        if (!layout.IsServedIn(spaces.Root.ClusterId))
+        {
+            return kind is NodeFailureKind.Refused;
+        }
+
+        var isUseless = kind is NodeFailureKind.Damaged or NodeFailureKind.Removed
+            || (kind is NodeFailureKind.Refused && replica.Folder.Refusal is null);
+        return isUseless && spaces.Root.Settings.Repair.IsAutomatic
+            && spaces.Beats.LeaderOf(layout) is { } leader && leader != spaces.Root.Name;
+    }
 
     public ReplicaReport Report()
     {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core.Spaces;
-using Akka.Event;
 
 namespace ActorCluster.Spaces;
 
@@ -11,7 +10,8 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
     private const int MaxChecks = 2;
 
     private readonly ConcurrentDictionary<ulong, SpaceReplica> _byGroup = [];
-    private readonly Chore _cleaning = new("Deleting the replicas that this node no longer holds", spaces.Root.System.Log);
+    private readonly Chore _cleaning = new("Disposing of the replicas that this node no longer holds", spaces.Root.System.Log);
+    private readonly ReplicaDisposal _disposal = new(spaces.Root);
     private readonly List<Task> _retiring = [];
     private readonly IdleCollection _collection = new();
     private (SpacePlan? Plan, bool IsConfirmed) _followed;
@@ -49,7 +49,7 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
 
         _collection.Tick(All);
         _retiring.RemoveAll(task => task.IsCompleted);
-        if (isConfirmed && _retiring.Count == 0 && !IsClean)
+        if (isConfirmed && _retiring.Count == 0 && (!IsClean || _disposal.HasMoreToDelete))
         {
             var retirements = _retirements;
             _cleaning.Begin(() => CleanAsync(retirements));
@@ -73,6 +73,11 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
             }
             else
             {
+                if (plan.Deleted.Contains(replica.Space.Name) || plan.Find(replica.Space.Name)?.Id > replica.Space.Id)
+                {
+                    _disposal.NoteDeleted(group);
+                }
+
                 _byGroup.TryRemove(group, out _);
                 _retiring.Add(stopping[group] = replica.RetireAsync());
             }
@@ -90,16 +95,13 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
         if (ReplicaFolder.AllIn(Root.Settings.DataDirectory) is [_, ..] folders)
         {
             var running = All.Select(replica => replica.Folder).ToList();
+            var plan = await spaces.Plan.ReadAsync(Consistency.Linearizable);
             var planned =
-                from space in (await spaces.Plan.ReadAsync(Consistency.Linearizable)).Spaces
+                from space in plan.Spaces
                 from replica in space.Layout.All
                 where replica.Node == Root.Name
                 select FolderOf(space, replica);
-            foreach (var folder in folders.Except(planned).Except(running))
-            {
-                await folder.DeleteAsync(Root.System);
-                Root.System.Log.Info("{0} is deleted: this node no longer holds that replica.", folder.Path);
-            }
+            await _disposal.RunAsync(folders.Except(planned).Except(running), plan);
         }
 
         Volatile.Write(ref _cleanedRetirements, retirements);

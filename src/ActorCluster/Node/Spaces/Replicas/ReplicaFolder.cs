@@ -1,21 +1,40 @@
 using System.Globalization;
-using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
-using Akka.Actor;
-using Akka.Persistence;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
 
 namespace ActorCluster.Spaces;
 
-/// <summary>A replica's files, in <c>spaces/NAME.GROUP.MEMBER</c> of the node's folder. Its log is in the node's journal.</summary>
+/// <summary>
+/// A replica's files, in <c>spaces/NAME.GROUP.MEMBER</c> of the node's folder. Its log is in the node's journal. When the node no longer
+/// holds the replica, the name gets a suffix, so that it never starts again.
+/// </summary>
 internal sealed record ReplicaFolder(string Path)
 {
     private const string DeletedSuffix = ".deleted";
 
-    public ulong MemberId => ulong.Parse(Name.Split('.')[2], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+    public string SpaceName => Parts[0];
 
-    public string PersistenceId => $"space.{Name.Replace(DeletedSuffix, "", StringComparison.Ordinal)}";
+    public ulong Group => ulong.Parse(Parts[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+
+    public ulong MemberId => ulong.Parse(Parts[2], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+
+    public string PersistenceId => $"space.{PlainName}";
+
+    public string NodeFolder => System.IO.Path.GetDirectoryName(Parent)!;
 
     public bool Exists => Directory.Exists(Path);
+
+    /// <summary>This replica's folder while it is deleted. The replica's events stay in the journal no longer than this folder.</summary>
+    public ReplicaFolder AsDeleted => new(System.IO.Path.Combine(Parent, PlainName + DeletedSuffix));
+
+    public ReplicaFolder AsPutAside => new(System.IO.Path.Combine(Parent, PlainName + PutAsideData.Suffix));
+
+    /// <summary>Whether the folder has a copy of the replica's log. Only a replica that does not run has one.</summary>
+    public bool HasJournal => File.Exists(DataDirectory.JournalFile(Path));
+
+    /// <summary>Why the replica must not run until an operator has decided; null if it may.</summary>
+    public string? Refusal => DataDirectory.RefusalIn(Path);
 
     /// <summary>Whether the replica slept when it last stopped. One that did not may have work, and starts with its node.</summary>
     public bool IsAsleep
@@ -34,64 +53,44 @@ internal sealed record ReplicaFolder(string Path)
         }
     }
 
-    private string Name => System.IO.Path.GetFileName(Path);
+    private string Parent => System.IO.Path.GetDirectoryName(Path)!;
+
+    private string[] Parts => System.IO.Path.GetFileName(Path).Split('.');
+
+    private string PlainName => string.Join('.', Parts.Take(3));
 
     private string SleepMark => System.IO.Path.Combine(Path, "asleep");
 
     public static ReplicaFolder Of(string nodeFolder, Space space, Replica replica) =>
-        new(System.IO.Path.Combine(nodeFolder, "spaces", $"{space.Name}.{space.Layout.Group:x}.{replica.MemberId:x}"));
+        new(System.IO.Path.Combine(DataDirectory.SpacesFolder(nodeFolder), $"{space.Name}.{space.Layout.Group:x}.{replica.MemberId:x}"));
+
+    /// <summary>Null if the path is not that of a replica's folder. One that was put aside may have been moved anywhere.</summary>
+    public static ReplicaFolder? At(string path)
+    {
+        var folder = new ReplicaFolder(System.IO.Path.TrimEndingDirectorySeparator(path));
+        return folder.HasNameOfReplica() && (folder == folder.AsPutAside || System.IO.Path.GetFileName(folder.Parent) == "spaces")
+            ? folder
+            : null;
+    }
 
     /// <summary>Other folders there, such as an operator's copies, are left alone.</summary>
     public static List<ReplicaFolder> AllIn(string nodeFolder) =>
-        System.IO.Path.Combine(nodeFolder, "spaces") is var all && Directory.Exists(all)
-            ? [.. Directory.GetDirectories(all).Select(path => new ReplicaFolder(path)).Where(folder => folder.IsOfReplica())]
+        DataDirectory.SpacesFolder(nodeFolder) is var all && Directory.Exists(all)
+            ? [.. Directory.GetDirectories(all).Select(At).OfType<ReplicaFolder>()]
             : [];
 
-    /// <summary>Renames the folder first, so that a half-deleted replica never starts. After a crash, the deletion is repeated.</summary>
-    public async Task DeleteAsync(ActorSystem system)
+    /// <summary>Deletes the copy of the log, which is outdated once the replica runs again.</summary>
+    public void DeleteJournal()
     {
-        var path = Path.EndsWith(DeletedSuffix, StringComparison.Ordinal) ? Path : Path + DeletedSuffix;
-        if (path != Path)
+        if (HasJournal)
         {
-            Directory.Move(Path, path);
+            ReadModels.SqliteDatabase.DeleteFiles(DataDirectory.JournalFile(Path));
         }
-
-        var erased = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        system.ActorOf(Props.Create<JournalEraser>(PersistenceId, erased));
-        await erased.Task;
-        Directory.Delete(path, recursive: true);
     }
 
-    private bool IsOfReplica() => Name.Split('.') is [_, var group, var member, .. var rest] && rest is [] or ["deleted"]
-        && $"{group}{member}".All(char.IsAsciiHexDigitLower);
+    private bool HasNameOfReplica() => Parts is [_, var group, var member, .. var rest]
+        && (rest is [] || (rest is [var suffix] && $".{suffix}" is DeletedSuffix or PutAsideData.Suffix))
+        && IsId(group) && IsId(member);
 
-    /// <summary>A journal keeps a persistence ID's last event, so a small one is written before the deletion.</summary>
-    private sealed class JournalEraser(string persistenceId, TaskCompletionSource erased) : UntypedPersistentActor
-    {
-        public override string PersistenceId => persistenceId;
-
-        public override Recovery Recovery => Recovery.None;
-
-        protected override void OnRecover(object message)
-        {
-            if (message is RecoveryCompleted)
-            {
-                Persist(new JournalEvent.HardStateChanged(new HardState(Term.Zero, null)), _ => DeleteMessages(LastSequenceNr));
-            }
-        }
-
-        protected override void OnCommand(object message)
-        {
-            _ = message is DeleteMessagesFailure failure ? erased.TrySetException(failure.Cause) : erased.TrySetResult();
-            Context.Stop(Self);
-        }
-
-        protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => Context.Stop(Self);
-
-        protected override void PostStop()
-        {
-            erased.TrySetException(new IOException($"the journal could not delete the events of {persistenceId}"));
-            base.PostStop();
-        }
-    }
+    private static bool IsId(string text) => text.Length is > 0 and <= 16 && text.All(char.IsAsciiHexDigitLower);
 }

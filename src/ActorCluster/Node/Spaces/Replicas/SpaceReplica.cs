@@ -117,7 +117,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             Fail(failed.View.Damage.Fatal is null ? failure : failure with { Kind = NodeFailureKind.Broken });
         }
 
-        if (_failure is { } known && !IsGivenUp && GroupDuties.IsReplaceable(spaces, Space, known.Kind))
+        if (_failure is { } known && !IsGivenUp && GroupDuties.IsReplaceable(spaces, this, known.Kind))
         {
             await spaces.Plan.PlaceAsync(Space, Space.Layout.WithoutFailed(new(spaces.Root.Name, folder.MemberId)));
             spaces.Root.System.Log.Warning("This node's replica of space {0} is replaced with a new one.", Space.Name);
@@ -139,6 +139,14 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         try
         {
             folder.IsAsleep = false;
+            if (folder.Refusal is { } refusal)
+            {
+                await ReplicaJournal.CopyIntoAsync(spaces.Root.System, folder);
+                Fail(new($"{refusal}. The folder to salvage is {folder.Path}", null, NodeFailureKind.Refused));
+                return;
+            }
+
+            folder.DeleteJournal();
             var node = await spaces.Starter.StartAsync(Space, folder, QuotaProblem);
             _running = new(node, new GroupDuties(spaces, this, node));
         }

@@ -1,0 +1,134 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.Journal;
+using ActorCluster.Raft;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+using Akka.Actor;
+using Akka.Persistence;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>The events of a stopped replica, which are in its node's journal.</summary>
+/// <param name="Events">All of them, or those before the first damaged one.</param>
+/// <param name="Members">The latest members in the replica's log; null if an event is damaged.</param>
+internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Configuration? Members)
+{
+    /// <exception cref="IOException">The journal cannot be read now.</exception>
+    public static Task<ReplicaJournal> ReadAsync(ActorSystem system, ReplicaFolder folder)
+    {
+        var read = new TaskCompletionSource<ReplicaJournal>(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.ActorOf(Props.Create<Reader>(folder.PersistenceId, read));
+        return read.Task;
+    }
+
+    /// <exception cref="IOException">The journal cannot be written now.</exception>
+    public static Task EraseAsync(ActorSystem system, ReplicaFolder folder)
+    {
+        var erased = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.ActorOf(Props.Create<Eraser>(folder.PersistenceId, erased));
+        return erased.Task;
+    }
+
+    /// <summary>
+    /// Gives the folder a journal.db of its own, unless it has one. The folder can then be salvaged like that of a stopped node: while
+    /// this node runs, on another machine, or if this node's journal is in a database server.
+    /// </summary>
+    public static async Task CopyIntoAsync(ActorSystem system, ReplicaFolder folder)
+    {
+        if (folder.HasJournal)
+        {
+            return;
+        }
+
+        var journal = await ReadAsync(system, folder);
+        var serializer = new JournalSerializer((ExtendedActorSystem)system);
+        var rows = journal.Events.Select((each, index) =>
+            new EventRow(index + 1, serializer.ToBinary(each), serializer.Manifest(each), serializer.Identifier, null, 0)
+            {
+                PersistenceId = "raft",
+            });
+        var path = DataDirectory.JournalFile(folder.Path);
+        var part = $"{path}.part";
+        File.Delete($"{part}-wal");
+        OwnerOnly.OpenFile(part, FileMode.Create).Dispose();
+        var settings = new Microsoft.Data.Sqlite.SqliteConnectionStringBuilder { DataSource = part };
+        using (var file = new SqliteJournalFile(settings.ConnectionString, flush: null))
+        {
+            file.Write(rows);
+        }
+
+        // SQLite reports no error if a full disk keeps it from emptying the write-ahead log when it closes.
+        if (File.Exists($"{part}-wal"))
+        {
+            throw new IOException($"{part} could not be completed: is its disk full?");
+        }
+
+        File.Move(part, path);
+    }
+
+    private sealed class Reader(string persistenceId, TaskCompletionSource<ReplicaJournal> read) : UntypedPersistentActor
+    {
+        private readonly PersistedState _state = new();
+        private readonly List<JournalEvent> _events = [];
+
+        public override string PersistenceId => persistenceId;
+
+        public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
+
+        protected override void OnRecover(object message)
+        {
+            if (message is JournalEvent journalEvent)
+            {
+                _state.Apply(journalEvent);
+                _events.Add(journalEvent);
+            }
+            else if (message is RecoveryCompleted)
+            {
+                read.TrySetResult(new(_events, _state.Log.Configuration));
+                Context.Stop(Self);
+            }
+        }
+
+        protected override void OnCommand(object message) => Unhandled(message);
+
+        protected override void OnRecoveryFailure(Exception reason, object? message = null) => _ = JournalActor.IsDamage(reason)
+            ? read.TrySetResult(new([.. _events], null))
+            : read.TrySetException(new IOException($"the journal could not read the events of {persistenceId}: {reason.Message}", reason));
+
+        protected override void PostStop()
+        {
+            read.TrySetException(new IOException($"the journal could not read the events of {persistenceId}"));
+            base.PostStop();
+        }
+    }
+
+    /// <summary>A journal keeps a persistence ID's last event, so a small one is written before the deletion.</summary>
+    private sealed class Eraser(string persistenceId, TaskCompletionSource erased) : UntypedPersistentActor
+    {
+        public override string PersistenceId => persistenceId;
+
+        public override Recovery Recovery => Recovery.None;
+
+        protected override void OnRecover(object message)
+        {
+            if (message is RecoveryCompleted)
+            {
+                Persist(new JournalEvent.HardStateChanged(new HardState(Term.Zero, null)), _ => DeleteMessages(LastSequenceNr));
+            }
+        }
+
+        protected override void OnCommand(object message)
+        {
+            _ = message is DeleteMessagesFailure failure ? erased.TrySetException(failure.Cause) : erased.TrySetResult();
+            Context.Stop(Self);
+        }
+
+        protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => Context.Stop(Self);
+
+        protected override void PostStop()
+        {
+            erased.TrySetException(new IOException($"the journal could not delete the events of {persistenceId}"));
+            base.PostStop();
+        }
+    }
+}
