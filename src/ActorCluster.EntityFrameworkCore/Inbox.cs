@@ -25,17 +25,29 @@ public sealed class Inbox<TContext>
     /// already. A failure rolls back and clears the change tracker. It is not retried here: the group delivers the event again.
     /// </summary>
     /// <param name="db">A context without unsaved changes and without a transaction.</param>
-    /// <param name="group">The consumer group that has delivered the event.</param>
-    /// <param name="received">The event.</param>
+    /// <param name="received">The event, with the group that has delivered it.</param>
     /// <param name="handle">Changes the context. It may also use the outbox, and call <c>SaveChanges</c> or <c>ExecuteUpdate</c>.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <returns>False if the event was a duplicate.</returns>
-    /// <exception cref="InvalidOperationException">The context has unsaved changes or a transaction.</exception>
+    /// <exception cref="ArgumentException">The event names no group or no topic. A unit test must set both.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The context has unsaved changes or a transaction, or the database has given up the transaction after an error.
+    /// </exception>
+    public Task<bool> HandleOnceAsync<T>(
+        TContext db, TopicEvent<T> received, Func<Task> handle, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(received);
+        return HandleOnceAsync(db, received.Group, received, handle, cancellationToken);
+    }
+
+    /// <summary>The same with a group's name, which counts only if the event names no group, as in a unit test.</summary>
+    /// <inheritdoc cref="HandleOnceAsync{T}(TContext, TopicEvent{T}, Func{Task}, CancellationToken)"/>
     public Task<bool> HandleOnceAsync<T>(
         TContext db, string group, TopicEvent<T> received, Func<Task> handle, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(received);
-        return HandleOnceAsync(db, new InboxEvent(received.Topic, group, received.Offset, received.At), handle, cancellationToken);
+        var delivered = new InboxEvent(received.Topic, group, received.Offset, received.At).DeliveredBy(received.Group);
+        return HandleOnceAsync(db, delivered, handle, cancellationToken);
     }
 
     /// <summary>The same for an event from your own receive loop. Acknowledge the event after this call.</summary>
@@ -45,7 +57,8 @@ public sealed class Inbox<TContext>
         TContext db, string topic, string group, Event received, Func<Task> handle, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(received);
-        return HandleOnceAsync(db, new InboxEvent(topic, group, received.Offset, received.At), handle, cancellationToken);
+        var delivered = new InboxEvent(topic, group, received.Offset, received.At);
+        return HandleOnceAsync(db, delivered, handle, cancellationToken);
     }
 
     private async Task<bool> HandleOnceAsync(TContext db, InboxEvent received, Func<Task> handle, CancellationToken cancellation)

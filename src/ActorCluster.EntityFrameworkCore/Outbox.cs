@@ -36,6 +36,16 @@ public sealed class Outbox<TContext>
         _log = log;
     }
 
+    /// <summary>Adds an object to the context's unsaved changes, as an event whose type is the name of its class.</summary>
+    /// <param name="db">The context.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="key">What the event happened to; may be empty.</param>
+    /// <param name="data">The object. An <see cref="ITopicHandler{T}"/> of its class receives it.</param>
+    /// <param name="deliverAt">When the event enters the topic; null: at once.</param>
+    /// <exception cref="ArgumentException">The object is a collection, a string, a number or of an anonymous class.</exception>
+    public void Publish(TContext db, string topic, string key, object data, DateTimeOffset? deliverAt = null) =>
+        Publish(db, topic, NewEvent.For(key, data), deliverAt);
+
     /// <summary>Adds an event to the context's unsaved changes.</summary>
     /// <param name="db">The context.</param>
     /// <param name="topic">The topic.</param>

@@ -96,7 +96,8 @@ public class Event
         Headers = wire.Headers.Count > 0
             ? wire.Headers.ToDictionary(header => header.Name, header => header.Value)
             : ReadOnlyDictionary<string, string>.Empty;
-        if (Headers.TryGetValue("traceparent", out var own) && ActivityContext.TryParse(own, null, isRemote: true, out var named))
+        if (Headers.TryGetValue("traceparent", out var own)
+            && ActivityContext.TryParse(own, Headers.GetValueOrDefault("tracestate"), isRemote: true, out var named))
         {
             TraceContext = named;
         }

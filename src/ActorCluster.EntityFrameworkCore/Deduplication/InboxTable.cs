@@ -10,7 +10,11 @@ namespace ActorCluster.EntityFrameworkCore.Deduplication;
 internal sealed record InboxEvent(string Topic, string Group, long Offset, DateTimeOffset PublishedAt)
 {
     /// <summary>The name that the handler has given instead of its group's; null for none. Release 0.6.0 records events under it.</summary>
-    public string? Alias { get; init; }
+    public string? Alias { get; private init; }
+
+    /// <param name="group">The group of the delivery; null or empty if the event does not say.</param>
+    public InboxEvent DeliveredBy(string? group) =>
+        string.IsNullOrEmpty(group) || group == Group ? this : this with { Group = group, Alias = Group };
 
     public InboxKey KeyFor(string group) => new(ConsumerName.Of(Topic, group), Offset, PublishedAt.ToUnixTimeMilliseconds());
 }

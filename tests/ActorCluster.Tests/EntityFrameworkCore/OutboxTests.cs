@@ -120,7 +120,7 @@ public sealed class OutboxTests(SharedNode node) : DatabaseTest(node)
     {
         var app = await StartAsync(services => services.AddOutbox<ShopDb>());
         await using var db = app.NewContext();
-        var request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
+        var request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded, TraceStateString = "a=1" }.Start();
         var headers = new Dictionary<string, string> { ["tenant"] = "zoë" };
         app.Outbox.Publish(db, Topic, new("scan", "ann", new byte[] { 0, 255 }) { IsBinary = true, MessageId = "m", Headers = headers });
         request.Stop();
@@ -132,6 +132,7 @@ public sealed class OutboxTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal(("scan", "ann", "m", "zoë"), (stored.Type, stored.Key, stored.MessageId, stored.Headers["tenant"]));
         Assert.Equal([0, 255], stored.RawData.Span.ToArray());
         Assert.Equal((request.TraceId, request.SpanId), (stored.TraceContext.TraceId, stored.TraceContext.SpanId));
+        Assert.Equal("a=1", stored.TraceContext.TraceState);
         Assert.Equal(1, (await Cluster.Topics.GetAsync(Topic))!.Delayed);
     }
 
