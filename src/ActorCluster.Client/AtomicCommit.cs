@@ -21,6 +21,12 @@ public sealed class AtomicCommit
     private readonly List<(string List, Action<Utf8JsonWriter, ValueSerializer> Write)> _items = [];
     private readonly List<EventBatch> _batches = [];
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
+    private volatile bool _isClosed;
+
+    /// <summary>Whether a consumer sends this commit when its handler returns.</summary>
+    internal bool IsOfHandler { get; init; }
+
+    internal bool IsEmpty => _items.Count == 0;
 
     /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
     internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
@@ -70,6 +76,20 @@ public sealed class AtomicCommit
 
     /// <summary>Appends one or more events to a topic.</summary>
     public AtomicCommit Publish(string topic, params NewEvent[] events) => Publish(new EventBatch(topic, events));
+
+    /// <summary>Appends an object to a topic, as an event whose type is the name of its class.</summary>
+    /// <inheritdoc cref="NewEvent.For" path="/exception"/>
+    public AtomicCommit Publish(string topic, string key, object data) => Publish(topic, NewEvent.For(key, data));
+
+    /// <summary>Stores an object with the commit, and appends it to a topic after a delay.</summary>
+    /// <inheritdoc cref="NewEvent.For" path="/exception"/>
+    public AtomicCommit PublishLater(string topic, string key, object data, TimeSpan delay) =>
+        Publish(new EventBatch(topic, [NewEvent.For(key, data)]) { Delay = delay });
+
+    /// <summary>Stores an object with the commit, and appends it to a topic at a time; at once if that has passed.</summary>
+    /// <inheritdoc cref="NewEvent.For" path="/exception"/>
+    public AtomicCommit PublishLater(string topic, string key, object data, DateTimeOffset at) =>
+        Publish(new EventBatch(topic, [NewEvent.For(key, data)]) { DeliverAt = at });
 
     /// <summary>Appends events to a topic. An expected offset is a condition of the whole commit.</summary>
     public AtomicCommit Publish(EventBatch batch)
@@ -167,8 +187,46 @@ public sealed class AtomicCommit
     internal Task VerifyAsync(ClusterCalls calls, CancellationToken cancellation) =>
         Task.WhenAll(_appendChecks.Values.Select(check => check(calls, cancellation)));
 
-    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values) => Json.Write(json =>
+    /// <summary>The handler has returned, so a later addition would be lost.</summary>
+    internal void Close() => _isClosed = true;
+
+    /// <exception cref="InvalidOperationException">A consumer sends this commit, so it would be applied twice.</exception>
+    internal void RequireNotOfHandler()
     {
+        if (IsOfHandler)
+        {
+            throw new InvalidOperationException("a handler's commit is applied when the handler returns: do not commit it yourself");
+        }
+    }
+
+    /// <summary>Equal for two commits that expect the same of keys, streams and topics; null if it expects nothing.</summary>
+    internal Bytes? DescribeConditions(ValueSerializer values)
+    {
+        var conditions = _items.FindAll(item => item.List is "conditions" or "streamConditions");
+        var expected = _batches
+            .SelectMany(batch => (batch.ExpectedVersions?.Values ?? []).Append(batch.ExpectedLastOffset ?? -1))
+            .Where(number => number >= 0).ToList();
+        if (conditions.Count == 0 && expected.Count == 0)
+        {
+            return null;
+        }
+
+        return new Bytes(Json.Write(json =>
+        {
+            conditions.ForEach(condition => condition.Write(json, values));
+            json.WriteString("expected", string.Join(' ', expected));
+        }));
+    }
+
+    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values)
+    {
+        RequireNotOfHandler();
+        return ToBody(values, writeFirst: null);
+    }
+
+    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values, Action<Utf8JsonWriter>? writeFirst) => Json.Write(json =>
+    {
+        writeFirst?.Invoke(json);
         foreach (var list in _items.GroupBy(item => item.List, item => item.Write))
         {
             json.WriteStartArray(list.Key);
@@ -217,6 +275,11 @@ public sealed class AtomicCommit
 
     private AtomicCommit Add(string list, Action<Utf8JsonWriter, ValueSerializer> write)
     {
+        if (_isClosed)
+        {
+            throw new InvalidOperationException("the handler has returned, and its commit is closed: await all work that adds to it");
+        }
+
         _items.Add((list, write));
         return this;
     }

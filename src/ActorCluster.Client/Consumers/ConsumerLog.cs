@@ -26,6 +26,15 @@ internal sealed class ConsumerLog(ILogger log, string topic, string group)
     public void CannotReceive(string problem, Exception? cause) =>
         log.LogError(cause, "Consumer {Group} of {Topic} receives no events and keeps trying: {Problem}", group, topic, problem);
 
+    public void Postponed(ReceivedEvent received, Exception cause) => log.LogWarning(
+        cause, "Consumer {Group} of {Topic} cannot commit offset {Offset} now, and returns it to its group", group, topic, received.Offset);
+
+    public void NotDeclared(string cause) =>
+        log.LogDebug("Consumer {Group} of {Topic} follows its group's filter, and declares its own later: {Cause}", group, topic, cause);
+
+    public void FilterDrops(string problem) =>
+        log.LogWarning("Consumer {Group} of {Topic} may miss events: {Problem}", group, topic, problem);
+
     public void Recovered() => log.LogInformation("Consumer {Group} of {Topic} receives events again", group, topic);
 
     public void Abandoned(int count) =>

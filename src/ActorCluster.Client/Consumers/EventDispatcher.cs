@@ -7,6 +7,7 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
 {
     private static readonly ActivitySource Source = new("ActorCluster");
 
+    private readonly HandlerRuns _runs = new(log);
     private int _canceled;
 
     /// <summary>The consumer's name in its group.</summary>
@@ -15,16 +16,21 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
     /// <summary>How many handlers were canceled and have not returned. Each keeps its slot, and blocks its key.</summary>
     public int CanceledHandlers => Volatile.Read(ref _canceled);
 
+    /// <inheritdoc cref="HandlerRuns.Obstacle"/>
+    public string? Obstacle => _runs.Obstacle;
+
+    public ConsumerProgress Progress { get; } = new(time, definition.Options.StallTimeout);
+
     public async Task DispatchAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken abort)
     {
         var handling = Task.CompletedTask;
         var loop = new HandlerLoop<ReceivedEvent>(
-            (_, token) => handling = received.RunHandlerAsync(() => HandleAsync(received, earlierOfKey, token, abort), token),
-            log.AttemptFailed)
+            (_, token) => handling = HandleAsync(received, earlierOfKey, token, abort), log.AttemptFailed)
         {
             ExtendFor = definition.Options.HandlerTimeout,
             Time = time,
         };
+        Progress.Begin(received);
         try
         {
             await loop.RunOneAsync(received, abort).ConfigureAwait(false);
@@ -37,6 +43,10 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         {
             log.NotSettled(received, cause);
         }
+        finally
+        {
+            Progress.End(received);
+        }
     }
 
     private async Task HandleAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken cancellation, CancellationToken abort)
@@ -46,9 +56,9 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         using var span = BeginSpan(received);
         try
         {
-            if (definition.Methods.Bind(definition, received) is { } handle)
+            if (definition.Methods.Find(received) is { } method)
             {
-                await CallAsync(received, handle, cancellation, abort).ConfigureAwait(false);
+                await _runs.RunAsync(received, commit => RunAsync(method, commit), cancellation).ConfigureAwait(false);
             }
             else if (!definition.Options.SkipOtherTypes)
             {
@@ -67,6 +77,9 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
             await received.DeadLetterAsync(cause.Message, cancellation).ConfigureAwait(false);
             log.DeadLetter(received, cause);
         }
+
+        Task RunAsync(HandlerMethod method, AtomicCommit commit) =>
+            CallAsync(received, method.Bind(definition, received, commit), cancellation, abort);
     }
 
     private async Task CallAsync(

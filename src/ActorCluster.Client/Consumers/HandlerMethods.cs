@@ -3,85 +3,146 @@ using System.Text.Json;
 
 namespace ActorCluster.Client;
 
-/// <summary>The <see cref="ITopicHandler{T}"/> methods of one class, by the type of event that each handles.</summary>
+/// <summary>
+/// Chooses the <see cref="ITopicHandler{T}"/> method of one class for an event. In this order, the event's type is looked up among:
+/// <list type="number">
+/// <item>the methods' <see cref="HandlesEventTypeAttribute"/>s;</item>
+/// <item>the classes of the other methods, with their subclasses and the types that those upcast.</item>
+/// </list>
+/// The rest goes to a method for any JSON. Without one, the only unmarked method gets it, unless it is another class of the application.
+/// </summary>
 internal sealed class HandlerMethods
 {
-    private readonly Dictionary<string, Method> _byType = [];
-    private readonly Method? _forOtherTypes;
+    private readonly Type _handler;
+    private readonly ApplicationClasses _application;
+    private readonly Dictionary<string, HandlerMethod> _byType = [];
+    private readonly HandlerMethod? _forAnyType;
+    private readonly HandlerMethod? _forForeignTypes;
+    private readonly Lazy<ILookup<string, Type>> _classesByType;
 
     /// <exception cref="ArgumentException">The class has no such method, or two for the same events.</exception>
     public HandlerMethods(Type handler)
     {
-        var contracts = handler.GetInterfaces()
-            .Where(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ITopicHandler<>)).ToList();
+        var contracts = handler.GetInterfaces().Where(IsContract).ToList();
         if (contracts.Count == 0 || handler.IsAbstract)
         {
             throw new ArgumentException($"{handler.Name} must be a concrete class that implements ITopicHandler<T>");
         }
 
-        DataTypes = [.. contracts.Select(contract => contract.GenericTypeArguments[0])];
+        _handler = handler;
+        _application = new(contracts.Select(contract => contract.GenericTypeArguments[0].Assembly).Append(handler.Assembly));
+        _classesByType = new(IndexClasses);
+        var unmarked = AddMarked(contracts);
+        var marked = _byType.Keys.ToList();
+        var untyped = unmarked.FindAll(method => !_application.Declares(method.DataType) || method.DataType.IsArray);
+        _forAnyType = untyped.Count <= 1
+            ? untyped.SingleOrDefault()
+            : throw new ArgumentException($"{handler.Name} has two methods for all events: add [HandlesEventType(\"type\")]");
+        var typed = unmarked.Except(untyped).ToList();
+        AddByClass(typed);
+        _forForeignTypes = typed is [var only] ? only : null;
+        ExpectedTypes = unmarked.Count == 1 ? marked : HandledTypes;
+        var readers = _byType.Values.Select(method => method.Reader?.Type ?? method.DataType);
+        var standAlone = unmarked.Select(method => method.DataType)
+            .Where(type => !type.IsAbstract || !_byType.Values.Any(method => method.DataType == type));
+        Classes = [.. readers.Union(standAlone)];
+    }
+
+    /// <summary>The classes that events are read as.</summary>
+    public IReadOnlyList<Type> Classes { get; }
+
+    /// <summary>The types of event that have a method by name.</summary>
+    public IReadOnlyCollection<string> HandledTypes => _byType.Keys;
+
+    /// <summary>The same without the classes of a method that may be meant for foreign types.</summary>
+    public IReadOnlyCollection<string> ExpectedTypes { get; }
+
+    /// <summary>Null if no method handles the event.</summary>
+    public HandlerMethod? Find(Event received) => _byType.GetValueOrDefault(received.Type)
+        ?? _forAnyType
+        ?? (_forForeignTypes is not null && !IsOfApplicationClass(received) ? _forForeignTypes : null);
+
+    private static bool IsContract(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ITopicHandler<>);
+
+    /// <summary>Whether the data and a class have members, but none in common. Then only their names are the same.</summary>
+    private static bool IsUnrelated(Event received, Type type)
+    {
+        var members = type.GetMembers(BindingFlags.Instance | BindingFlags.Public).Where(member => member is PropertyInfo or FieldInfo)
+            .Select(member => member.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var json = JsonElement.Parse(received.Data.Span, new() { MaxDepth = JsonSyntax.MaxDepth });
+        var names = json.ValueKind == JsonValueKind.Object ? json.EnumerateObject().Select(property => property.Name).ToList() : [];
+        return names.Count > 0 && !names.Exists(name => members.Contains(name.Replace("_", "", StringComparison.Ordinal)));
+    }
+
+    private bool IsOfApplicationClass(Event received)
+    {
+        if (received.Headers.TryGetValue(NewEvent.AssemblyHeader, out var assembly) && _application.HasAssembly(assembly))
+        {
+            return true;
+        }
+
+        // Earlier releases appended objects without that header, but with such an ID. Their class may have changed since.
+        var isAppendedObject = Guid.TryParseExact(received.MessageId, "N", out _);
+        return _classesByType.Value[received.Type]
+            .Any(type => isAppendedObject || type.IsDefined(typeof(EventTypeAttribute)) || !IsUnrelated(received, type));
+    }
+
+    private ILookup<string, Type> IndexClasses() => _application.All
+        .Where(type => !type.GetInterfaces().Any(IsContract))
+        .SelectMany(type => EventClass.Unchecked(type).StoredTypes, (type, storedType) => (Type: type, StoredType: storedType))
+        .ToLookup(each => each.StoredType, each => each.Type);
+
+    /// <returns>The methods without an attribute.</returns>
+    private List<HandlerMethod> AddMarked(List<Type> contracts)
+    {
+        List<HandlerMethod> unmarked = [];
         foreach (var contract in contracts)
         {
-            var method = (Method)Activator.CreateInstance(typeof(Method<>).MakeGenericType(contract.GenericTypeArguments))!;
-            var marks = handler.GetInterfaceMap(contract).TargetMethods[0].GetCustomAttributes<HandlesEventTypeAttribute>().ToList();
+            var method = HandlerMethod.Of(contract);
+            var marks = _handler.GetInterfaceMap(contract).TargetMethods[0].GetCustomAttributes<HandlesEventTypeAttribute>().ToList();
             if (marks.Count == 0)
             {
-                _forOtherTypes = _forOtherTypes is null
-                    ? method
-                    : throw new ArgumentException($"{handler.Name} has two methods for all events: add [HandlesEventType(\"type\")]");
+                unmarked.Add(method);
             }
 
+            var own = _application.All.Contains(method.DataType) ? EventClass.Of(method.DataType) : null;
             foreach (var type in marks.Select(mark => mark.Type).Distinct())
             {
-                if (!_byType.TryAdd(type, method))
+                if (!_byType.TryAdd(type, method with { Reader = own?.StoredTypes.Contains(type) == true ? own : null }))
                 {
-                    throw new ArgumentException($"{handler.Name} has two methods for events of type '{type}'");
+                    throw TwoMethods(type);
                 }
             }
         }
+
+        return unmarked;
     }
 
-    public IReadOnlyList<Type> DataTypes { get; }
-
-    /// <summary>Reads the event's data, and returns the call to make on a handler; null if no method handles the event's type.</summary>
-    /// <exception cref="UnprocessableEventException">The data cannot be read.</exception>
-    public Func<object, CancellationToken, Task>? Bind(ConsumerDefinition consumer, ReceivedEvent received) =>
-        (_byType.GetValueOrDefault(received.Type) ?? _forOtherTypes)?.Bind(consumer, received);
-
-    private abstract class Method
+    private void AddByClass(List<HandlerMethod> methods)
     {
-        public abstract Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received);
-    }
-
-    private sealed class Method<T> : Method
-    {
-        public override Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received)
+        var classes = _application.All.Where(type => methods.Exists(method => type.IsAssignableTo(method.DataType)))
+            .Select(EventClass.Of).ToList();
+        var candidates = from each in classes
+                         where !classes.Exists(newer => newer.Upcasts(each.Type)) || methods.Exists(method => method.DataType == each.Type)
+                         from type in each.StoredTypes
+                         where !_byType.ContainsKey(type)
+                         from method in methods
+                         where each.Type.IsAssignableTo(method.DataType)
+                         group method with { Reader = each } by type;
+        foreach (var ofType in candidates.ToList())
         {
-            var typed = new TopicEvent<T>(Read(received))
+            // The method for a subclass goes before the one for its base class.
+            var closest = ofType.Where(one => !ofType.Any(other => IsCloser(other.DataType, one.DataType))).ToList();
+            _byType[ofType.Key] = closest switch
             {
-                Topic = consumer.Topic,
-                Group = consumer.Group,
-                Offset = received.Offset,
-                At = received.At,
-                Type = received.Type,
-                Key = received.Key,
-                MessageId = received.MessageId,
-                Headers = received.Headers,
-                Delivery = received.Delivery,
+                [var only] => only,
+                [var first, ..] when closest.TrueForAll(each => each.DataType == first.DataType) => first with { Reader = null },
+                _ => throw TwoMethods(ofType.Key),
             };
-            return (handler, cancellation) => ((ITopicHandler<T>)handler).HandleAsync(typed, cancellation);
         }
 
-        private static T Read(ReceivedEvent received)
-        {
-            try
-            {
-                return received.DataAs<T>() ?? throw new JsonException("it is null");
-            }
-            catch (Exception cause) when (cause is JsonException or NotSupportedException)
-            {
-                throw new UnprocessableEventException($"the data cannot be read as {typeof(T).Name}: {cause.Message}", cause);
-            }
-        }
+        static bool IsCloser(Type one, Type other) => one != other && one.IsAssignableTo(other);
     }
+
+    private ArgumentException TwoMethods(string type) => new($"{_handler.Name} has two methods for events of type '{type}'");
 }

@@ -1,15 +1,19 @@
 namespace ActorCluster.Client;
 
 /// <summary>
-/// Handles the events of a consumer that <c>AddConsumer</c> has registered. For a topic with several types of event, a class implements
-/// this interface once for each, and marks the methods with <see cref="HandlesEventTypeAttribute"/>.
+/// Handles the events of a consumer that <c>AddConsumer</c> has registered. A class implements this interface once for each class of event.
 /// </summary>
-/// <typeparam name="T">The events' data. <see cref="System.Text.Json.JsonElement"/> takes any JSON.</typeparam>
+/// <remarks>
+/// A method gets the events of its class and its subclasses. If the handler has only one method without
+/// <see cref="HandlesEventTypeAttribute"/>, that one also gets the types that name no class of the application.
+/// </remarks>
+/// <typeparam name="T">The events' data. <see cref="System.Text.Json.JsonElement"/> takes events of any type.</typeparam>
 public interface ITopicHandler<T>
 {
     /// <summary>
-    /// Handles one event, which may be delivered more than once. Returning acknowledges it. After an exception it is delivered again,
-    /// until the group's attempts are used up and it becomes a dead letter.
+    /// Handles one event, which may be delivered more than once. Returning acknowledges it and applies
+    /// <see cref="TopicEvent{T}.Commit"/>. After an exception it is delivered again, until the group's attempts are used up and it becomes
+    /// a dead letter.
     /// </summary>
     /// <param name="received">The event.</param>
     /// <param name="cancellationToken">
@@ -20,7 +24,7 @@ public interface ITopicHandler<T>
     Task HandleAsync(TopicEvent<T> received, CancellationToken cancellationToken);
 }
 
-/// <summary>Limits a method of <see cref="ITopicHandler{T}"/> to a type of event. A method without it gets all remaining types.</summary>
+/// <summary>Gives a method of <see cref="ITopicHandler{T}"/> the events of one type, whatever the name of its class.</summary>
 /// <param name="type">Compared exactly with <see cref="Event.Type"/>.</param>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 public sealed class HandlesEventTypeAttribute(string type) : Attribute

@@ -20,7 +20,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     private TimeSpan _pause = BatchRules.RetryPause;
     private volatile string? _problem;
     private long _loggedAt;
-    private bool _hasJoined;
+    private volatile bool _hasJoined;
 
     public ConsumerDefinition Definition => definition;
 
@@ -32,6 +32,8 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
 
     /// <summary>Why the consumer receives no events; null if it does.</summary>
     public string? Problem => _problem;
+
+    private ConsumerFilter Filter => field ??= new(definition, topics as TopicsClient, Member, log);
 
     public bool IsRunning => !_running.IsCompleted;
 
@@ -47,6 +49,25 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         if (Slots.Count is > 0 and var count)
         {
             log.Abandoned(count);
+        }
+    }
+
+    /// <summary>Why the consumer is not healthy; null if it is.</summary>
+    public async Task<string?> CheckAsync(CancellationToken cancellation)
+    {
+        if ((Problem ?? (CanceledHandlers > 0 ? "a canceled handler has not returned" : null)) is { } known)
+        {
+            return known;
+        }
+
+        try
+        {
+            var group = _hasJoined ? await GetGroupAsync(cancellation).ConfigureAwait(false) : null;
+            return group is null ? null : _dispatcher.Progress.StallOf(group, _dispatcher.Obstacle) ?? Filter.ProblemIn(group);
+        }
+        catch (ActorClusterException failure)
+        {
+            return failure.Message;
         }
     }
 
@@ -86,21 +107,47 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     {
         if (_hasJoined)
         {
+            await Filter.DeclareAsync(mayCreate: false, _stopping.Token).ConfigureAwait(false);
             return;
         }
 
         definition.EnsureServices(services);
-        var (topic, group, options, methods) = definition;
-        foreach (var type in methods.DataTypes)
+        foreach (var type in definition.Methods.Classes)
         {
             (topics as TopicsClient)?.Calls.Values.Check(type);
         }
 
-        if (options.Group is not null || (options.From != TopicStart.First && !await GroupExistsAsync().ConfigureAwait(false)))
+        await ConfigureAsync().ConfigureAwait(false);
+        if (await GetGroupAsync(_stopping.Token).ConfigureAwait(false) is { } configured)
         {
-            await topics.ConfigureGroupAsync(topic, group, options.Group ?? new(), options.From, _stopping.Token).ConfigureAwait(false);
+            Filter.WarnAbout(configured);
         }
     }
+
+    private async Task ConfigureAsync()
+    {
+        var (topic, group, options, _) = definition;
+        var exists = await GetGroupAsync(_stopping.Token).ConfigureAwait(false) is not null;
+        if (exists)
+        {
+            // This comes first, or the other members would take the stored filter for an operator's, and follow it.
+            await Filter.DeclareAsync(mayCreate: false, _stopping.Token).ConfigureAwait(false);
+        }
+
+        if (options.Group is not null || (options.From != TopicStart.First && !exists))
+        {
+            var settings = options.Group is { Filter: not null } given ? given with { Filter = Filter.Own } : options.Group ?? new();
+            await topics.ConfigureGroupAsync(topic, group, settings, options.From, _stopping.Token).ConfigureAwait(false);
+        }
+
+        if (!exists)
+        {
+            await Filter.DeclareAsync(mayCreate: true, _stopping.Token).ConfigureAwait(false);
+        }
+    }
+
+    private Task<GroupSummary?> GetGroupAsync(CancellationToken cancellation) =>
+        topics.GetGroupAsync(definition.Topic, definition.Group, cancellation);
 
     private async Task<bool> GroupExistsAsync() =>
         (await topics.ListGroupsAsync(definition.Topic, _stopping.Token).ConfigureAwait(false)).Any(each => each.Group == definition.Group);
@@ -111,6 +158,8 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         using var leave = new CancellationTokenSource();
         var events = (await JoinAsync().ConfigureAwait(false)).GetAsyncEnumerator(leave.Token);
         var next = Task.FromResult(true);
+        using var declared = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        var declaring = Filter.KeepDeclaredAsync(declared.Token);
         try
         {
             while (true)
@@ -129,6 +178,8 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         }
         finally
         {
+            await declared.CancelAsync().ConfigureAwait(false);
+            await declaring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_stopping.IsCancellationRequested)
             {
                 await Slots.WhenEmptyAsync().ConfigureAwait(false);
@@ -157,12 +208,13 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
                 : topics.ConfigureGroupAsync(definition.Topic, definition.Group, new(), default, _stopping.Token)).ConfigureAwait(false);
         }
 
-        Answered(hasLeader: true);
+        Answered(hasLeader: true, generation: 0);
         return topics.ReceiveAsync(definition.Topic, definition.Group, maxEvents: 1, Member);
     }
 
-    private void Answered(bool hasLeader)
+    private void Answered(bool hasLeader, long generation)
     {
+        Filter.Answered(generation);
         if (!hasLeader)
         {
             Report("the cluster has no leader", null);

@@ -15,6 +15,9 @@ public sealed class TopicConsumerOptions
     /// </summary>
     public TimeSpan HandlerTimeout { get; set; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long waiting events may make no progress before the health check reports it; 1 minute by default.</summary>
+    public TimeSpan StallTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
     /// <summary>
     /// Whether events of a type that the handler has no method for are acknowledged. By default they become dead letters, so that a
     /// misspelt type loses nothing.
@@ -22,6 +25,7 @@ public sealed class TopicConsumerOptions
     public bool SkipOtherTypes { get; set; }
 
     /// <summary>Replaces the group's settings, such as attempts and back-off, when the host starts. Null leaves them unchanged.</summary>
+    /// <remarks>The filter belongs to this consumer: it keeps no event from another version of the application.</remarks>
     public GroupSettings? Group { get; set; }
 
     /// <summary>Where the group begins if it does not exist yet; the first event by default.</summary>
@@ -33,5 +37,6 @@ public sealed class TopicConsumerOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(StopTimeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(StopTimeout, TimeSpan.FromDays(1));
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(HandlerTimeout, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(StallTimeout, TimeSpan.Zero);
     }
 }

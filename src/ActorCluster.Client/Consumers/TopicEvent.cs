@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace ActorCluster.Client;
 
@@ -33,4 +34,13 @@ public sealed record TopicEvent<T>(T Data)
 
     /// <inheritdoc cref="ReceivedEvent.Delivery"/>
     public int Delivery { get; init; } = 1;
+
+    /// <summary>
+    /// The handler's effects. When the handler returns, they are applied in one log entry with the event's acknowledgement, so they happen
+    /// exactly once. If it throws, they are discarded. If a stream or key that they depend on has changed, the handler runs again at once.
+    /// </summary>
+    [JsonIgnore]
+    public AtomicCommit Commit => Effects.Value!;
+
+    internal Attached<AtomicCommit> Effects { get; init; } = new(new AtomicCommit());
 }

@@ -7,7 +7,7 @@ namespace ActorCluster.Hosting;
 /// <summary>Runs consumers of topics in a host, with an embedded node or a remote cluster.</summary>
 public static class ActorClusterConsumerServices
 {
-    /// <summary>The name of the health check that is degraded while a consumer cannot receive events or a handler hangs.</summary>
+    /// <summary>The name of the health check that is degraded while a consumer makes no progress or misses events.</summary>
     public const string HealthCheck = "actorcluster-consumers";
 
     /// <summary>

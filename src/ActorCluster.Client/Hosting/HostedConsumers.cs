@@ -12,6 +12,8 @@ namespace ActorCluster.Hosting;
 /// </summary>
 internal sealed class HostedConsumers : IHostedLifecycleService, IHealthCheck, IDisposable
 {
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
+
     public HostedConsumers(IEnumerable<ConsumerDefinition> definitions, IServiceProvider services, ILoggerFactory loggers)
     {
         var cluster = services.GetService<IActorCluster>()
@@ -38,16 +40,30 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHealthCheck, I
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var problems = from consumer in All
-                       let problem = consumer.Problem ?? (consumer.CanceledHandlers > 0 ? "a canceled handler has not returned" : null)
-                       where problem is not null
-                       select $"{consumer.Definition.Group} of {consumer.Definition.Topic}: {problem}";
-        var text = string.Join("; ", problems);
-        return Task.FromResult(text.Length == 0 ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, text));
+        var problems = await Task.WhenAll(All.Select(each => ProblemOfAsync(each, cancellationToken))).ConfigureAwait(false);
+        var text = string.Join("; ", problems.OfType<string>());
+        return text.Length == 0 ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, text);
     }
 
     /// <summary>A host can be disposed of without a stop.</summary>
     public void Dispose() => All.ForEach(consumer => consumer.Abort());
+
+    private static async Task<string?> ProblemOfAsync(TopicConsumer consumer, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(StatusTimeout);
+        string? problem;
+        try
+        {
+            problem = await consumer.CheckAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            problem = "the cluster has not reported the group's status in time";
+        }
+
+        return problem is null ? null : $"{consumer.Definition.Group} of {consumer.Definition.Topic}: {problem}";
+    }
 }

@@ -18,7 +18,7 @@ internal sealed class SettlementRecorder(Action<EventSettlement>? settled) : Htt
         var body = JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancellationToken).ConfigureAwait(false))!;
         var kind = request.RequestUri.Segments[^1] switch
         {
-            "ack" => EventSettlementKind.Acknowledged,
+            "ack" or "commit" => EventSettlementKind.Acknowledged,
             "refuse" => EventSettlementKind.Refused,
             "dead-letter" => EventSettlementKind.DeadLettered,
             "extend" => EventSettlementKind.Extended,
@@ -26,6 +26,6 @@ internal sealed class SettlementRecorder(Action<EventSettlement>? settled) : Htt
         };
         TimeSpan? delay = (long?)body["delayMs"] is { } delayMs ? TimeSpan.FromMilliseconds(delayMs) : null;
         settled?.Invoke(new EventSettlement(kind, (string?)body["reason"], delay));
-        return new HttpResponseMessage { Content = new StringContent("""{"position":0,"notHeld":[]}""") };
+        return new HttpResponseMessage { Content = new StringContent("""{"position":0,"notHeld":[],"batches":[],"sagaIds":[]}""") };
     }
 }

@@ -74,6 +74,12 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
             throw new ArgumentException($"{data.GetType().Name} cannot name an event: give an object of your own class", nameof(data));
         }
 
+        return OfClass(key, data);
+    }
+
+    /// <summary>As <see cref="For"/>, for any class that has a name.</summary>
+    internal static NewEvent OfClass(string key, object data)
+    {
         var headers = HeadersByAssembly.GetValue(data.GetType().Assembly, static assembly =>
             new Dictionary<string, string> { [AssemblyHeader] = assembly.GetName().Name ?? "" }.AsReadOnly());
         return Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Headers = headers };

@@ -22,6 +22,10 @@ internal sealed class GroupReceiver(
 
     private ValueSerializer Values => calls.Values;
 
+    private ClusterCalls Calls => calls;
+
+    private string Topic => topic;
+
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var polls = new GroupCalls(calls, _path, EventWire.Checked(member))
@@ -42,7 +46,7 @@ internal sealed class GroupReceiver(
                     ExceptionDispatchInfo.Throw(failure);
                 }
 
-                demand?.Answered(!answer.NoLeader);
+                demand?.Answered(!answer.NoLeader, answer.Generation);
                 var batch = new Batch(this, member, answer);
                 foreach (var next in batch.Events())
                 {
@@ -123,9 +127,9 @@ internal sealed class GroupReceiver(
 
     /// <summary>For a member that handles events concurrently. It gets one event of a key at a time.</summary>
     /// <param name="Room">How many events the member can start now; at least 1.</param>
-    /// <param name="Answered">Called for each response, with whether its node knows a leader.</param>
+    /// <param name="Answered">Called for each response, with whether its node knows a leader, and the member's generation.</param>
     /// <param name="MayCreate">Whether joining creates a missing group.</param>
-    internal sealed record Demand(Func<int> Room, Action<bool> Answered, bool MayCreate);
+    internal sealed record Demand(Func<int> Room, Action<bool, long> Answered, bool MayCreate);
 
     private sealed record SettleBody(
         string Member, long Generation, IReadOnlyList<long> Offsets, string? Reason, long? DelayMs, int[]? Deliveries);
@@ -143,6 +147,23 @@ internal sealed class GroupReceiver(
         public IEnumerable<ReceivedEvent> Events() => _rules.Offer(
             answer.Events.Select(wire => new ReceivedEvent(wire, this) { Values = receiver.Values }),
             each => (each.Offset, each.Key, each.IsAcknowledged));
+
+        public ClusterCalls Calls => receiver.Calls;
+
+        /// <summary>Writes the field of a commit that acknowledges one of the events.</summary>
+        public void WriteAcknowledgement(Utf8JsonWriter json, long offset)
+        {
+            json.WriteStartObject("acknowledge");
+            json.WriteText("topic", receiver.Topic);
+            json.WriteText("group", receiver.Group);
+            json.WriteText("member", member);
+            json.WriteNumber("generation", answer.Generation);
+            json.WriteNumber("offset", offset);
+            json.WriteNumber("delivery", DeliveryOf(offset));
+            json.WriteEndObject();
+        }
+
+        public void Lose() => _rules.Lose();
 
         public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
 

@@ -24,6 +24,8 @@ public sealed class ReceivedEvent : Event, IHeldEvent
 
     internal bool IsAcknowledged => _outcome == Complete;
 
+    internal GroupReceiver.Batch Batch => _batch;
+
     bool IHeldEvent.IsSettled => IsSettled;
 
     (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset);
@@ -57,6 +59,20 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     /// <remarks>In a handler, the time is at least the group's, and null does not shorten it.</remarks>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
         _batch.ExtendAsync(Offset, time, cancellationToken);
+
+    /// <summary>Gives the event back without using an attempt.</summary>
+    internal Task ReleaseAsync(TimeSpan delay, CancellationToken cancellationToken) =>
+        SettleAsync("release", null, delay, cancellationToken);
+
+    /// <summary>A commit has acknowledged the event, or has found that its delivery is over.</summary>
+    internal void EndByCommit(bool isApplied)
+    {
+        _outcome = isApplied ? Complete : "lost";
+        if (!isApplied)
+        {
+            _batch.Lose();
+        }
+    }
 
     /// <summary>Calls the event's handler. A test's fault mode may deliver the event again, unless the handler has settled it.</summary>
     internal Task RunHandlerAsync(Func<Task> handle, CancellationToken cancellationToken) =>

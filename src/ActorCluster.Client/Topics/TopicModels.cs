@@ -167,3 +167,6 @@ public sealed record FailingEventSummary(long Offset, int Failures, string Reaso
 
 /// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
 public sealed record GroupMemberSummary(string Member, long Generation, int Held);
+
+/// <summary>Which events a member wants, and whether a missing group is created for it.</summary>
+internal sealed record MemberDeclaration(string Member, TopicFilter? Filter, IEnumerable<string> HandledTypes, bool Create);

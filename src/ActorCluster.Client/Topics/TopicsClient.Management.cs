@@ -89,12 +89,12 @@ public sealed partial class TopicsClient
     /// <inheritdoc />
     public Task ConfigureGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
-        SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from}", settings, cancellationToken);
+        SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from}", WithEnumNumbers(settings), cancellationToken);
 
     /// <inheritdoc />
     public Task UpdateGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
-        SetAsync(HttpMethod.Patch, $"{PathOf(topic, group)}?from={from}", settings, cancellationToken);
+        SetAsync(HttpMethod.Patch, $"{PathOf(topic, group)}?from={from}", WithEnumNumbers(settings), cancellationToken);
 
     /// <inheritdoc />
     public Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>
@@ -130,7 +130,20 @@ public sealed partial class TopicsClient
     internal IAsyncEnumerable<ReceivedEvent> ReceiveOnDemandAsync(string topic, string group, string member, GroupReceiver.Demand demand) =>
         new GroupReceiver(_calls, topic, group, member, max: 1, demand).ReceiveAsync(CancellationToken.None);
 
+    /// <summary>Tells the group which events a member wants.</summary>
+    /// <returns>False while a node of the cluster runs an earlier release.</returns>
+    internal async Task<bool> DeclareAsync(string topic, string group, MemberDeclaration declaration, CancellationToken cancellation)
+    {
+        var path = $"{PathOf(topic, group)}/declare";
+        var response = await SendAsync(HttpMethod.Post, path, declaration, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+        return response.GetProperty("isDeclared").GetBoolean();
+    }
+
     internal static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
+
+    private GroupSettings WithEnumNumbers(GroupSettings settings) => settings is { Filter: { } filter }
+        ? settings with { Filter = new EnumConditions(_calls.Values).AddNumbers(filter, ApplicationClasses.Loaded()) }
+        : settings;
 
     private async Task SetAsync(HttpMethod method, string path, object settings, CancellationToken cancellationToken)
     {

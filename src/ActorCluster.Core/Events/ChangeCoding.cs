@@ -6,6 +6,8 @@ namespace ActorCluster.Core.Events;
 /// later-options := index-by-key | filter
 /// pause         := topic group is-paused
 /// stream        := topic key (0 | 1 offset name version tag data)    an erasure, or a snapshot
+/// delivery      := topic group member generation offset delivery
+/// interest      := topic group member (0 | 1 filter) type… may-create
 /// </code>
 /// </summary>
 internal static class ChangeCoding
@@ -51,6 +53,40 @@ internal static class ChangeCoding
     {
         var reader = new CompactReader(bytes);
         return Whole(new PauseGroup(reader.Text(), reader.Text(), reader.Flag()), reader);
+    }
+
+    public static ReadOnlyMemory<byte> Encode(RequireDelivery required)
+    {
+        var writer = new RecordWriter();
+        Array.ForEach([required.Topic, required.Group, required.Member], writer.Text);
+        writer.Numbers(required.Generation, required.Offset, required.Delivery);
+        return writer.Written;
+    }
+
+    public static RequireDelivery DecodeDelivery(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        return Whole(
+            new RequireDelivery(reader.Text(), reader.Text(), reader.Text(), reader.Number(), reader.Number(), (int)reader.Number()),
+            reader);
+    }
+
+    public static ReadOnlyMemory<byte> Encode(DeclareInterest declare)
+    {
+        var writer = new RecordWriter();
+        Array.ForEach([declare.Topic, declare.Group, declare.Member], writer.Text);
+        GroupFilter.WriteOptional(writer, declare.Filter);
+        GroupFilter.WriteTexts(writer, declare.HandledTypes);
+        writer.Number(declare.MayCreate ? 1 : 0);
+        return writer.Written;
+    }
+
+    public static DeclareInterest DecodeInterest(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        var declare = new DeclareInterest(
+            reader.Text(), reader.Text(), reader.Text(), GroupFilter.ReadOptional(ref reader), GroupFilter.ReadTexts(ref reader));
+        return Whole(declare with { MayCreate = reader.Flag() }, reader);
     }
 
     public static ReadOnlyMemory<byte> Encode(StreamOperation operation)

@@ -11,7 +11,8 @@ internal sealed partial class ConsumerGroup
     private const int HeartbeatsOfSession = 3;
 
     /// <summary>When <see cref="Expire"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
-    public long DueUnixMs => Members.All.Select(SessionEndOf).Append(Backlog.NextDue?.DueUnixMs ?? long.MaxValue).Min();
+    public long DueUnixMs =>
+        Members.All.Select(SessionEndOf).Append(Math.Min(Interests.DueUnixMs, Backlog.NextDue?.DueUnixMs ?? long.MaxValue)).Min();
 
     private bool CanScan => Backlog.Scanned < topic.Log.Last && Backlog.Count < GroupBacklog.MaxOpen;
 
@@ -42,7 +43,8 @@ internal sealed partial class ConsumerGroup
         }
 
         Exclusive = null;
-        GroupMember[] silent = receive.StandsIn ? [.. Members.All.Where(other => SilentFrom(other) <= nowUnixMs)] : [];
+        var standsIn = receive.StandsIn && !Interests.AreMixed;
+        GroupMember[] silent = standsIn ? [.. Members.All.Where(other => SilentFrom(other) <= nowUnixMs)] : [];
         var events = HandOut(member, silent, receive, nowUnixMs, nowUnixMs + holdMs);
         WakeMembers();
         return new Received(member.Generation, events, holdMs);
@@ -50,10 +52,15 @@ internal sealed partial class ConsumerGroup
 
     public void Leave(LeaveGroup leave)
     {
-        if (Members.Find(leave.Member) is { } member && (leave.Generation == 0 || leave.Generation == member.Generation))
+        var member = Members.Find(leave.Member);
+        if (leave.Generation != 0 && leave.Generation != member?.Generation)
         {
-            Dismiss([member]);
+            return;
         }
+
+        Interests.Remove(leave.Member);
+        Dismiss(member is null ? [] : [member]);
+        InterestsChanged();
     }
 
     /// <summary>When a member should ask: for events, for an expiry that may free some, or to stay a member.</summary>
@@ -80,9 +87,10 @@ internal sealed partial class ConsumerGroup
             HasEventsOutOfOrder = Backlog.OutOfOrder > 0,
             NeedsShortScan = NeedsShortScan,
             HasOtherMembers = Members.All.Count > 1,
-            IsSelective = IsPaused || _filter is not null,
+            IsSelective = IsPaused || Interests.AreSelective || Interests.AreMixed,
             StandInAtUnixMs = Members.All
                 .Where(other => other != member && other.Held.Count > 0 && (CanScan || other.Ready.Count > 0) && !IsPaused)
+                .Where(_ => !Interests.AreMixed)
                 .Select(SilentFrom).Append(long.MaxValue).Min(),
             ForAnyMember = mayHaveOwn ? 0 : withoutKey,
         };
@@ -125,6 +133,8 @@ internal sealed partial class ConsumerGroup
             member = Members.Add(receive.Member, ++topic.Generation);
             member.HeardUnixMs = nowUnixMs;
             Backlog.ShareWith(member);
+            Interests.ByMember.GetValueOrDefault(member.Name)?.UntilUnixMs = 0;
+            InterestsChanged();
             topic.Store.Touch(topic);
         }
         else if (receive.Rejoin)
@@ -157,6 +167,7 @@ internal sealed partial class ConsumerGroup
         }
 
         members.ForEach(Backlog.ShareOut);
+        InterestsChanged();
         topic.Store.Touch(topic);
     }
 
@@ -181,6 +192,11 @@ internal sealed partial class ConsumerGroup
             if (!IsWanted(found, nowUnixMs))
             {
                 Drop(open, found, nowUnixMs);
+                continue;
+            }
+
+            if (TryHandOver(open, found, member))
+            {
                 continue;
             }
 

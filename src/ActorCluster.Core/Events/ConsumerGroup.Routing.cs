@@ -2,11 +2,17 @@ namespace ActorCluster.Core.Events;
 
 /// <content>
 /// Which events a group passes over: filtered, expired and erased ones. It passes filtered events within the entry that publishes them, or
-/// within its own next entry, so they cost no entry of their own.
+/// within its own next entry, so they cost no entry of their own. Where members want different events, it also chooses the member.
 /// </content>
 internal sealed partial class ConsumerGroup
 {
-    private FilterRules? _filter;
+    /// <summary>The filter among the group's options.</summary>
+    public FilterRules? OwnFilter { get; private set; }
+
+    public MemberInterests Interests => field ??= new(this);
+
+    /// <summary>Between two versions of an application, nothing is passed by the filter of the one that has stopped.</summary>
+    public bool SkipsAhead => Interests.AreSelective && (Interests.IsUnused || Members.All.Count > 0);
 
     public bool IsPaused { get; set; }
 
@@ -16,17 +22,31 @@ internal sealed partial class ConsumerGroup
     /// <summary>Passes the topic's newest event if the filter rejects it, and the group has looked at all earlier ones.</summary>
     public void Published(ref FilteredEvent added)
     {
-        if (Backlog.Scanned == added.Event.Offset.Value - 1 && !_filter!.Matches(ref added))
+        if (Backlog.Scanned == added.Event.Offset.Value - 1 && !Interests.AnyWants(ref added))
         {
             Backlog.SkipNext();
         }
+    }
+
+    public Rejection? Check(DeclareInterest declare) => CheckMember(declare.Member)
+        ?? (Interests.ByMember.Count >= GroupMembers.MaxCount && !Interests.ByMember.ContainsKey(declare.Member)
+            ? new(RejectionReason.Conflict, $"group '{name}' of topic '{topic.Name}' has the interests of {GroupMembers.MaxCount} members")
+            : null);
+
+    public void Declare(DeclareInterest declare, long nowUnixMs)
+    {
+        var untilUnixMs = Members.Find(declare.Member) is null ? nowUnixMs + MemberInterests.KeptWhileAbsentMs : 0;
+        Interests.Set(declare.Member, new(declare.Filter, declare.HandledTypes) { UntilUnixMs = untilUnixMs });
+        Interests.OwnsGroupFilter |= Interests.Declares(Options.Filter);
+        InterestsChanged();
     }
 
     /// <summary>Passes the next events that the filter rejects, with the limits of one scan.</summary>
     public void SkipFiltered()
     {
         var end = Math.Min(topic.Log.Last, Backlog.Scanned + MaxScannedAtOnce);
-        for (long bytes = 0; _filter is not null && Backlog.Scanned < end && bytes < ShortScanBytes; Backlog.SkipNext())
+        var skips = SkipsAhead;
+        for (long bytes = 0; skips && Backlog.Scanned < end && bytes < ShortScanBytes; Backlog.SkipNext())
         {
             var next = topic.Log[Backlog.Scanned + 1];
             if (Matches(next))
@@ -55,7 +75,43 @@ internal sealed partial class ConsumerGroup
         EndExclusiveIfPassed();
     }
 
-    private bool Matches(Event each) => !each.IsErased && _filter?.Matches(each) != false;
+    /// <summary>Follows each change of the members, their interests or the group's filter.</summary>
+    private void InterestsChanged()
+    {
+        // Once a rollout is over, the group shows the filter that is in force.
+        if (Interests.OwnsGroupFilter && Interests.CommonFilter() is { } common)
+        {
+            Options = Options with { Filter = common };
+            Interests.OwnsGroupFilter = Options.Filter is not null;
+        }
+
+        Interests.Invalidate();
+        Backlog.ClearAssignments();
+        topic.FiltersChanged();
+    }
+
+    /// <summary>Leaves an event to another member if it does not suit this one. It waits if only absent members want it.</summary>
+    private bool TryHandOver(OpenEvent open, Event found, GroupMember member)
+    {
+        var suited = Interests.AreMixed ? Interests.SuitedTo(found) : null;
+        if (suited is null || suited.Contains(member.Name))
+        {
+            return false;
+        }
+
+        var key = open.Key == GroupMembers.NoKey ? (ulong)open.Offset : open.Key;
+        var present = suited.Select(Members.Find).OfType<GroupMember>().MaxBy(each => GroupMembers.Score(each, key));
+        Backlog.Assign(open, present?.Name ?? suited[0]);
+        return true;
+    }
+
+    private bool Matches(Event each)
+    {
+        var viewed = new FilteredEvent(each);
+        return !each.IsErased && Interests.AnyWants(ref viewed);
+    }
+
+    private bool MatchesOwnFilter(Event each) => !each.IsErased && OwnFilter?.Matches(each) != false;
 
     private bool IsWanted(Event each, long nowUnixMs) => !IsExpired(each, nowUnixMs) && Matches(each);
 
@@ -74,14 +130,14 @@ internal sealed partial class ConsumerGroup
     /// </summary>
     private List<Event> WantedOf(List<Event> next, long nowUnixMs)
     {
-        var unwanted = next.TakeWhile(each => !IsWanted(each, nowUnixMs)).ToList();
+        var unwanted = next.TakeWhile(each => IsExpired(each, nowUnixMs) || !MatchesOwnFilter(each)).ToList();
         if (unwanted is [.., var last])
         {
-            Expired += unwanted.Count(each => IsExpired(each, nowUnixMs) && Matches(each));
+            Expired += unwanted.Count(each => IsExpired(each, nowUnixMs) && MatchesOwnFilter(each));
             Backlog.Pass(last.Offset.Value, _ => false);
             EndExclusiveIfPassed();
         }
 
-        return [.. next.Skip(unwanted.Count).Where(Matches).TakeWhile(each => !IsExpired(each, nowUnixMs))];
+        return [.. next.Skip(unwanted.Count).Where(MatchesOwnFilter).TakeWhile(each => !IsExpired(each, nowUnixMs))];
     }
 }

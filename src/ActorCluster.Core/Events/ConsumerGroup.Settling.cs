@@ -92,6 +92,11 @@ internal sealed partial class ConsumerGroup
         }
 
         Dismiss([.. Members.All.Where(member => SessionEndOf(member) <= nowUnixMs || (member.Held.Count == 0 && late.Contains(member)))]);
+        if (Interests.Expire(nowUnixMs))
+        {
+            InterestsChanged();
+            WakeMembers();
+        }
     }
 
     public TopicChanged Redrive(RedriveGroup redrive)

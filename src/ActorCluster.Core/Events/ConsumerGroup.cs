@@ -22,7 +22,8 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         {
             if (value.Filter != field.Filter)
             {
-                _filter = value.Filter is { } filter ? new FilterRules(filter) : null;
+                OwnFilter = value.Filter is { } filter ? new FilterRules(filter) : null;
+                Interests.Invalidate();
                 topic.FiltersChanged();
             }
 
@@ -79,7 +80,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         }
 
         var most = held is not null ? (int)(held.Last - Position)
-            : _filter is null ? fetch.MaxEvents
+            : OwnFilter is null ? fetch.MaxEvents
             : Math.Max(fetch.MaxEvents, MaxScannedAtOnce);
         var events = WantedOf(topic.Log.Slice(Position.Next.Value, most, EventStore.MaxDeliveryBytes), nowUnixMs);
         if (held is null && events.Count > fetch.MaxEvents)
@@ -116,10 +117,17 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
     {
         if ((options.Webhook is null) != (Options.Webhook is null))
         {
+            Interests.Clear();
             Dismiss([.. Members.All]);
         }
 
+        if (options.Filter != Options.Filter)
+        {
+            Interests.OwnsGroupFilter = Interests.Declares(options.Filter);
+        }
+
         Options = options;
+        InterestsChanged();
     }
 
     public void Seek(long next)
@@ -129,6 +137,8 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         {
             DeadLetters.Remove(offset);
         }
+
+        InterestsChanged();
     }
 
     public GroupStatus Status() => new(
@@ -140,6 +150,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         Failing = Backlog.Find(Position.Next.Value)?.AsFailing(),
         IsPaused = IsPaused,
         Expired = Expired,
+        HasDeclaredFilter = Interests.OwnsGroupFilter,
     };
 
     private void EndExclusiveIfPassed() => Exclusive = Exclusive?.Last > Position ? Exclusive : null;

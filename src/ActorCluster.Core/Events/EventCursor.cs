@@ -130,6 +130,9 @@ internal sealed class EventCursor : IRecordSource
             case EventRecord.Erased when topic is not null:
                 topic.Log.Erase(ReadNumbers(ref reader));
                 break;
+            case EventRecord.Interests:
+                GroupRecords.ReadInterests(ref reader, store);
+                break;
             case EventRecord.Routing:
                 GroupRecords.ReadRouting(ref reader, store);
                 break;
@@ -301,4 +304,5 @@ internal enum EventRecord : byte
     TopicExtras = 11,
     Erased = 12,
     Routing = 13,
+    Interests = 14,
 }

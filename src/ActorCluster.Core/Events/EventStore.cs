@@ -181,12 +181,14 @@ public sealed partial class EventStore
         {
             (ConfigureGroup configure, null) => topic.Check(configure.From),
             (ReceiveEvents { CreateAt: { } start }, null) => topic.Check(start),
+            (DeclareInterest { MayCreate: true }, null) => null,
             (_, null) when topic.StatusOf(name) is not null =>
                 new(RejectionReason.NotFound, $"'{name}' is a group of Kafka consumers: change it with a Kafka client"),
             (_, null) => new(RejectionReason.NotFound, $"topic '{topic.Name}' has no group '{name}'"),
             (SeekGroup seek, _) => topic.Check(seek.To),
             (ReceiveEvents receive, var group) => group.CheckMember(receive.Member),
             (SettleEvents settle, var group) => group.Check(settle),
+            (DeclareInterest declare, var group) => group.Check(declare),
             (RedriveGroup redrive, var group) => group.Check(redrive),
             _ => null,
         };
@@ -228,7 +230,7 @@ public sealed partial class EventStore
     {
         var isNew = !topic.Groups.TryGetValue(change.Group, out var group);
         var start = (change as ConfigureGroup)?.From ?? (change as ReceiveEvents)?.CreateAt;
-        group ??= topic.AddGroup(change.Group, topic.Log.OffsetOf(start!.Value) - 1);
+        group ??= topic.AddGroup(change.Group, topic.Log.OffsetOf(start ?? StartAt.First) - 1);
         switch (change)
         {
             case ReceiveEvents receive:
@@ -246,6 +248,9 @@ public sealed partial class EventStore
                 break;
             case PauseGroup pause:
                 group.IsPaused = pause.IsPaused;
+                break;
+            case DeclareInterest declare:
+                group.Declare(declare, nowUnixMs);
                 break;
             case LeaveGroup leave:
                 group.Leave(leave);

@@ -74,6 +74,11 @@ internal static class EventTimes
             member.HeardUnixMs = shift.OfStamp(member.HeardUnixMs);
         }
 
+        foreach (var interest in group.Interests.ByMember.Values.Where(interest => interest.UntilUnixMs > shift.ToUnixMs))
+        {
+            interest.UntilUnixMs = shift.OfDeadline(interest.UntilUnixMs);
+        }
+
         foreach (var open in group.Backlog.InOrder().Where(open => open.DueUnixMs > shift.ToUnixMs).ToList())
         {
             group.Backlog.Set(open, open.Holder, shift.OfDeadline(open.DueUnixMs));

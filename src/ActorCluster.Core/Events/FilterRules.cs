@@ -13,6 +13,8 @@ internal sealed class FilterRules(GroupFilter filter)
     private readonly string[][] _types = Array.ConvertAll(filter.Types, pattern => pattern.Split('*'));
     private readonly (ConditionText Text, JsonPath Steps)[] _conditions = Array.ConvertAll(filter.Where, Compile);
 
+    public GroupFilter Filter => filter;
+
     public static Rejection? Check(GroupFilter filter)
     {
         string?[] all = [.. filter.Types, filter.KeyPrefix, .. filter.Where];
@@ -50,6 +52,27 @@ internal sealed class FilterRules(GroupFilter filter)
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Describes a condition that gives only names for a path at which the sampled events have only numbers; null if there is none. That is
+    /// an enum which is stored as a number, and its names would never match.
+    /// </summary>
+    public string? NameComparedWithNumbers(Lazy<List<Event>> sample)
+    {
+        var ofData = _conditions.Where(each => each.Text.Path.StartsWith('$'));
+        foreach (var ofPath in ofData.GroupBy(each => each.Text.Path, StringComparer.OrdinalIgnoreCase))
+        {
+            var values = ofPath.SelectMany(each => each.Text.Values).ToList();
+            var name = values.OfType<string>().FirstOrDefault(text => text is [var first, ..] && char.IsLetter(first));
+            if (name is not null && !values.OfType<decimal>().Any() && HasOnlyNumbers(sample.Value, ofPath.First().Steps))
+            {
+                return $"{ofPath.Key} is a number in the topic's events, so it never equals '{name}': "
+                    + "give the enum's number, or publish enums as names";
+            }
+        }
+
+        return null;
     }
 
     /// <summary>The wildcards of NATS and RabbitMQ would be taken literally, and the group would pass every event.</summary>
@@ -127,6 +150,25 @@ internal sealed class FilterRules(GroupFilter filter)
 
         return true;
     }
+
+    private static JsonValueKind KindAt(JsonPath steps, Event each)
+    {
+        try
+        {
+            return (new FilteredEvent(each).Json is { } json ? steps.Find(json) : null)?.ValueKind ?? JsonValueKind.Null;
+        }
+        catch (InvalidOperationException)
+        {
+            return JsonValueKind.Null; // A name is not valid Unicode.
+        }
+    }
+
+    private bool HasOnlyNumbers(List<Event> events, JsonPath steps) => events
+        .Where(each => each.Key.StartsWith(filter.KeyPrefix, StringComparison.Ordinal) && HasType(each.Type))
+        .Select(each => KindAt(steps, each))
+        .Where(kind => kind != JsonValueKind.Null)
+        .Distinct()
+        .SequenceEqual([JsonValueKind.Number]);
 
     private bool HasType(string type)
     {

@@ -20,6 +20,7 @@ internal sealed class GroupBacklog(long position, long scanned)
     private readonly SortedSet<long> _readyForAll = [];
     private readonly SortedSet<(long DueUnixMs, long Offset)> _timers = [];
     private readonly SortedSet<(long DueUnixMs, long Offset)> _askedPauses = [];
+    private readonly SortedDictionary<long, string> _assignments = [];
 
     public GroupMembers Members { get; } = new();
 
@@ -30,6 +31,9 @@ internal sealed class GroupBacklog(long position, long scanned)
     public long Scanned { get; private set; } = scanned;
 
     public int Count => _open.Count;
+
+    /// <summary>The events that go to another member than the owner of their key, by offset.</summary>
+    public IReadOnlyDictionary<long, string> Assignments => _assignments;
 
     public int HeldCount { get; private set; }
 
@@ -109,6 +113,19 @@ internal sealed class GroupBacklog(long position, long scanned)
         Index(open);
     }
 
+    public void Assign(OpenEvent open, string member)
+    {
+        _assignments[open.Offset] = member;
+        IndexReady(open);
+    }
+
+    public void ClearAssignments()
+    {
+        List<OpenEvent> assigned = [.. _assignments.Keys.Select(offset => _open[offset])];
+        _assignments.Clear();
+        assigned.ForEach(IndexReady);
+    }
+
     /// <summary>Takes an event from its holder, and the later ones of its key with it.</summary>
     public void TakeBack(OpenEvent open, long dueUnixMs = 0)
     {
@@ -123,6 +140,7 @@ internal sealed class GroupBacklog(long position, long scanned)
     {
         Unindex(open);
         _open.Remove(open.Offset);
+        _assignments.Remove(open.Offset);
         _afterPosition.Remove(open.Offset);
         OutOfOrder += Inversions(open.Previous, open.Next) - Inversions(open.Previous, open) - Inversions(open, open.Next);
         open.Previous?.Next = open.Next;
@@ -201,6 +219,7 @@ internal sealed class GroupBacklog(long position, long scanned)
     private void IndexReady(OpenEvent open)
     {
         var ready = open is not { IsFree: true, Previous: null } ? null
+            : _assignments.TryGetValue(open.Offset, out var assignee) ? Members.Find(assignee)?.Ready
             : open.Key == GroupMembers.NoKey ? _readyForAll
             : Members.OwnerOf(open.Key)?.Ready;
         if (ready != open.ReadyIn)

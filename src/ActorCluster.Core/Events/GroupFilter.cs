@@ -24,16 +24,28 @@ public sealed record GroupFilter
     internal static GroupFilter Read(ref CompactReader reader) =>
         new() { Types = ReadTexts(ref reader), KeyPrefix = reader.Text(), Where = ReadTexts(ref reader) };
 
-    internal void Write(RecordWriter writer)
+    internal static GroupFilter? ReadOptional(ref CompactReader reader) => reader.Flag() ? Read(ref reader) : null;
+
+    internal static void WriteOptional(RecordWriter writer, GroupFilter? filter)
     {
-        writer.Number(Types.Length);
-        Array.ForEach(Types, writer.Text);
-        writer.Text(KeyPrefix);
-        writer.Number(Where.Length);
-        Array.ForEach(Where, writer.Text);
+        writer.Number(filter is null ? 0 : 1);
+        filter?.Write(writer);
     }
 
-    private static string[] ReadTexts(ref CompactReader reader)
+    internal void Write(RecordWriter writer)
+    {
+        WriteTexts(writer, Types);
+        writer.Text(KeyPrefix);
+        WriteTexts(writer, Where);
+    }
+
+    internal static void WriteTexts(RecordWriter writer, string[] texts)
+    {
+        writer.Number(texts.Length);
+        Array.ForEach(texts, writer.Text);
+    }
+
+    internal static string[] ReadTexts(ref CompactReader reader)
     {
         var texts = new string[reader.Count()];
         for (var i = 0; i < texts.Length; i++)

@@ -8,6 +8,7 @@ namespace ActorCluster.Core.Events;
 /// open    := offset key due blocking deliveries failures holder copy (at member reason silent)…
 /// copy    := "" | topic offset key
 /// routing := topic name is-paused expired filter
+/// interests := topic name length owns-filter (member until (0 | 1 filter) type…)… (offset assignee)…
 /// </code>
 /// </summary>
 internal static class GroupRecords
@@ -20,6 +21,7 @@ internal static class GroupRecords
             && group.Options == GroupOptions.Default;
         var sharing = isPlain ? default : SharingOf(group);
         var (isPaused, expired, filter) = (group.IsPaused, group.Expired, group.Options.Filter);
+        var interests = group.Interests.IsUnused ? default : InterestsOf(group);
         return block =>
         {
             block.Octet((byte)(isPlain ? EventRecord.PlainGroup : EventRecord.Group));
@@ -45,7 +47,36 @@ internal static class GroupRecords
                 block.Numbers(isPaused ? 1 : 0, expired);
                 (filter ?? GroupFilter.Empty).Write(block);
             }
+
+            if (!interests.IsEmpty)
+            {
+                block.Octet((byte)EventRecord.Interests);
+                block.Text(topic);
+                block.Text(group.Name);
+                block.Bytes(interests.Span);
+            }
         };
+    }
+
+    public static void ReadInterests(ref CompactReader record, EventStore store)
+    {
+        var group = store.Open(record.Text()).Groups.GetValueOrDefault(record.Text())
+            ?? throw new FormatException("a member has no group");
+        var reader = new CompactReader(record.Bytes());
+        group.Interests.OwnsGroupFilter = reader.Flag();
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            var member = reader.Text();
+            var untilUnixMs = reader.Number();
+            var filter = GroupFilter.ReadOptional(ref reader);
+            group.Interests.Set(member, new(filter, GroupFilter.ReadTexts(ref reader)) { UntilUnixMs = untilUnixMs });
+        }
+
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            var open = group.Backlog.Find(reader.Number()) ?? throw new FormatException("an assigned event is not open");
+            group.Backlog.Assign(open, reader.Text());
+        }
     }
 
     public static void ReadRouting(ref CompactReader reader, EventStore store)
@@ -71,6 +102,28 @@ internal static class GroupRecords
         {
             writer.Number(number);
         }
+    }
+
+    private static Memory<byte> InterestsOf(ConsumerGroup group)
+    {
+        var writer = new RecordWriter();
+        writer.Numbers(group.Interests.OwnsGroupFilter ? 1 : 0, group.Interests.ByMember.Count);
+        foreach (var (member, interest) in group.Interests.ByMember)
+        {
+            writer.Text(member);
+            writer.Number(interest.UntilUnixMs);
+            GroupFilter.WriteOptional(writer, interest.Filter);
+            GroupFilter.WriteTexts(writer, [.. interest.HandledTypes]);
+        }
+
+        writer.Number(group.Backlog.Assignments.Count);
+        foreach (var (offset, member) in group.Backlog.Assignments)
+        {
+            writer.Number(offset);
+            writer.Text(member);
+        }
+
+        return writer.Take();
     }
 
     private static Memory<byte> SharingOf(ConsumerGroup group)

@@ -180,7 +180,7 @@ internal sealed class Topic(string name, EventStore store)
         Keys.Appended(stored);
         Partitions.Appended(stored);
         var viewed = new FilteredEvent(stored);
-        foreach (var group in _filtered ??= [.. _groups.Values.Where(group => group.Options.Filter is not null)])
+        foreach (var group in _filtered ??= [.. _groups.Values.Where(group => group.SkipsAhead)])
         {
             group.Published(ref viewed);
         }

@@ -25,6 +25,10 @@ public static class TopicChangeRules
                 ?? Range("fallbackRedeliverAfterMs", receive.FallbackRedeliverAfterMs, 0, DayMs)
                 ?? Check(receive.CreateAt ?? default),
             SettleEvents settle => Check(settle),
+            DeclareInterest declare => Range("the length of the member's name", declare.Member.Length, 1, Names.MaxLength)
+                ?? Range("the number of handled types", declare.HandledTypes.Length, 0, MemberInterests.MaxHandledTypes)
+                ?? (Array.Exists(declare.HandledTypes, type => type is null) ? Invalid("a handled type is null") : null)
+                ?? FilterRules.Check(declare.Filter ?? GroupFilter.Empty),
             _ => null,
         };
 

@@ -81,6 +81,9 @@ public sealed record GroupStatus(
     /// <summary>How many events expired before the group had done them.</summary>
     public long Expired { get; init; }
 
+    /// <summary>Whether its filter is one that a member has declared.</summary>
+    internal bool HasDeclaredFilter { get; init; }
+
     /// <summary>The ID of a group of Kafka consumers, which has only a position and a lag here; null for the topic's own groups.</summary>
     public string? KafkaGroup { get; init; }
 }

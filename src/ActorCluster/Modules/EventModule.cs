@@ -67,6 +67,15 @@ internal sealed class EventModule : IFeatureModule
             Cost = operation => new() { NeedsHeap = operation is SaveStreamSnapshot },
         },
         new HandCodedKind<RequireStreamVersion>(StreamConditionKind, RequireStreamVersion.Decode) { Format = LogFormat.SafeDeployments },
+        new HandCodedKind<RequireDelivery>(ConsumerKinds.RequireDelivery, ChangeCoding.DecodeDelivery)
+        {
+            Format = LogFormat.SafeDeployments,
+        },
+        new HandCodedKind<DeclareInterest>(ConsumerKinds.DeclareInterest, ChangeCoding.DecodeInterest)
+        {
+            Format = LogFormat.SafeDeployments,
+            Cost = declare => new() { NeedsHeap = true, Group = declare.MayCreate ? (declare.Topic, declare.Group) : null },
+        },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
@@ -40,7 +41,7 @@ public enum NodeFailureKind
 /// <param name="What">What happened, and in which component.</param>
 /// <param name="Cause">The exception that caused the failure, if any.</param>
 /// <param name="Kind">The kind of failure.</param>
-public sealed record NodeFailure(string What, Exception? Cause, NodeFailureKind Kind)
+public sealed record NodeFailure(string What, [property: JsonIgnore] Exception? Cause, NodeFailureKind Kind)
 {
     /// <summary>The node began with an empty folder, and is to ask the cluster to admit it as a new member.</summary>
     internal bool AsksToJoin { get; init; }

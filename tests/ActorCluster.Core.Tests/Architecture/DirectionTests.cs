@@ -27,7 +27,8 @@ public sealed class DirectionTests
         ["Values", "Tls"],
         ["Wire"],
         ["Keys", "Topics", "Sagas", "Schedules", "Subscriptions", "ReadModels", "Registers", "Shared", "Administration"],
-        [SourceFolders.Top, "Consumers"],
+        [SourceFolders.Top],
+        ["Consumers"],
         ["Hosting", "Testing"],
     ];
 

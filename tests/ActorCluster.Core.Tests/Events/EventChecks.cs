@@ -22,11 +22,14 @@ internal sealed class EventChecks
     public const string DoneStaysDone = "10: an event that is done is not handed out again";
     public const string RefusedOnce = "11: a refusal counts only for the delivery that it names";
     public const string ProjectedFirst = "12: a consumed event stays until every read model has it";
+    public const string CommittedOnce = "13: an event has at most one commit, which comes from its latest delivery";
+    public const string OwnFilter = "14: a member gets only the events that its own filter lets pass";
 
     private readonly Dictionary<long, (string Key, string Content)> _events = [];
     private readonly Dictionary<string, long> _ids = [];
     private readonly Dictionary<string, GroupModel> _groups = [];
     private readonly Dictionary<string, long> _projected = [];
+    private readonly HashSet<(string Group, long Offset)> _committed = [];
     private long _excusedBefore;
     private long _first = 1;
 
@@ -63,6 +66,12 @@ internal sealed class EventChecks
             Record(publish, published);
         }
 
+        if ((operation, result) is (ReceiveEvents receive, Received received))
+        {
+            var own = store.TopicOf("t").Groups[receive.Group].Interests.ByMember.GetValueOrDefault(receive.Member)?.Filter;
+            Require(received.Events.All(each => each.Event.Key.StartsWith(own?.KeyPrefix ?? "", StringComparison.Ordinal)), OwnFilter);
+        }
+
         if (operation is GroupChange { Group: not MixedGroup } change && result is not null)
         {
             Follow(_groups[change.Group], change, result, now);
@@ -79,6 +88,15 @@ internal sealed class EventChecks
 
             group.Position = status.Position;
         }
+    }
+
+    /// <summary>A commit is about to be applied with the event's acknowledgement.</summary>
+    public void Committing(RequireDelivery delivery)
+    {
+        var group = _groups[delivery.Group];
+        Require(!group.Done.Contains(delivery.Offset) && _committed.Add((delivery.Group, delivery.Offset)), CommittedOnce);
+        Require(group.Deliveries[delivery.Offset] == delivery.Delivery, CommittedOnce);
+        Require(group.Held.Exists(hold => hold.Offset == delivery.Offset && hold.Member == delivery.Member), CommittedOnce);
     }
 
     public void Drained(EventStore store, string name)

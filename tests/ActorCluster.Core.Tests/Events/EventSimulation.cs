@@ -19,6 +19,9 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
     private readonly EventChecks _checks = new();
     private readonly List<EventOperation> _underWay = [];
     private readonly HashSet<SettleEvents> _refusals = [];
+
+    /// <summary>The acknowledgements that are part of a handler's commit.</summary>
+    private readonly Dictionary<EventOperation, RequireDelivery> _commits = [];
     private long _now = 1;
     private int _published;
 
@@ -49,7 +52,7 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
                 _underWay.RemoveAt(next);
             }
 
-            if (Commit(request) is { } answer && !OneIn(10))
+            if (PassesFence(request) && Commit(request) is { } answer && !OneIn(10))
             {
                 React(request, answer);
             }
@@ -85,6 +88,24 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
         _checks.Drained(_store, group);
     }
 
+    private bool PassesFence(EventOperation request)
+    {
+        if (!_commits.TryGetValue(request, out var delivery))
+        {
+            return true;
+        }
+
+        var passes = delivery.Check(_store) is null;
+        EventChecks.Require(passes == (delivery.Check(_replica.Store) is null), EventChecks.ReplicasAgree);
+        passes |= bug?.SkipsFence == true && _store.Check(request, _now) is null;
+        if (passes)
+        {
+            _checks.Committing(delivery);
+        }
+
+        return passes;
+    }
+
     private EventOperation NewRequest()
     {
         var (group, member) = (Pick(Groups), Pick("a", "b", "c"));
@@ -98,6 +119,7 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             14 when OneIn(3) =>
                 new SeekGroup("t", EventChecks.MixedGroup, StartAt.Time(DateTimeOffset.UnixEpoch.AddMilliseconds(_now / 2))),
             15 => new ReportProjections(member, OneIn(5) ? [] : [new("m", "t", _rng.Between(0, _published), IsShared: false)]),
+            16 => new DeclareInterest("t", group, member, FilterFor(group), OneIn(2) ? [""] : []),
             _ => new ReceiveEvents("t", group, member, _rng.Between(1, 6))
             {
                 Rejoin = OneIn(8),
@@ -108,6 +130,10 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             },
         };
     }
+
+    /// <summary>The other groups must get every event, so their members differ only in their methods.</summary>
+    private GroupFilter? FilterFor(string group) =>
+        group == EventChecks.MixedGroup && !OneIn(3) ? new() { KeyPrefix = Pick("", "k", "l") } : null;
 
     private NewEvent NewEvent() =>
         new("", Pick("", "k", "l", "m", "n", "o"), BitConverter.GetBytes(++_published)) { MessageId = OneIn(4) ? "" : $"id{_published}" };
@@ -134,6 +160,15 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
             late.Generation == received.Generation && received.Events.Any(each => late.Offsets.Contains(each.Event.Offset.Value))));
         foreach (var some in received.Events.Select(each => each.Event.Offset.Value).Chunk(_rng.Between(1, 3)))
         {
+            if (some is [var only] && receive.Group != EventChecks.MixedGroup && OneIn(2))
+            {
+                var number = received.Events.First(each => each.Event.Offset.Value == only).Delivery;
+                var delivery = new RequireDelivery("t", receive.Group, receive.Member, received.Generation, only, number);
+                _underWay.Add(delivery.Acknowledgement);
+                _commits[_underWay[^1]] = delivery;
+                continue;
+            }
+
             var outcome = OneIn(3) ? Pick(Enum.GetValues<Settlement>()) : Settlement.Acknowledge;
             _underWay.Add(new SettleEvents("t", receive.Group, receive.Member, received.Generation, outcome, some)
             {

@@ -4,7 +4,10 @@ using Xunit;
 namespace ActorCluster.Core.Tests.Events;
 
 /// <summary>A mistake that the simulation must find: it changes an operation or the topic before each entry, or after a restart.</summary>
-internal sealed record EventBug(string Breaks, Func<Topic, EventOperation, EventOperation?>? BeforeApply, Action<Topic>? AfterLoad = null);
+internal sealed record EventBug(string Breaks, Func<Topic, EventOperation, EventOperation?>? BeforeApply, Action<Topic>? AfterLoad = null)
+{
+    public bool SkipsFence { get; init; }
+}
 
 public sealed class EventSimulationTests
 {
@@ -40,6 +43,9 @@ public sealed class EventSimulationTests
             operation is SettleEvents { Outcome: Settlement.Acknowledge } settle ? settle with { Outcome = Settlement.Release } : null),
         ["a refusal counts for any delivery"] = new(EventChecks.RefusedOnce, (_, operation) =>
             operation is SettleEvents settle ? settle with { Deliveries = null } : null),
+        ["a commit needs only an acknowledgement"] = new(EventChecks.CommittedOnce, null) { SkipsFence = true },
+        ["a snapshot loses the members' interests"] = new(EventChecks.ReplicasAgree, null, topic =>
+            topic.Groups.Values.ToList().ForEach(group => group.Interests.Clear())),
         ["retention ignores read models"] = new(EventChecks.ProjectedFirst, (_, operation) =>
             operation is ReportProjections report ? report with { Positions = [] } : null),
         ["a snapshot loses message IDs"] = new(EventChecks.ReplicasAgree, null, topic => topic.Ids.Forget(long.MaxValue)),

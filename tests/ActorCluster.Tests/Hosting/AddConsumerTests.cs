@@ -129,12 +129,12 @@ public sealed class AddConsumerTests
         await listener.StopAsync();
         await listener.DisposeAsync();
         await WaitForHealthAsync(worker.Services, HealthStatus.Degraded);
+        await _log.WaitForAsync("Error: Consumer g of t receives no events");
         await using var again = await ClientListener.StartAsync(node);
         await WaitForHealthAsync(worker.Services, HealthStatus.Healthy);
 
         await client.Topics.PublishAsync("t", NewEvent.Of("", "k", 2));
         await Eventually.HoldsAsync("the next event arrives", () => _seen.Contains("2"));
-        await _log.WaitForAsync("Error: Consumer g of t receives no events");
     }
 
     [Fact]
@@ -266,9 +266,9 @@ public sealed class AddConsumerTests
             work.SaveAsync($"paid {received.Data} at {received.Topic}/{received.Offset}");
     }
 
-    private sealed class Ambiguous : ITopicHandler<Placed>, ITopicHandler<int>
+    private sealed class Ambiguous : ITopicHandler<string>, ITopicHandler<int>
     {
-        public Task HandleAsync(TopicEvent<Placed> received, CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task HandleAsync(TopicEvent<string> received, CancellationToken cancellationToken) => Task.CompletedTask;
 
         public Task HandleAsync(TopicEvent<int> received, CancellationToken cancellationToken) => Task.CompletedTask;
     }

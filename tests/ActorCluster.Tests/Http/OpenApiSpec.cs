@@ -32,6 +32,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 POST /v1/topics/kept/groups/g/dead-letter {"member": "m", "generation": 1, "offsets": [3], "reason": "no"}
         200 POST /v1/topics/kept/groups/g/refuse {"member": "m", "generation": 1, "offsets": [3]}
         200 POST /v1/topics/kept/groups/g/release {"member": "m", "generation": 1, "offsets": [3]}
+        200 POST /v1/topics/kept/groups/g/declare {"member": "m", "filter": {"keyPrefix": "k"}, "handledTypes": ["a"]}
         200 POST /v1/topics/kept/groups/g/leave {"member": "m"}
         200 POST /v1/topics/kept/groups/g/redrive {"discard": true}
         200 POST /v1/topics/kept/groups/g/pause

@@ -66,6 +66,6 @@ internal static class StreamEvents
         NewEvent { Key: { Length: > 0 } other } when other != key =>
             throw new ArgumentException($"an event with the key '{other}' cannot join the stream of '{key}'"),
         NewEvent given => given with { Key = key },
-        _ => NewEvent.Of(TypeOf(data.GetType()), key, data),
+        _ => NewEvent.OfClass(key, data),
     };
 }

@@ -28,10 +28,11 @@ internal sealed class CommitApi(ClusterNode node)
             throw new BadRequestException(large.Message);
         }
 
-        // Sagas start first, so that they can hear the events of their own commit.
+        // An ended delivery is the first thing to be reported. Sagas start early, so that they can hear the events of their own commit.
         Operation[] operations =
         [
             LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
+            .. request.Delivery is { } delivery ? ConsumerKinds.Acknowledging(delivery) : [],
             new() { Txn = new() { Success = { writes } } },
             .. request.StreamConditions.Select(each => LogFormat.OperationOf(Modules.EventModule.StreamConditionKind, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),

@@ -6,13 +6,15 @@ namespace ActorCluster.Http.Commits;
 internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
     CommitSagaBody[]? Start = null, Workflows.StartWorkflowBody[]? StartWorkflows = null,
-    StreamConditionBody[]? StreamConditions = null);
+    StreamConditionBody[]? StreamConditions = null, AcknowledgeBody? Acknowledge = null);
 
 internal sealed record ConditionBody(
     string? Key = null, string? KeyBase64 = null, bool? Exists = null, long? Version = null, long? ModRevision = null,
     long? CreateRevision = null, JsonElement? Value = null, string? ValueBase64 = null);
 
 internal sealed record StreamConditionBody(string Topic, string Key, long Version);
+
+internal sealed record AcknowledgeBody(string Topic, string Group, string Member, long Generation, long Offset, int Delivery);
 
 internal sealed record KeyPutBody(
     string? Key = null, string? KeyBase64 = null, JsonElement? Value = null, string? ValueBase64 = null, long? Lease = null);

@@ -8,6 +8,7 @@ using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Publish = ActorCluster.Core.Events.Publish;
+using RequireDelivery = ActorCluster.Core.Events.RequireDelivery;
 using RequireStreamVersion = ActorCluster.Core.Events.RequireStreamVersion;
 using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
 using StartWorkflow = ActorCluster.Core.Workflows.StartWorkflow;
@@ -22,6 +23,9 @@ internal sealed record CommitRequest(
     public IReadOnlyList<StartWorkflow> WorkflowStarts { get; private init; } = [];
 
     public IReadOnlyList<RequireStreamVersion> StreamConditions { get; private init; } = [];
+
+    /// <summary>The delivery whose event the commit acknowledges; null for none.</summary>
+    public RequireDelivery? Delivery { get; private init; }
 
     /// <exception cref="BadRequestException">The body is not a commit. The message names the place.</exception>
     public static async Task<CommitRequest> ReadAsync(HttpContext context) =>
@@ -42,6 +46,7 @@ internal sealed record CommitRequest(
         {
             StreamConditions = Items<StreamConditionBody, RequireStreamVersion>(body, "streamConditions", (item, _) =>
                 new(JsonBodies.Text(item, "topic"), JsonBodies.Text(item, "key"), JsonBodies.Number(item, "version", 0, long.MaxValue))),
+            Delivery = JsonBodies.Optional(body, "acknowledge") is { } acknowledge ? DeliveryOf(acknowledge) : null,
             WorkflowStarts = Items<StartWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
                 WorkflowsApi.StartOf(TypedBodies.Read<StartWorkflowBody>(item), NewId(idempotencyKey, index))),
         };
@@ -56,7 +61,7 @@ internal sealed record CommitRequest(
             throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
         }
 
-        return request is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [] }
+        return request is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [], Delivery: null }
             ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
             : request;
     }
@@ -106,6 +111,18 @@ internal sealed record CommitRequest(
         };
         condition.Key = KeyOf(item);
         return condition;
+    }
+
+    private static RequireDelivery DeliveryOf(JsonElement item)
+    {
+        Fields<AcknowledgeBody>.Require(item, "acknowledge");
+        return new(
+            JsonBodies.Text(item, "topic"),
+            JsonBodies.Text(item, "group"),
+            JsonBodies.Text(item, "member"),
+            JsonBodies.Number(item, "generation", null),
+            JsonBodies.Number(item, "offset", null),
+            (int)JsonBodies.Number(item, "delivery", 1, int.MaxValue));
     }
 
     private static PutRequest PutOf(JsonElement item) =>

@@ -34,6 +34,10 @@ internal sealed record SettleBody(
 
 internal sealed record LeaveBody(string Member, long Generation = 0);
 
+internal sealed record DeclareBody(string Member, GroupFilter? Filter = null, string[]? HandledTypes = null, bool Create = false);
+
+internal sealed record DeclaredReply(bool IsDeclared);
+
 internal sealed record SeekBody(JsonElement To);
 
 internal sealed record RedriveBody(long[]? Offsets = null, bool Discard = false);
@@ -93,14 +97,16 @@ internal sealed record GroupReply(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] FailingEvent? Failing = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Paused = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Expired = 0,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Kafka = false)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Kafka = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool FilterIsDeclared = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? FilterProblem = null)
 {
     public static GroupReply Of(GroupStatus group, Offset last) => new(
         group.Position,
         last.Value,
         group.Delivery is { } held ? new(held.Member, held.Last.Value, DateTimeOffset.FromUnixTimeMilliseconds(held.UntilUnixMs)) : null,
         group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options, group.Failing,
-        group.IsPaused, group.Expired, group.KafkaGroup is not null);
+        group.IsPaused, group.Expired, group.KafkaGroup is not null, group.HasDeclaredFilter);
 }
 
 /// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>

@@ -147,6 +147,8 @@ internal static class EventRoutes
                 new(JsonNamingPolicy.CamelCase.ConvertName($"{outcome}"), summary, typeof(SettledReply), typeof(SettleBody)));
         }
 
+        web.Strict("POST", Group + "/declare", api.DeclareAsync, OfGroup,
+            new("declareInterest", "Declares which events a member wants", typeof(DeclaredReply), typeof(DeclareBody)));
         web.Strict("POST", Group + "/leave", api.LeaveAsync, OfGroup,
             new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
         web.Strict("POST", Group + "/seek", api.SeekAsync, OfGroup,

@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Events;
+using ActorCluster.Machine;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
@@ -35,6 +36,11 @@ internal sealed class GroupsApi(ClusterNode node)
         var body = await context.JsonOrEmptyAsync();
         var configure = new ConfigureGroup(context.Topic(), context.Group(), OptionsIn(body), context.From());
         EventRequests.Addressable(configure.Options.DeadLetterTopic ?? "");
+        if (await ProblemOfAsync(context, configure.Options.Filter, Consistency.Linearizable) is { } problem)
+        {
+            throw new BadRequestException($"the filter is invalid: {problem}");
+        }
+
         string[] warnings = configure.Options.Webhook switch
         {
             { Secret: { } secret } when secret.IndexOf(Webhook.SecretPrefix, StringComparison.Ordinal) > 0 && !secret.StartsWith('{') =>
@@ -80,6 +86,23 @@ internal sealed class GroupsApi(ClusterNode node)
             ? await node.TopicService.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
             : await ChangeAsync(context, settle);
         await HttpReplies.WriteAsync(context, new SettledReply(settled.Position.Value, settled.Count, settled.NotHeld));
+    }
+
+    /// <summary>While a node runs an earlier release, the member is told so at once, and follows the group's filter.</summary>
+    public async Task DeclareAsync(HttpContext context)
+    {
+        var body = await context.BodyAsync<DeclareBody>();
+        var declare = new DeclareInterest(context.Topic(), context.Group(), body.Member, body.Filter, body.HandledTypes ?? [])
+        {
+            MayCreate = body.Create,
+        };
+        var isPossible = await node.TopicService.Calls.Replica.CanUseFormatAsync(LogFormat.SafeDeployments, context.RequestAborted);
+        if (isPossible)
+        {
+            await ChangeAsync(context, declare);
+        }
+
+        await HttpReplies.WriteAsync(context, new DeclaredReply(isPossible));
     }
 
     public async Task LeaveAsync(HttpContext context)
@@ -151,7 +174,19 @@ internal sealed class GroupsApi(ClusterNode node)
             group = group with { Members = [.. kafka.Members.Keys.Select(id => new GroupMemberStatus(id, kafka.Generation, 0))] };
         }
 
-        return ReplyOf(context, group, last);
+        var problem = await ProblemOfAsync(context, group.Options.Filter, Consistency.Local);
+        return ReplyOf(context, group, last) with { FilterProblem = problem };
+    }
+
+    private async Task<string?> ProblemOfAsync(HttpContext context, GroupFilter? filter, ReadDemand level)
+    {
+        if (filter is not { Where.Length: > 0 })
+        {
+            return null;
+        }
+
+        var query = new FilterProblemQuery(context.Topic(), filter);
+        return (await node.TopicService.Calls.AskAsync<FilterProblem>(query, level, context.RequestAborted)).Message;
     }
 
     /// <summary>

@@ -97,6 +97,11 @@ internal static class RouteChecks
     {
         var commit = await PeekAsync(context, Http.Commits.CommitRequest.ReadAsync);
         await KeyPermissions.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
+        if (commit.Delivery is { } delivery)
+        {
+            await CheckGroupAsync(caller, delivery.Topic, delivery.Group);
+        }
+
         foreach (var batch in commit.Batches)
         {
             caller.Require(Write, Named($"+topics/{batch.Topic}"));

@@ -1,0 +1,92 @@
+namespace ActorCluster.Client;
+
+/// <summary>Runs a handler for one delivery, and applies its commit. It runs the handler again if another writer came first.</summary>
+internal sealed class HandlerRuns(ConsumerLog log)
+{
+    private const int MaxRuns = 100;
+    private const int LongestPauseMs = 200;
+
+    private static readonly TimeSpan PostponeFor = TimeSpan.FromSeconds(5);
+
+    private volatile string? _obstacle;
+
+    /// <summary>Why the cluster could not take the latest commit; null if it could.</summary>
+    public string? Obstacle => _obstacle;
+
+    /// <param name="received">The event.</param>
+    /// <param name="run">Calls a new handler, which adds its effects to the commit.</param>
+    /// <param name="cancellation">The handler's token.</param>
+    public async Task RunAsync(ReceivedEvent received, Func<AtomicCommit, Task> run, CancellationToken cancellation)
+    {
+        var failedConditions = default(Bytes);
+        for (var runs = 1; ; runs++)
+        {
+            var commit = await CollectAsync(received, run, cancellation).ConfigureAwait(false);
+            try
+            {
+                await ApplyAsync(received, commit, cancellation).ConfigureAwait(false);
+                return;
+            }
+            catch (ActorClusterException conflict) when (conflict.Code == ErrorCodes.Conflict && runs < MaxRuns)
+            {
+                // A handler that has read again and still expects the same has lost no race, and would fail for ever.
+                var conditions = commit.DescribeConditions(received.Batch.Calls.Values);
+                if (conditions is not { } expected || expected == failedConditions)
+                {
+                    throw;
+                }
+
+                failedConditions = expected;
+            }
+
+            await Task.Delay(Random.Shared.Next(Math.Min(LongestPauseMs, 2 * runs * runs)), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A test's fault mode may run the handler twice, as after a crash before the commit. The last run counts.</summary>
+    private static async Task<AtomicCommit> CollectAsync(ReceivedEvent received, Func<AtomicCommit, Task> run, CancellationToken token)
+    {
+        AtomicCommit? last = null;
+        await received.RunHandlerAsync(RunOnceAsync, token).ConfigureAwait(false);
+        return last!;
+
+        async Task RunOnceAsync()
+        {
+            var commit = new AtomicCommit { IsOfHandler = true };
+            try
+            {
+                await run(commit).ConfigureAwait(false);
+                last = commit;
+            }
+            finally
+            {
+                commit.Close();
+            }
+        }
+    }
+
+    private async Task ApplyAsync(ReceivedEvent received, AtomicCommit commit, CancellationToken cancellation)
+    {
+        try
+        {
+            if (!commit.IsEmpty)
+            {
+                await ReceivedEventCommits.SendAsync(received, commit, cancellation).ConfigureAwait(false);
+            }
+
+            _obstacle = null;
+        }
+        catch (ActorClusterException ended) when (received.IsSettled)
+        {
+            log.NotSettled(received, ended);
+        }
+        catch (ActorClusterException refused) when (refused.Code is ErrorCodes.Unavailable or ErrorCodes.NoSpace
+            or ErrorCodes.TooManyRequests or ErrorCodes.PermissionDenied)
+        {
+            // The event is not at fault. Counting these as attempts would turn the whole topic into dead letters.
+            _obstacle = refused.Message;
+            log.Postponed(received, refused);
+            await received.ReleaseAsync(PostponeFor, cancellation).ConfigureAwait(false);
+        }
+    }
+}

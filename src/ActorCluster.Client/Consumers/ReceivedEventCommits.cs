@@ -1,0 +1,62 @@
+using System.Text.Json;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <summary>Acknowledges a received event together with its effects.</summary>
+public static class ReceivedEventCommits
+{
+    /// <summary>The beginning of a node's message when the member does not hold the event any more.</summary>
+    private const string DeliveryEnded = "the delivery has ended";
+
+    /// <summary>
+    /// Applies a commit and acknowledges the event in one log entry. Only the member that holds the event can do that, so at most one
+    /// commit is applied for it, however often it is delivered.
+    /// </summary>
+    /// <param name="received">The event.</param>
+    /// <param name="commit">Its effects.</param>
+    /// <param name="cancellationToken">Gives up. The commit may be applied nevertheless.</param>
+    /// <exception cref="OutcomeUnknownException">A response was lost. If the commit was not applied, the event comes again.</exception>
+    /// <exception cref="ActorClusterException">
+    /// Nothing was changed. With <see cref="ErrorCodes.Conflict"/>: a condition is false, or the member has lost the event.
+    /// </exception>
+    public static Task<CommitResult> CommitAsync(
+        this ReceivedEvent received, AtomicCommit commit, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(received);
+        ArgumentNullException.ThrowIfNull(commit);
+        commit.RequireNotOfHandler();
+        return SendAsync(received, commit, cancellationToken);
+    }
+
+    internal static async Task<CommitResult> SendAsync(ReceivedEvent received, AtomicCommit commit, CancellationToken cancellation)
+    {
+        var calls = received.Batch.Calls;
+        var body = commit.ToBody(calls.Values, json => received.Batch.WriteAcknowledgement(json, received.Offset));
+        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", body);
+        await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        var attempts = new Attempts(calls, Repetition.Idempotent) { Call = request.Path };
+        try
+        {
+            var response = await attempts.RunAsync(node => node.SendAsync(request, cancellation), cancellation).ConfigureAwait(false);
+            received.EndByCommit(isApplied: true);
+            return response.Deserialize<CommitResult>(TopicsClient.BodyOptions)!;
+        }
+        catch (ActorClusterException ended)
+            when (ended.Code == ErrorCodes.Conflict && ended.Message.StartsWith(DeliveryEnded, StringComparison.Ordinal))
+        {
+            received.EndByCommit(isApplied: false);
+            if (attempts.MayBeDone)
+            {
+                throw new OutcomeUnknownException($"a response was lost, and the delivery of offset {received.Offset} has ended since");
+            }
+
+            throw;
+        }
+        catch (ActorClusterException unknown)
+            when (unknown.Code == ErrorCodes.Invalid && unknown.Message.Contains("has \"acknowledge\", which", StringComparison.Ordinal))
+        {
+            throw new ActorClusterException(ErrorCodes.Unavailable, "a handler's commit needs release 0.7: upgrade the nodes");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using System.Reflection;
+using System.Runtime.Loader;
+using System.Text.RegularExpressions;
+
+namespace ActorCluster.Client;
+
+/// <summary>
+/// The application's own classes that could be events. A library's classes are left out: their names, such as <c>Created</c>, would be
+/// mistaken for the types of foreign events.
+/// </summary>
+internal sealed partial class ApplicationClasses
+{
+    private static readonly Lazy<ApplicationClasses> OfProcess = new(() => new([]));
+
+    private readonly HashSet<string> _prefixes;
+    private readonly HashSet<Assembly> _assemblies = [];
+
+    /// <param name="known">Assemblies that certainly are the application's, unless they are .NET's or ours.</param>
+    public ApplicationClasses(IEnumerable<Assembly> known)
+    {
+        var roots = known.Where(assembly => !Library().IsMatch(NameOf(assembly))).ToList();
+        _prefixes = [.. roots.Select(root => PrefixOf(NameOf(root))).Except(["Microsoft"])];
+        var loaded = AppDomain.CurrentDomain.GetAssemblies().Where(each => !each.IsDynamic && (IsOwn(NameOf(each)) || UsesClient(each)));
+        foreach (var assembly in roots.Concat(loaded))
+        {
+            Add(assembly);
+        }
+
+        All = [.. _assemblies.SelectMany(TypesOf).Where(CanBeEvent)];
+    }
+
+    public IReadOnlyList<Type> All { get; }
+
+    /// <summary>The classes of whatever application is loaded. They are searched once, and only if they are enumerated.</summary>
+    public static IEnumerable<Type> Loaded()
+    {
+        foreach (var type in OfProcess.Value.All)
+        {
+            yield return type;
+        }
+    }
+
+    public bool HasAssembly(string name) => _assemblies.Any(assembly => NameOf(assembly) == name);
+
+    /// <summary>Whether a type is the application's, and not one such as <c>JsonElement</c> or <c>decimal</c>.</summary>
+    public bool Declares(Type type) => _assemblies.Contains(type.Assembly);
+
+    [GeneratedRegex(
+        @"^(System(\..*)?|netstandard|ActorCluster(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire))?)$",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex Library();
+
+    private static string NameOf(Assembly assembly) => assembly.GetName().Name ?? "";
+
+    private static string PrefixOf(string assemblyName) => assemblyName.Split('.')[0];
+
+    private static bool UsesClient(Assembly assembly) => !Library().IsMatch(NameOf(assembly))
+        && assembly.GetReferencedAssemblies().Any(reference => reference.Name == NameOf(typeof(ApplicationClasses).Assembly));
+
+    private static IEnumerable<Type> TypesOf(Assembly assembly)
+    {
+        try
+        {
+            return assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException partly)
+        {
+            return partly.Types.OfType<Type>();
+        }
+    }
+
+    private static bool CanBeEvent(Type type)
+    {
+        try
+        {
+            return type is { IsAbstract: false, IsEnum: false } && !type.IsAssignableTo(typeof(Delegate))
+                && !type.IsAssignableTo(typeof(Exception)) && StreamEvents.TryTypeOf(type) is not null;
+        }
+        catch (Exception missing) when (missing is IOException or TypeLoadException)
+        {
+            return false; // One of its attributes is in a library that is not deployed.
+        }
+    }
+
+    /// <summary>Shop.Contracts belongs to Shop.Api. So does any project: a build copies its symbols, but not a package's.</summary>
+    private bool IsOwn(string name) => !Library().IsMatch(name)
+        && (_prefixes.Contains(PrefixOf(name)) || File.Exists(Path.Combine(AppContext.BaseDirectory, $"{name}.pdb")));
+
+    private void Add(Assembly assembly)
+    {
+        if (!_assemblies.Add(assembly))
+        {
+            return;
+        }
+
+        foreach (var reference in assembly.GetReferencedAssemblies().Where(reference => IsOwn(reference.Name ?? "")))
+        {
+            try
+            {
+                Add((AssemblyLoadContext.GetLoadContext(assembly) ?? AssemblyLoadContext.Default).LoadFromAssemblyName(reference));
+            }
+            catch (Exception missing) when (missing is IOException or BadImageFormatException)
+            {
+                // An assembly that is not deployed has no classes in this process.
+            }
+        }
+    }
+}

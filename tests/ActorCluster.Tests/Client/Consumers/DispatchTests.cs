@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Client.Testing;
+using ActorCluster.Hosting;
+using Xunit;
+
+namespace ActorCluster.Tests.Client.Consumers;
+
+public sealed class DispatchTests : ConsumerTestBase
+{
+    private const string Amount = """{"amount":5}""";
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task A_handler_gets_no_other_class_of_the_application(bool skipsOthers, int deadLetters)
+    {
+        await using var host = await StartAsync(services =>
+            services.AddConsumer<Recorder<Credited>>("t", "g", options => options.SkipOtherTypes = skipsOthers));
+        await host.Cluster.Streams.AppendAsync("t", "ann", 0, [new Credited(100), new Debited(30)]);
+        await host.Clock.SettleAsync();
+
+        Assert.Equal([new Credited(100)], Handled);
+        Assert.Equal(deadLetters, (await host.Cluster.Topics.GetGroupAsync("t", "g"))!.DeadLetters);
+    }
+
+    [Fact]
+    public async Task Objects_are_published_and_handled_without_a_type_string()
+    {
+        await using var host = await StartAsync(services => services
+            .AddConsumer<Both>("t", "g").AddConsumer<Recorder<AccountEvent>>("base", "g").AddConsumer<Groups>("groups", "billing"));
+        await host.Cluster.Topics.PublishLaterAsync("t", "ann", new Debited(2), TimeSpan.FromDays(1));
+        await host.Cluster.Topics.PublishAsync("t", "ann", new Credited(1));
+        await host.Cluster.Topics.PublishLaterAsync("base", "ann", new Debited(3), TimeSpan.FromDays(2));
+        await host.Cluster.Topics.PublishLaterAsync("groups", "ann", new Debited(4), TimeSpan.FromDays(3));
+        await host.Clock.AdvanceAsync(TimeSpan.FromDays(4));
+
+        Assert.Equal([new Credited(1), new Debited(2), new Debited(3), "billing"], Handled);
+    }
+
+    [Theory]
+    [InlineData("Credited", Amount, true)]
+    [InlineData("bank.payment", Amount, true)]
+    [InlineData("", Amount, true)]
+    [InlineData("debited", Amount, true)]
+    [InlineData("Timer", Amount, true)]
+    [InlineData("Terminated", Amount, true)]
+    [InlineData(nameof(Both), Amount, true)]
+    [InlineData(nameof(Groups), Amount, true)]
+    [InlineData(nameof(CrateStacked), Amount, true)]
+    [InlineData("Debited", Amount, false)]
+    [InlineData("parcel.lost", Amount, false)]
+    public void The_only_method_reads_foreign_types_but_no_other_class(string type, string data, bool isHandled) =>
+        Assert.Equal(isHandled, Find<Recorder<Credited>>(new(type, "k", data)) is not null);
+
+    [Fact]
+    public void A_class_that_only_a_newer_version_has_is_not_read_as_a_known_one()
+    {
+        var newer = NewEvent.For("k", new Debited(5)) with { Type = "AddedInVersion2" };
+        var foreign = newer with { Headers = new Dictionary<string, string> { [NewEvent.AssemblyHeader] = "Bank.Contracts" } };
+
+        Assert.Null(Find<Recorder<Credited>>(newer));
+        Assert.NotNull(Find<Recorder<Credited>>(foreign));
+    }
+
+    [Fact]
+    public void An_appended_event_stays_with_its_class_after_its_members_were_renamed() => Assert.Null(
+        Find<Recorder<Credited>>(new(nameof(CrateStacked), "k", Amount) { MessageId = $"{Guid.NewGuid():N}" }));
+
+    [Fact]
+    public void The_most_specific_method_gets_an_event()
+    {
+        Assert.Equal(typeof(Credited), Find<Layered>(NewEvent.For("k", new Credited(1)))?.DataType);
+        Assert.Equal(typeof(AccountEvent), Find<Layered>(NewEvent.For("k", new Debited(1)))?.DataType);
+        Assert.Equal(typeof(JsonElement), Find<Layered>(NewEvent.For("k", new CrateStacked("a")))?.DataType);
+        Assert.Null(Find<Both>(new("bank.payment", "k", Amount)));
+    }
+
+    [Fact]
+    public void A_method_gets_the_types_that_its_class_upcasts()
+    {
+        var old = NewEvent.For("k", new CrateStacked("a"));
+
+        Assert.Equal(new CrateMoved("a", 1), Find<Recorder<CrateMoved>>(old)!.Reader!.Read(ClusterModelFactory.Event(old)));
+    }
+
+    [Fact]
+    public void An_object_without_a_class_of_its_own_is_refused()
+    {
+        object[] nameless = [new { amount = 1 }, "text", new[] { new Credited(1) }, NewEvent.Of("a", "k", 1), CancellationToken.None];
+
+        Assert.All(nameless, data => Assert.Throws<ArgumentException>(() => NewEvent.For("k", data)));
+    }
+
+    private static HandlerMethod? Find<THandler>(NewEvent published) =>
+        new HandlerMethods(typeof(THandler)).Find(ClusterModelFactory.Event(published));
+
+    private sealed record CrateStacked(string Shelf);
+
+    private sealed record CrateMoved(string Shelf, int Count)
+    {
+        [Upcast]
+        public static CrateMoved From(CrateStacked old) => new(old.Shelf, 1);
+    }
+
+    [EventType("parcel.lost")]
+    private sealed record ParcelLost(string Where);
+
+    private sealed class Groups(ConcurrentQueue<object> handled) : ITopicHandler<Debited>
+    {
+        public Task HandleAsync(TopicEvent<Debited> received, CancellationToken cancellationToken)
+        {
+            handled.Enqueue(received.Group);
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class Layered : ITopicHandler<JsonElement>, ITopicHandler<AccountEvent>, ITopicHandler<Credited>
+    {
+        public Task HandleAsync(TopicEvent<JsonElement> received, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task HandleAsync(TopicEvent<AccountEvent> received, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task HandleAsync(TopicEvent<Credited> received, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
