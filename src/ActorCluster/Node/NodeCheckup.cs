@@ -34,7 +34,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     public Func<IEnumerable<string>> OtherWarnings { get; init; } = () => [];
 
-    /// <summary>Records that a connection was refused for exceeding <see cref="OpenFiles.ForClients"/>. Any thread may call this.</summary>
+    /// <summary>Records that a connection did not fit into the <see cref="ConnectionBudget"/>. Any thread may call this.</summary>
     public void NoteRefusedClient() => Volatile.Write(ref _refusalWarningUntil, Environment.TickCount64 + RefusalWarningMs);
 
     /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
@@ -80,7 +80,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
         if (Environment.TickCount64 < Volatile.Read(ref _refusalWarningUntil))
         {
-            warnings.Add($"connections of clients were refused because about {OpenFiles.ForClients} were open: raise 'ulimit -n'");
+            warnings.Add($"connections of clients were refused or closed, as only {OpenFiles.Limit} files may be open: raise 'ulimit -n'");
         }
 
         if (!System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault)
