@@ -41,7 +41,8 @@ public static class ForeignProgram
         "postgres" => WhyMissing(name, "postgresql"),
         "ip" => WhyMissing(name, "iproute2") ?? WhyNetworksAreRefused(),
         "systemd-analyze" => WhyMissing(name, "systemd"),
-        "helm" or "kubectl" or "kube-apiserver" or "docker-compose" => Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
+        "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" =>
+            Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
         "/dev/full" => File.Exists(name) ? null : $"this system has no {name}",
         "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),
         _ => throw new ArgumentOutOfRangeException(nameof(program), program, "a program that no test is known to need"),

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Deployment;
 
-/// <summary>A real kube-apiserver on a free local port. It validates and stores objects; no controller or kubelet acts on them.</summary>
+/// <summary>A real kube-apiserver on a free local port. It validates and stores objects; no kubelet acts on them.</summary>
 internal sealed class KubeApiServer : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-kube-").FullName;
@@ -45,6 +45,10 @@ internal sealed class KubeApiServer : IAsyncDisposable
             await timer.WaitForNextTickAsync();
         }
     }
+
+    /// <summary>Runs Kubernetes' controller of StatefulSets until the result is disposed of.</summary>
+    public BackgroundProcess StartController() =>
+        new(Client("kube-controller-manager", ["--controllers=statefulset", "--leader-elect=false", "--secure-port=0"]));
 
     public ProcessStartInfo Kubectl(params string[] arguments) => Client("kubectl", arguments);
 
